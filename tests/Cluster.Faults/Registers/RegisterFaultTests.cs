@@ -28,7 +28,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
 
     public ValueTask DisposeAsync() => silos.LeaveAsync();
 
-    [Fact]
+    [LongFact]
     public async Task SilosKilledAndPaused_OneByOneAndAllAtOnce_HistoryIsLinearizable()
     {
         var cluster = await silos.StandAsync();
@@ -130,7 +130,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
         Assert.True((await kept.WriteAsync(2, cancellationToken: TestContext.Current.CancellationToken)).Version > before.Version);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Watcher_WithSilosKilledOneAfterTheOther_IsToldOfEveryChangeThatItWaitsFor()
     {
         var cluster = await silos.StandAsync();

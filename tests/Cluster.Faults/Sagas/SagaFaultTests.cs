@@ -24,7 +24,7 @@ public sealed class SagaFaultTests(ThreeSilos silos, ITestOutputHelper output) :
 
     public ValueTask DisposeAsync() => silos.LeaveAsync();
 
-    [Fact]
+    [LongFact]
     public async Task SilosKilledAtRandom_EverySagaEnds_AndEachEffectIsThereOnce()
     {
         var cluster = await silos.StandAsync();

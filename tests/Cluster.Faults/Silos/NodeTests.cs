@@ -19,7 +19,7 @@ public sealed class NodeTests
         Assert.Equal(["silo-1"], (await client.Silos.ListAsync(cancellationToken: TestContext.Current.CancellationToken)).Select(silo => silo.Name));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Node_AskedToStopWhileItJoins_SaysSoAndEndsWith0()
     {
         await using var cluster = NodeCluster.Embedded();

@@ -29,7 +29,7 @@ public sealed class BankFaultTests(BankSilos silos, ITestOutputHelper output) : 
 
     public ValueTask DisposeAsync() => silos.LeaveAsync();
 
-    [Fact]
+    [LongFact]
     public async Task SilosKilledAtRandom_MoneyIsConserved_NothingStaysUndecided_AndListsAreStrictlySerializable()
     {
         var cluster = await silos.StandAsync();

@@ -102,7 +102,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         Assert.Equal(SlowPipeline.Lengths(File.ReadLines(Input)), await yielded);
     }
 
-    [Fact(Timeout = 240_000)]
+    [LongFact(Timeout = 240_000)]
     public async Task WordCount_WhileASiloIsKilled_WritesTheSameFile()
     {
         var cluster = await _silos.ConnectAsync(Ended);

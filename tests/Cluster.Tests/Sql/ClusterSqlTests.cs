@@ -20,7 +20,7 @@ public sealed class ClusterSqlTests(SqlCluster cluster)
 
     private sealed record ByDistance(int Distance, long Flights, double? AverageDelay);
 
-    [Fact]
+    [LongFact]
     public Task WordCount_AsSql_HasTheHashOfTheJob_ForAllTexts() => Assert.AllAsync(Golden.Texts, async text =>
     {
         var file = Golden.PathOf(text);
@@ -98,7 +98,7 @@ public sealed class ClusterSqlTests(SqlCluster cluster)
         Assert.Equal([1], await Sql.QueryAsync<int>($"SELECT 1", Token));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Result_LargerThanAMessage_ComesInPieces()
     {
         var table = await Sql.QueryAsync(SqlQuery.FromText("SELECT range, repeat(chr(65 + (range % 26)::INT), 1000) FROM range(120000)"), Token);
