@@ -43,4 +43,7 @@ internal sealed record CliRun(int ExitCode, string Output, string Error)
 
     /// <summary>Stderr as the one JSON document that it must be when a command fails with <c>--json</c>.</summary>
     public JsonElement ErrorDetail => JsonDocument.Parse(Error).RootElement.GetProperty("error");
+
+    /// <summary>A record's own text would parse both streams, and throw for the one that is empty.</summary>
+    public override string ToString() => $"exit code {ExitCode}: {Output}{Error}";
 }
