@@ -15,18 +15,17 @@ var cluster = host.Services.GetRequiredService<ClusterClient>();
 var stopping = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
 
 var text = Path.GetFullPath(args[0]);
-var table = $"{text}.words.json";
 var stream = await cluster.Streams.From(new TextFiles(text))
     .SelectMany(line => line.Words()).CountByKey()
-    .To(new LiveTable<KeyValuePair<string, long>>(table))
+    .ToView("sample_words")
     .StartAsync("sample-words");
 
 for (long seen = -1; !stopping.IsCancellationRequested; await Task.WhenAny(Task.Delay(TimeSpan.FromSeconds(1), stopping)))
 {
     var status = await stream.GetStatusAsync();
-    if (status.Events != seen && File.Exists(table))
+    if (status.Events != seen)
     {
-        var top = await cluster.Sql.QueryAsync<(string Word, long Count)>($"SELECT key, value FROM read_json({table}) ORDER BY value DESC, key LIMIT 5");
+        var top = await cluster.Sql.QueryAsync<(string Word, long Count)>($"SELECT key, value FROM sample_words ORDER BY value DESC, key LIMIT 5");
         Console.WriteLine($"{status.Events,8:N0} lines: {string.Join(", ", top.Select(word => $"{word.Word} {word.Count:N0}"))}");
         seen = status.Events;
     }

@@ -96,12 +96,12 @@ static async Task CountInThreeLinesAsync(ClusterClient cluster, CancellationToke
 
 static async Task<string> ReadAlongAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
-    // A stream: the same pipeline over a text that grows. Its table always has the newest counts, for SQL like any file.
+    // A stream: the same pipeline over a text that grows. Its view always has the newest counts, for programs and for SQL.
     var folder = Directory.CreateTempSubdirectory("cluster-tour-");
-    var (text, table) = (Path.Combine(folder.FullName, "text.txt"), Path.Combine(folder.FullName, "words.json"));
+    var (text, view) = (Path.Combine(folder.FullName, "text.txt"), $"words_{Guid.NewGuid():N}"); // several tours may run at once
     var stream = await cluster.Streams.From(new TextFiles(text))
         .SelectMany(line => line.Words()).CountByKey()
-        .To(new LiveTable<KeyValuePair<string, long>>(table))
+        .ToView(view)
         .StartAsync(folder.Name, cancellationToken);
 
     var lines = await File.ReadAllLinesAsync(Book, cancellationToken);
@@ -116,11 +116,11 @@ static async Task<string> ReadAlongAsync(ClusterClient cluster, CancellationToke
         await Task.Delay(TimeSpan.FromMilliseconds(200), cancellationToken);
     }
 
-    await stream.StopAsync(cancellationToken); // returns when all results are published
-    var words = await cluster.Sql.QueryAsync<long>($"SELECT sum(value)::BIGINT FROM read_json({table})", cancellationToken);
+    var words = await cluster.Streams.ReadViewAsync<KeyValuePair<string, long>>(view, cancellationToken);
+    await stream.StopAsync(cancellationToken);
     await stream.ForgetAsync(cancellationToken);
     folder.Delete(recursive: true);
-    return $"A stream counted the words of a text while it grew: {words[0]:N0}.";
+    return $"A stream counted the words of a text while it grew: {words.Sum(word => word.Value):N0}.";
 }
 
 static async Task TakeALockAsync(ClusterClient cluster, CancellationToken cancellationToken)

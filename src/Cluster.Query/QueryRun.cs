@@ -58,8 +58,14 @@ internal static class QueryRun
         var query = Statement.Check(database, text);
         var parameters = Parameters(request.Parameters).Where(parameter => !request.IsTree || query.Parameters.Contains(parameter.ParameterName)).ToList();
         query.CheckParameters([.. parameters.Select(parameter => parameter.ParameterName)]);
-        var converted = SavedTables.Create(database, query.Tables, stored.Folder, request.SpillBytes);
-        FolderTables.Create(database, query.Tables.Except(converted));
+        if (request.ReportsNames && ViewTables.Candidates(query) is { Count: > 0 } names)
+        {
+            return new WorkerFrame(WorkerFrameKind.Names, Encoding.UTF8.GetBytes(string.Join('\n', names)));
+        }
+
+        var tables = ViewTables.Create(database, request.Views, query.Tables);
+        var converted = SavedTables.Create(database, tables, stored.Folder, request.SpillBytes);
+        FolderTables.Create(database, tables.Except(converted));
         if (request.Slice.Length > 0)
         {
             SliceTable.Create(database, FileSlice.Read(request.Slice), stored.Folder, request.SpillBytes);
@@ -75,7 +81,7 @@ internal static class QueryRun
             return Failure("It cannot be analysed.");
         }
 
-        copies?.Use(database, query.Tables.Except(converted));
+        copies?.Use(database, tables.Except(converted));
         ResultColumns.Check(database, text, parameters, request.Types);
         using var command = database.CreateCommand();
         parameters.ForEach(parameter => command.Parameters.Add(parameter));

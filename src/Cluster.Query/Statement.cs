@@ -40,8 +40,9 @@ internal static partial class Statement
 
         var tables = new HashSet<string>(StringComparer.Ordinal);
         var used = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
-        Visit(root, tables, used);
-        return new CheckedQuery(skipped > 0 ? null : tree, tables, used);
+        var defined = new List<string>();
+        Visit(root, tables, used, defined);
+        return new CheckedQuery(skipped > 0 ? null : tree, tables, used, defined);
     }
 
     private static string NoQuery(string text) => Pivot().IsMatch(text)
@@ -56,13 +57,13 @@ internal static partial class Statement
             : message!;
     }
 
-    private static void Visit(JsonElement node, HashSet<string> tables, HashSet<string> parameters)
+    private static void Visit(JsonElement node, HashSet<string> tables, HashSet<string> parameters, List<string> defined)
     {
         if (node.ValueKind == JsonValueKind.Array)
         {
             foreach (var item in node.EnumerateArray())
             {
-                Visit(item, tables, parameters);
+                Visit(item, tables, parameters, defined);
             }
         }
         else if (node.ValueKind == JsonValueKind.Object)
@@ -82,9 +83,14 @@ internal static partial class Statement
                 parameters.Add(node.GetProperty("identifier").GetString()!);
             }
 
+            if (node.TryGetProperty("cte_map", out var with))
+            {
+                defined.AddRange(with.GetProperty("map").EnumerateArray().Select(entry => entry.GetProperty("key").GetString()!));
+            }
+
             foreach (var property in node.EnumerateObject())
             {
-                Visit(property.Value, tables, parameters);
+                Visit(property.Value, tables, parameters, defined);
             }
         }
     }
@@ -100,7 +106,8 @@ internal static partial class Statement
 /// <param name="Tree">What DuckDB's parser gives; null for EXPLAIN.</param>
 /// <param name="Tables">The names of the tables that it reads.</param>
 /// <param name="Parameters">The names of the values that it needs.</param>
-internal sealed record CheckedQuery(string? Tree, IReadOnlySet<string> Tables, IReadOnlySet<string> Parameters)
+/// <param name="Defined">The names of the tables that it defines with WITH.</param>
+internal sealed record CheckedQuery(string? Tree, IReadOnlySet<string> Tables, IReadOnlySet<string> Parameters, IReadOnlyList<string> Defined)
 {
     /// <exception cref="QueryException">The query needs other values than those that came with it.</exception>
     public void CheckParameters(IReadOnlyCollection<string> given)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Cluster.Silo.Sql.Parts;
 using Cluster.Silo.Sql.Splitting;
 using Cluster.Silo.Sql.Workers;
@@ -9,7 +10,8 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Sql;
 
 /// <summary>Answers queries: by this silo alone, or by all of them when a query reads much and can be split.</summary>
-internal sealed class QueryRunner(QueryWorkers workers, SqlPartHosts hosts, RowsFetcher fetcher, IOptions<ClusterSqlOptions> options, ILocalSiloDetails silo, TimeProvider time)
+internal sealed class QueryRunner(
+    QueryWorkers workers, SqlPartHosts hosts, RowsFetcher fetcher, IOptions<ClusterSqlOptions> options, ILocalSiloDetails silo, TimeProvider time, INamedTables? views = null)
 {
     private const int MostShown = 300;
 
@@ -35,7 +37,17 @@ internal sealed class QueryRunner(QueryWorkers workers, SqlPartHosts hosts, Rows
     {
         var silos = hosts.Present;
         var (from, undivided) = DivideFrom(silos);
-        var frame = await workers.AskAsync(question, request => request with { AnalyseFrom = from }, cancellationToken).ConfigureAwait(false);
+        var frame = await workers.AskAsync(question, request => request with { AnalyseFrom = from, ReportsNames = views is not null }, cancellationToken).ConfigureAwait(false);
+        if (frame.Kind == WorkerFrameKind.Names)
+        {
+            if (await AskWithViewsAsync(question, Encoding.UTF8.GetString(frame.Content).Split('\n'), cancellationToken).ConfigureAwait(false) is { } withViews)
+            {
+                return Answer(withViews, $"{Whole}it reads a stream's view.");
+            }
+
+            frame = await workers.AskAsync(question, request => request with { AnalyseFrom = from }, cancellationToken).ConfigureAwait(false);
+        }
+
         if (frame.Kind != WorkerFrameKind.Analysis)
         {
             return Answer(frame, $"{Whole}{undivided}.");
@@ -59,6 +71,30 @@ internal sealed class QueryRunner(QueryWorkers workers, SqlPartHosts hosts, Rows
 
         frame = await workers.AskAsync(question, request => request, cancellationToken).ConfigureAwait(false);
         return Answer(frame, $"{Whole}{obstacle}.");
+    }
+
+    /// <summary>Runs a query with the rows of the views that it names; null when no name is a view's.</summary>
+    private async Task<WorkerFrame?> AskWithViewsAsync(SqlQuestion question, string[] names, CancellationToken cancellationToken)
+    {
+        List<NamedTable> tables;
+        try
+        {
+            tables = [.. (await Task.WhenAll(names.Select(name => views!.ReadAsync(name, cancellationToken))).ConfigureAwait(false)).OfType<NamedTable>()];
+        }
+        catch (ClusterException e)
+        {
+            return QueryWorkers.Failure(e.Message);
+        }
+
+        return tables.Count == 0 ? null : await workers.UseAsync(question, AskAsync, QueryWorkers.Failure, cancellationToken).ConfigureAwait(false);
+
+        async Task<WorkerFrame> AskAsync(QueryWorker worker, WorkerRequest request, CancellationToken stop)
+        {
+            var folder = Directory.CreateDirectory(Path.Combine(worker.Folder, WorkerRequest.StoredFolder)).FullName;
+            var files = tables.Select((table, i) => new ViewFile(table.Name, table.Columns, Path.Combine(folder, $"view-{i}.json"))).ToList();
+            await Task.WhenAll(files.Zip(tables, (file, table) => File.WriteAllBytesAsync(file.Path, table.Lines, stop))).ConfigureAwait(false);
+            return await worker.AskAsync(request with { Views = files }, stop).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Runs a split query, and again without the silos that are lost with rows of it.</summary>

@@ -1,6 +1,5 @@
 using Cluster.Silo.Streams.Inputs;
 using Cluster.Silo.Streams.Outputs;
-using Cluster.Silo.Streams.Tables;
 using Cluster.Streams;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -26,6 +25,7 @@ internal static class StreamConnectors
         [typeof(JsonFiles<>)] = typeof(JsonFileSource<>),
         [typeof(PostgresRows<>)] = typeof(PostgresRowSource<>),
         [typeof(RegisterChanges<>)] = typeof(RegisterSource<>),
+        [typeof(NumberSequence)] = typeof(NumberSource),
         [typeof(PushedEvents<>)] = typeof(PushedEventSource<>),
     };
 
@@ -34,20 +34,27 @@ internal static class StreamConnectors
         [typeof(TextOutput)] = typeof(TextFileSink),
         [typeof(CsvOutput<>)] = typeof(CsvFileSink<>),
         [typeof(JsonOutput<>)] = typeof(JsonFileSink<>),
-        [typeof(LiveTable<>)] = typeof(LiveTableSink<>),
         [typeof(PostgresOutput<>)] = typeof(PostgresSink<>),
         [typeof(RegisterOutput<>)] = typeof(RegisterSink<>),
     };
 
     /// <summary>Makes the source that a description stands for.</summary>
     public static IStreamSource<T> Create<T>(StreamSource<T> source, IServiceProvider services) =>
-        (IStreamSource<T>)ActivatorUtilities.CreateInstance(services, Implementation(Sources, source.GetType()), source);
+        (IStreamSource<T>)ActivatorUtilities.CreateInstance(services, Implementation(Sources, source.GetType(), services), source);
 
     /// <summary>Makes the sink that a description stands for.</summary>
     public static IStreamSink<T> Create<T>(StreamSink<T> sink, StreamOutput output, IServiceProvider services) =>
-        (IStreamSink<T>)ActivatorUtilities.CreateInstance(services, Implementation(Sinks, sink.GetType()), sink, output);
+        (IStreamSink<T>)ActivatorUtilities.CreateInstance(services, Implementation(Sinks, sink.GetType(), services), sink, output);
 
-    private static Type Implementation(Dictionary<Type, Type> known, Type description) => !description.IsGenericType
-        ? known[description]
-        : known[description.GetGenericTypeDefinition()].MakeGenericType(description.GetGenericArguments());
+    private static Type Implementation(Dictionary<Type, Type> known, Type description, IServiceProvider services)
+    {
+        var definition = description.IsGenericType ? description.GetGenericTypeDefinition() : description;
+        var implementation = known.GetValueOrDefault(definition)
+            ?? services.GetServices<AddedConnector>().FirstOrDefault(added => added.Description == definition)?.Implementation
+            ?? throw new InvalidOperationException("This silo has no Kafka client. Add the package Cluster.Data.Kafka to the silos' project, and call siloBuilder.AddKafkaStreams().");
+        return description.IsGenericType ? implementation.MakeGenericType(description.GetGenericArguments()) : implementation;
+    }
 }
+
+/// <summary>A source or a sink that an optional package implements.</summary>
+internal sealed record AddedConnector(Type Description, Type Implementation);

@@ -1,3 +1,4 @@
+using Cluster.Silo.Sql;
 using Cluster.Silo.Streams.Driving;
 using Cluster.Silo.Streams.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,6 +12,9 @@ internal static class StreamsSiloBuilderExtensions
     {
         builder.Services.AddSingleton<StreamHosts>();
         builder.Services.AddSingleton<StreamServices>();
+        builder.Services.AddSingleton<StreamFinder>();
+        builder.Services.AddSingleton<ViewReader>();
+        builder.Services.AddSingleton<INamedTables>(provider => provider.GetRequiredService<ViewReader>());
         builder.Services.AddHostedService<StreamWatch>();
         return builder.AddGrainService<StreamHost>();
     }

@@ -42,6 +42,7 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
         [Of<IStreamGrain>(nameof(IStreamGrain.StartAsync))] = new("start streams", Developers, "streams"),
         [Of<IStreamGrain>(nameof(IStreamGrain.StopAsync))] = new("stop streams", Both, "streams"),
         [Of<IStreamGrain>(nameof(IStreamGrain.ForgetAsync))] = new("forget streams", Both, "streams"),
+        [Of<IStreamAccessGrain>(nameof(IStreamAccessGrain.PushAsync))] = new("push events", Developers, "streams"),
         [Of<ISqlQueryGrain>(nameof(ISqlQueryGrain.RunAsync))] = new("run queries", Developers, "sql"),
         [Of<ISagaGrain>(nameof(ISagaGrain.StartAsync))] = new("start sagas", Developers, "sagas"),
         [Of<ISagaGrain>(nameof(ISagaGrain.InterveneAsync))] = new("mend sagas", Operators),

@@ -103,6 +103,6 @@ public sealed class SqlQuery
         _parameters[name] = value;
     }
 
-    private static bool IsName(string expression) =>
+    internal static bool IsName(string expression) =>
         expression.Length > 0 && char.IsAsciiLetter(expression[0]) && expression.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_');
 }

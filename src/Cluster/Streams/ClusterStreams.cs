@@ -10,7 +10,7 @@ namespace Cluster.Streams;
 /// <code>
 /// await cluster.Streams.From(new TextFiles("/data/logs/*.log"))
 ///     .SelectMany(line => line.Words()).CountByKey()
-///     .To(new JsonOutput&lt;KeyValuePair&lt;string, long&gt;&gt;("/data/counts.json"))
+///     .ToView("words")
 ///     .StartAsync("words");
 /// </code>
 /// </summary>
@@ -47,13 +47,52 @@ public sealed class ClusterStreams
         return [.. found.OfType<StreamStatus>().OrderBy(status => status.Name, StringComparer.Ordinal)];
     }
 
-    internal async Task<StreamJob> StartAsync(string name, IReadOnlyList<Node> outputs, CancellationToken cancellationToken)
+    /// <summary>Reads all rows of a view, in no order. <c>cluster.Sql</c> can filter and join them.</summary>
+    /// <typeparam name="T">The view's type, a type with some of its properties, or <see cref="System.Text.Json.JsonElement"/>.</typeparam>
+    /// <exception cref="StreamNotFoundException">No stream has a view of this name.</exception>
+    /// <exception cref="ClusterException">The view has more than 64 MiB of rows, or one of its functions threw.</exception>
+    public async Task<IReadOnlyList<T>> ReadViewAsync<T>(string name, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        var rows = await _grains.GetGrain<IStreamAccessGrain>(0).ReadViewAsync(name, cancellationToken).ConfigureAwait(false);
+        return ViewFormat<T>.Read(rows?.Lines ?? throw new StreamNotFoundException($"No stream of the cluster has a view {name}."));
+    }
+
+    internal async Task<StreamJob> StartAsync(string name, IReadOnlyList<Node> outputs, CancellationToken cancellationToken) =>
+        await StartAsync(PlanOf(name, outputs), [], cancellationToken).ConfigureAwait(false);
+
+    internal async Task<StreamUpgrade> PlanUpgradeAsync(string name, IReadOnlyList<Node> outputs, CancellationToken cancellationToken)
+    {
+        var plan = PlanOf(name, outputs);
+        var running = await _grains.GetGrain<IStreamGrain>(name).LocateAsync(cancellationToken).ConfigureAwait(false) ?? throw Get(name).NotFound();
+        var change = new PlanChange(running.Plan, plan);
+        return new StreamUpgrade(change, token => StartAsync(plan, [.. change.Dropped], token));
+    }
+
+    private async Task<StreamJob> StartAsync(StreamPlan plan, StreamPiece[] mayDrop, CancellationToken cancellationToken)
+    {
+        var views = plan.Of(PieceKind.View).Select(view => view.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        foreach (var other in views.Count > 0 ? await ListAsync(cancellationToken).ConfigureAwait(false) : [])
+        {
+            if (other.Name != plan.Name && other.Views.FirstOrDefault(views.Contains) is { } taken)
+            {
+                throw new ArgumentException($"The view {taken} belongs to the stream {other.Name}. Choose another name, or forget that stream.");
+            }
+        }
+
+        await Index.AddAsync(plan.Name, cancellationToken).ConfigureAwait(false);
+        await _grains.GetGrain<IStreamGrain>(plan.Name).StartAsync(plan, mayDrop, cancellationToken).ConfigureAwait(false);
+        return new StreamJob(_grains, plan.Name);
+    }
+
+    private static StreamPlan PlanOf(string name, IReadOnlyList<Node> outputs)
     {
         ThrowIfInvalid(name);
         var plan = StreamCode.Write(outputs, out var assemblies);
-        await Index.AddAsync(name, cancellationToken).ConfigureAwait(false);
-        await _grains.GetGrain<IStreamGrain>(name).StartAsync(new StreamPlan(name, plan.Write(), assemblies is [var first, ..] ? FileOf(first) : null), cancellationToken).ConfigureAwait(false);
-        return new StreamJob(_grains, name);
+        var pieces = StreamPieces.Of(StreamCode.Read(plan, assemblies));
+        return pieces.Where(piece => piece.Name is not null).GroupBy(piece => piece.Title, StringComparer.OrdinalIgnoreCase).FirstOrDefault(same => same.Count() > 1) is { } twice
+            ? throw new ArgumentException($"The stream {name} has the {twice.Key} twice. Give each a name of its own.")
+            : new StreamPlan(name, plan.Write(), assemblies is [var first, ..] ? FileOf(first) : null) { Pieces = pieces };
     }
 
     private static void ThrowIfInvalid(string name)

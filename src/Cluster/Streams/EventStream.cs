@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Cluster.Data;
 using Cluster.Data.Pipelines;
+using Cluster.Sql;
 using Cluster.Streams.Pipelines;
 
 namespace Cluster.Streams;
@@ -85,6 +86,26 @@ public sealed class EventStream<T>
     {
         ArgumentNullException.ThrowIfNull(sink);
         return new([OutputOf(sink)]);
+    }
+
+    /// <summary>
+    /// Shows the events as a live table, for <c>cluster.Sql</c> and <see cref="ClusterStreams.ReadViewAsync"/>. Running groups have one row each. Other events, such as the results
+    /// of windows, add a row each. The result can be started.
+    /// </summary>
+    /// <param name="name">The table's name in SQL: letters, digits and <c>_</c>, with a letter first.</param>
+    /// <param name="keep">How long added rows stay, in event time: a second to 100 years. For ever by default.</param>
+    /// <param name="latest">Whether readers see events before their epoch is committed: within milliseconds, but counts go back for a moment when a silo dies.</param>
+    public StreamOutputs ToView(string name, TimeSpan? keep = null, bool latest = false)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        if (!SqlQuery.IsName(name))
+        {
+            throw new ArgumentException($"'{name}' cannot be the name of a view. Use letters, digits and '_', with a letter first.", nameof(name));
+        }
+
+        return keep is { TotalSeconds: < 1 } or { TotalDays: > 36_525 }
+            ? throw new ArgumentOutOfRangeException(nameof(keep), keep, "A view keeps rows for a second to 100 years.")
+            : new([ViewNode<T>.Of(Node, new ViewSettings(name, latest), keep)]);
     }
 
     internal Node OutputOf(StreamSink<T> sink) => (Node)Activator.CreateInstance(

@@ -7,9 +7,13 @@ namespace Cluster.Streams;
 internal interface IStreamGrain : IGrainWithStringKey
 {
     /// <summary>Makes the stream durable and starts it, or lets it go on. Does nothing when it runs.</summary>
-    /// <exception cref="ArgumentException">The name belongs to a stream with another pipeline.</exception>
+    /// <exception cref="ArgumentException">Taking the stream over would drop other pieces than <paramref name="mayDrop"/>.</exception>
     [Alias("Start"), Idempotent, ResponseTimeout("00:00:30")]
-    Task StartAsync(StreamPlan plan, CancellationToken cancellationToken);
+    Task StartAsync(StreamPlan plan, StreamPiece[] mayDrop, CancellationToken cancellationToken);
+
+    /// <summary>The stream's plan and where its state is, or null when there is no such stream.</summary>
+    [Alias("Locate"), Idempotent]
+    Task<StreamLocation?> LocateAsync(CancellationToken cancellationToken);
 
     /// <summary>The stream as it is now, or null when there is none.</summary>
     [Alias("GetStatus"), Idempotent]
@@ -22,6 +26,19 @@ internal interface IStreamGrain : IGrainWithStringKey
     /// <summary>Deletes all that is stored of a stream that does not run.</summary>
     [Alias("Forget"), Idempotent, ResponseTimeout("00:00:30")]
     Task ForgetAsync(CancellationToken cancellationToken);
+}
+
+/// <summary>Takes in events and reads views, on whichever silo the caller is near to. Key 0.</summary>
+[Alias("Cluster.Streams.IStreamAccessGrain")]
+internal interface IStreamAccessGrain : IGrainWithIntegerKey
+{
+    /// <summary>Returns when the events, each a JSON value, are on the disks of two silos. False when there is no such stream.</summary>
+    [Alias("Push"), ResponseTimeout("00:00:30")]
+    Task<bool> PushAsync(string stream, string? input, [Immutable] byte[][] events, CancellationToken cancellationToken);
+
+    /// <summary>Null when there is no such view.</summary>
+    [Alias("ReadView"), Idempotent, ResponseTimeout("00:01:00")]
+    Task<ViewRows?> ReadViewAsync(string view, CancellationToken cancellationToken);
 }
 
 /// <summary>The names of all streams. One grain, with key 0.</summary>

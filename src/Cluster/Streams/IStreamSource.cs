@@ -16,6 +16,9 @@ internal interface IStreamReader<T> : IAsyncDisposable
     /// <summary>Stands behind the last event that <see cref="ReadAsync"/> gave. From here, another reader gives the events that follow.</summary>
     string Position { get; }
 
+    /// <summary>Completes when there may be new events. Null when the reader cannot tell, and is polled.</summary>
+    Task? Arrival => null;
+
     /// <summary>Adds the events that are there now, at most <paramref name="limit"/>, and does not wait for more. False when the part has been read to its present end.</summary>
     ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken);
 }

@@ -22,8 +22,9 @@ public abstract record StreamSink<T>
 /// name has later epochs than before.
 /// </summary>
 /// <param name="Stream">The stream's name: letters, digits, <c>-</c>, <c>_</c> and <c>.</c></param>
-/// <param name="Number">The output's number in the stream, from 0 on.</param>
-internal sealed record StreamOutput(string Stream, int Number)
+/// <param name="Number">The output's slot in the stream.</param>
+/// <param name="Life">Tells the stream from forgotten ones of the same name.</param>
+internal sealed record StreamOutput(string Stream, int Number, Guid Life = default)
 {
     public override string ToString() => $"{Stream}.{Number}";
 }

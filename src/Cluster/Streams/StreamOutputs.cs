@@ -19,17 +19,21 @@ public sealed class StreamOutputs
 
     /// <summary>
     /// Starts the stream. It runs until it is stopped, whichever silo dies and whether or not the caller lives. Starting it again does nothing; if it was stopped, or has failed, it goes
-    /// on where it was.
+    /// on where it was. Another build of the program takes the stream over, with its state.
     /// </summary>
     /// <param name="name">The stream's name in the cluster: 1 to 64 letters, digits, <c>-</c>, <c>_</c> or <c>.</c></param>
     /// <param name="cancellationToken">Stops the waiting; the stream may have started all the same.</param>
     /// <exception cref="ArgumentException">
-    /// A function uses what cannot be sent to the silos, and the message names the variable; or the name belongs to another stream, or to one that another build of the program has started.
+    /// A function uses what cannot be sent to the silos, and the message names the variable; or taking the stream over would drop something: see <see cref="PlanUpgradeAsync"/>.
     /// </exception>
-    public Task<StreamJob> StartAsync(string name, CancellationToken cancellationToken = default) =>
-        _outputs.Select(OwnerOf).FirstOrDefault(owner => owner is not null) is { } streams
-            ? streams.StartAsync(name, _outputs, cancellationToken)
-            : throw new InvalidOperationException("These events are those of a test. Begin with cluster.Streams.From(...).");
+    public Task<StreamJob> StartAsync(string name, CancellationToken cancellationToken = default) => Owner.StartAsync(name, _outputs, cancellationToken);
+
+    /// <summary>Says what this pipeline would keep of a stream if it took it over. It changes nothing, and the silos need not have this build yet.</summary>
+    /// <exception cref="StreamNotFoundException">The cluster has no stream of this name.</exception>
+    public Task<StreamUpgrade> PlanUpgradeAsync(string name, CancellationToken cancellationToken = default) => Owner.PlanUpgradeAsync(name, _outputs, cancellationToken);
+
+    private ClusterStreams Owner => _outputs.Select(OwnerOf).FirstOrDefault(owner => owner is not null)
+        ?? throw new InvalidOperationException("These events are those of a test. Begin with cluster.Streams.From(...).");
 
     private static ClusterStreams? OwnerOf(Node node) =>
         node is IEventNode source ? source.Owner : node.Parts.Inputs.Select(OwnerOf).FirstOrDefault(owner => owner is not null);

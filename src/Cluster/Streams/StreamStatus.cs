@@ -56,4 +56,32 @@ public sealed record StreamStatus
     /// <summary>How many files, partitions or other parts of its sources it has read.</summary>
     [Id(9)]
     public int Inputs { get; init; }
+
+    /// <summary>For how long an input has had unread events; zero when the stream keeps up.</summary>
+    [Id(10)]
+    public TimeSpan Lag { get; init; }
+
+    /// <summary>The share of the last epoch, 0 to 1, in which a silo could not read because later stages or sinks were behind.</summary>
+    [Id(11)]
+    public double BackPressure { get; init; }
+
+    /// <summary>How long it took to end, store and publish the last epoch.</summary>
+    [Id(12)]
+    public TimeSpan EpochTime { get; init; }
+
+    /// <summary>The reading, and each operator with state, in the last epoch. Empty while the stream does not run.</summary>
+    [Id(13)]
+    public IReadOnlyList<StreamStage> Stages { get; init; } = [];
+
+    /// <summary>The names of its views.</summary>
+    [Id(14)]
+    public IReadOnlyList<string> Views { get; init; } = [];
 }
+
+/// <summary>A stage of a stream in its last epoch, over all silos.</summary>
+/// <param name="Name">What the stage does.</param>
+/// <param name="PerSecond">The events that it read, or the values that it aggregated, in a second.</param>
+/// <param name="Entries">The size of its state: about one for each key, window and aggregate.</param>
+/// <param name="Delay">How long after the end of the epoch the stage had finished it. The stage where this jumps is the slow one.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamStage")]
+public sealed record StreamStage([property: Id(0)] string Name, [property: Id(1)] double PerSecond, [property: Id(2)] long Entries, [property: Id(3)] TimeSpan Delay);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Cluster.Data.Pipelines;
 using Cluster.Simulation.Engine;
 using Cluster.Streams;
@@ -30,9 +31,10 @@ internal static class StreamScenario
         var simulated = new SimulatedEvents();
         var plan = StreamCode.Write(Pipeline(simulated.Add(inputs)), out var assemblies);
         var simulation = new StreamSimulation(StreamCode.Read(plan, assemblies), simulated, world.Random.Next, rules, isFenced);
+        var views = 0;
         try
         {
-            simulation.Run(troubles: world.Random.Next(10));
+            simulation.Run(troubles: world.Random.Next(10), () => views += world.Random.Next(60) == 0 && CheckView(simulation, inputs) ? 1 : 0);
         }
         catch (InvalidOperationException e)
         {
@@ -45,7 +47,20 @@ internal static class StreamScenario
         Compare("late events", sales.Where(sale => !sale.IsOnTime).Select(sale => sale.Sale), simulated.ResultsOf<Sale>(2));
         Compare("sums without end", inputs.SelectMany(input => input).GroupBy(sale => sale.Shop).Select(shop => Sum(shop, default)), simulated.ResultsOf<Turnover>(3));
         Compare("sessions", Sessions(inputs), simulated.ResultsOf<Turnover>(4));
-        return new SeedSummary().With("deaths", simulation.Deaths).With("epochs", simulation.Record.Epoch).With("late", sales.Count(sale => !sale.IsOnTime));
+        return new SeedSummary().With("views", views).With("deaths", simulation.Deaths).With("epochs", simulation.Record.Epoch).With("late", sales.Count(sale => !sale.IsOnTime));
+    }
+
+    /// <summary>A view has the events up to the committed positions, and no others. False when it cannot be read now.</summary>
+    private static bool CheckView(StreamSimulation simulation, Sale[][] inputs)
+    {
+        if (simulation.ReadView(0) is not var (record, rows))
+        {
+            return false;
+        }
+
+        var committed = inputs.SelectMany((input, i) => input.Take(int.Parse(record.Parts.GetValueOrDefault($"0:{i}")?.Position ?? "0", CultureInfo.InvariantCulture)));
+        Compare("view", committed.GroupBy(sale => sale.Shop).Select(shop => Sum(shop, default)), ViewFormat<Turnover>.Read(rows));
+        return true;
     }
 
     private static IEnumerable<Node> Pipeline(EventStream<Sale> sales)
@@ -57,7 +72,7 @@ internal static class StreamScenario
             .Select(g => new Turnover(g.Key, g.Start, g.Sum(turnover => turnover.Sales), g.Sum(turnover => turnover.Money)));
         var forever = sales.GroupBy(sale => sale.Shop).Select(g => new Turnover(g.Key, default, g.Count(), g.Sum(sale => sale.Money)));
         var sessions = timed.SessionWindow(Gap).GroupBy(sale => sale.Shop).Select(g => new Turnover(g.Key, g.Start, g.Count(), g.Sum(sale => sale.Money)));
-        return [Output(byShop), Output(all), Output(windows.Late()), Output(forever), Output(sessions)];
+        return [Output(byShop), Output(all), Output(windows.Late()), Output(forever), Output(sessions), ViewNode<Turnover>.Of(forever.Node, new ViewSettings("sums", false), null)];
     }
 
     private static Node Output<T>(EventStream<T> results) => results.OutputOf(new SimulatedSink<T>());

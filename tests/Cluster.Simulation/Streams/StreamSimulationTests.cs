@@ -15,7 +15,7 @@ public sealed class StreamSimulationTests(ITestOutputHelper output)
         var summary = Seeds.Run(UsualSeeds, world => StreamScenario.Run(world, StreamRules.Standard));
 
         output.WriteLine(summary.ToString());
-        Assert.True(summary["deaths"] > 0 && summary["late"] > 0, summary.ToString());
+        Assert.True(summary["deaths"] > 0 && summary["late"] > 0 && summary["views"] > 0, summary.ToString());
     }
 
     [Theory]
@@ -23,6 +23,7 @@ public sealed class StreamSimulationTests(ITestOutputHelper output)
     [InlineData("publishes before the commit")]
     [InlineData("takes what belongs to an earlier run")]
     [InlineData("does not publish anew after a takeover", 152)]
+    [InlineData("shows what is not committed")]
     [InlineData("does not fence old drivers")]
     public void PlantedFault_IsFound(string fault, int near = 1)
     {
@@ -32,6 +33,7 @@ public sealed class StreamSimulationTests(ITestOutputHelper output)
             "publishes before the commit" => new Hasty(),
             "takes what belongs to an earlier run" => new Gullible(),
             "does not publish anew after a takeover" => new Forgetful(),
+            "shows what is not committed" => new Indiscreet(),
             _ => StreamRules.Standard,
         };
 
@@ -44,6 +46,11 @@ public sealed class StreamSimulationTests(ITestOutputHelper output)
     private sealed class Unaligned : StreamRules
     {
         public override bool Aligns => false;
+    }
+
+    private sealed class Indiscreet : StreamRules
+    {
+        public override bool ViewsCommitted => false;
     }
 
     private sealed class Hasty : StreamRules

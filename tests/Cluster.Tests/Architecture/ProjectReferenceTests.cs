@@ -12,6 +12,7 @@ public sealed class ProjectReferenceTests
         ["Cluster.Locks.RabbitMq"] = ["Cluster"],
         ["Cluster.Transactions.Postgres"] = ["Cluster"],
         ["Cluster.Silo"] = ["Cluster"],
+        ["Cluster.Data.Kafka"] = ["Cluster.Silo"],
         ["Cluster.Learning.Onnx"] = ["Cluster.Silo"],
         ["Cluster.Learning.Torch"] = ["Cluster.Silo"],
         ["Cluster.Query"] = [],

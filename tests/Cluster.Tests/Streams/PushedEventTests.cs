@@ -1,37 +1,34 @@
-using System.Text;
-using Cluster.Silo.Streams.Inputs;
 using Cluster.Silo.Streams.Inputs.Pushed;
 using Cluster.Streams;
 using Cluster.Tests.Hosting;
-using Cluster.Tests.Registers;
-using Cluster.Tests.Streams.Inputs;
-using Cluster.Tests.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Tests.Streams;
 
 /// <summary>Events that clients push to silos. <c>Cluster.Simulation.Pushed</c> has silos that crash.</summary>
-[Collection(SharedTransactions.Name)]
-public sealed class PushedEventTests(RegisterCluster cluster)
+[Collection(nameof(StreamSilos))]
+public sealed class PushedEventTests(StreamSilos cluster)
 {
-    [Fact]
-    public async Task Events_AreReadInTheirOrder_FromEachSiloThatHasThem()
-    {
-        await cluster.Client.Grains.GetGrain<IEventIntakeGrain>(0).PushAsync("clicks", [.. new[] { """{"page":"a"}""", """{"page":"b"}""", """{"page":"c"}""" }.Select(Encoding.UTF8.GetBytes)]);
-        var hosts = cluster.Silos[0].Services.GetRequiredService<EventHosts>();
-        await using var run = new SourceRun<Click>(() => new PushedEventSource<Click>(new PushedEvents<Click>("clicks"), hosts));
-        Assert.Equal([new Click("a")], await run.ReadAsync(1));
-        await run.RestartAsync();
-        Assert.Equal([new Click("b"), new Click("c")], await run.ReadAsync());
+    private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
-        // On the disk of a second silo, too, until nobody needs them.
-        var source = new PushedEventSource<Click>(new PushedEvents<Click>("clicks"), hosts);
-        var part = Assert.Single(await source.FindPartsAsync(TestContext.Current.CancellationToken));
-        var copies = await Task.WhenAll(hosts.All.Values.Select(host => host.ReadAsync(part, 0, 10)));
-        Assert.Equal([0, 3, 3], copies.Select(copy => copy.Count).Order());
-        await source.ForgetAsync(part, "3", TestContext.Current.CancellationToken);
-        Assert.Empty(await source.FindPartsAsync(TestContext.Current.CancellationToken));
+    [Fact]
+    public async Task Events_AreOnTwoSilos_UntilTheirEpochIsCommitted()
+    {
+        await Eventually.TrueAsync(() => cluster.Silos.All(silo => silo.Services.GetRequiredService<EventHosts>().All.Count == 2), "the silos know each other");
+        var outputs = cluster.Streams.From(new PushedEvents<int>()).ToView("kept");
+        var stream = await outputs.StartAsync("kept", Ended);
+        await stream.StopAsync(Ended);
+
+        await stream.PushAsync([1, 2, 2], null, Ended);
+        Assert.Equal(2, Copies());
+
+        await outputs.StartAsync("kept", Ended);
+        await Eventually.TrueAsync(() => Copies() == 0, "the silos have dropped the events");
+        await stream.StopAsync(Ended);
+        await cluster.ShowsAsync("kept", 1, 2, 2);
+
+        int Copies() => cluster.Silos.Count(silo => silo.Services.GetRequiredService<EventKeeper>().Logs().Exists(log => log.StartsWith("kept/", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -47,6 +44,4 @@ public sealed class PushedEventTests(RegisterCluster cluster)
         await using var again = new EventJournal(folder.Path, NullLogger.Instance);
         Assert.Equal(["clicks/a 2 2", "clicks/b 7 7"], again.Kept.All.Select(pushed => $"{pushed.Log} {pushed.Number} {pushed.Content[0]}").Order());
     }
-
-    private sealed record Click(string Page);
 }

@@ -17,16 +17,27 @@ internal sealed class StreamCluster(
     private readonly TaskCompletionSource _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Dictionary<int, Publisher> _publishers = [];
     private StreamDriver? _driver;
-    private LoadedPipeline? _pipeline;
-    private IReadOnlyList<EventInput> _inputs = [];
+    private StreamCode? _code;
+    private List<EventInput> _inputs = [];
     private Task _left = Task.CompletedTask;
     private string? _problem;
+    private bool _isNewRun;
+    private long _ending;
 
     /// <summary>The stream as it is now.</summary>
     public StreamRecord Record => _driver?.Record ?? stream.Record;
 
     /// <summary>What keeps the stream from going on, or null.</summary>
-    public string? Problem => _problem ?? _driver?.Problem;
+    public string? Problem => _problem ?? Reports.Select(report => report.Problem).FirstOrDefault(problem => problem is not null);
+
+    /// <summary>Whether the driver waits for its assembly, a source or a sink, and ends no epoch meanwhile.</summary>
+    public bool IsStuck => _problem is not null;
+
+    /// <inheritdoc cref="StreamDriver.Reports"/>
+    public IReadOnlyList<EpochReport> Reports => _driver?.Reports ?? [];
+
+    /// <inheritdoc cref="Cluster.Streams.StreamStatus.EpochTime"/>
+    public TimeSpan EpochTime { get; private set; }
 
     public bool IsStopping => _stop.Task.IsCompleted;
 
@@ -45,13 +56,13 @@ internal sealed class StreamCluster(
         _driver = new StreamDriver(stream.Record, this, StreamRules.Standard);
         try
         {
-            _pipeline = await RepeatAsync(() => Task.FromResult(services.Load(stream.Plan)));
-            var connections = services.Connections(stream.Plan.Name);
-            _inputs = [.. _pipeline.Code.Sources.Select(source => source.Open(connections))];
+            _code = await RepeatAsync(() => Task.FromResult(services.CodeOf(stream.Plan)));
+            var connections = services.Connections(stream.Plan);
+            _inputs = await RepeatAsync(() => Task.FromResult(_code.Sources.Select(source => source.Open(connections)).ToList()));
             await _driver.RunAsync();
             if (Record.Phase != StreamPhase.Running)
             {
-                await Task.WhenAll(Record.Silos.Where(Active.Contains).Select(CloseAsync));
+                await CloseAsync();
             }
         }
         finally
@@ -60,21 +71,31 @@ internal sealed class StreamCluster(
             {
                 await publisher.DisposeAsync();
             }
-
-            _pipeline?.Dispose();
         }
     }
+
+    /// <summary>Ends the silos' shares of a stream that no longer runs.</summary>
+    public Task CloseAsync() => Task.WhenAll(Active.Select(CloseAsync));
 
     public Task<bool> SaveAsync(StreamRecord record) => storage.WriteAsync(stream with { Record = record }, stopping);
 
     public Task DeleteAsync(IReadOnlyList<string> documents) => _documents.DeleteAsync(documents);
 
-    public Task<IReadOnlyList<AssignedPart>> FindPartsAsync() => RepeatAsync(() => EventInput.FindPartsAsync(_inputs, stopping));
+    public Task<IReadOnlyList<AssignedPart>> FindPartsAsync() => RepeatAsync(async () =>
+    {
+        var parts = await EventInput.FindPartsAsync(_inputs, stopping);
+        foreach (var part in parts.Where(part => Record.Parts.ContainsKey(part.Key)))
+        {
+            await _inputs[part.Source].ForgetAsync(part.Name, Record.Parts[part.Key].Position, stopping);
+        }
+
+        return parts;
+    });
 
     public Task<long> LastPublishedAsync() => RepeatAsync(async () =>
     {
         long last = 0;
-        for (var output = 0; output < _pipeline!.Code.Outputs.Count; output++)
+        for (var output = 0; output < _code!.Outputs.Count; output++)
         {
             last = Math.Max(last, await PublisherOf(output).LastPublishedAsync(stopping));
         }
@@ -96,20 +117,20 @@ internal sealed class StreamCluster(
             results.Add(found);
         }
 
-        for (var i = 0; i < _pipeline!.Code.Outputs.Count; i++)
+        for (var i = 0; i < _code!.Outputs.Count; i++)
         {
             var output = i;
             await RepeatAsync(async () =>
             {
                 try
                 {
-                    return await PublisherOf(output).PublishAsync(epoch, results.SelectMany(result => Publisher.Read(result, output)), stopping);
+                    return await PublisherOf(output).PublishAsync(epoch, results.SelectMany(result => StoredSections.Read(result, _code.SinkSlots[output])), stopping);
                 }
                 catch
                 {
                     // The next attempt has a sink of its own: this one's connection may be broken.
                     _publishers.Remove(output, out var broken);
-                    await broken!.DisposeAsync();
+                    await (broken?.DisposeAsync() ?? default);
                     throw;
                 }
             });
@@ -123,14 +144,23 @@ internal sealed class StreamCluster(
 
     public async Task<EpochReport?> EndAsync(string silo, EpochEnd end) => (await AskAsync(silo, host => host.EndAsync(stream.Plan.Name, end)))?.Report;
 
-    public Task LeftAsync(IReadOnlyList<string> silos) => _left = WatchAsync(silos);
+    public Task LeftAsync(IReadOnlyList<string> silos)
+    {
+        _isNewRun = true;
+        return _left = WatchAsync(silos);
+    }
 
     public async Task PaceAsync()
     {
+        EpochTime = _isNewRun || _ending == 0 ? EpochTime : services.Time.GetElapsedTime(_ending);
+
+        // The first epoch of a run is short, so that results go on soon after a silo has died.
+        var pause = Task.Delay(Active.Count == 0 || (_isNewRun && Record.Failures == 0) ? Pause : Pace, services.Time, stopping);
+
         // A silo that leaves is a reason to go on at once, but not again and again while there is no other.
-        var pause = Task.Delay(Active.Count == 0 ? Pause : Pace, services.Time, stopping);
         await (Active.Count == 0 ? pause : Task.WhenAny(_stop.Task, _left, pause));
         stopping.ThrowIfCancellationRequested();
+        (_isNewRun, _ending) = (false, services.Time.GetTimestamp());
     }
 
     private async Task WatchAsync(IReadOnlyList<string> silos)
@@ -189,7 +219,7 @@ internal sealed class StreamCluster(
     {
         if (!_publishers.TryGetValue(output, out var publisher))
         {
-            _publishers.Add(output, publisher = _pipeline!.Code.Outputs[output].Open(services.Connections(stream.Plan.Name), output));
+            _publishers.Add(output, publisher = _code!.Outputs[output].Open(services.Connections(stream.Plan), output));
         }
 
         return publisher;

@@ -17,11 +17,14 @@ internal sealed class StreamGrain(StreamServices services, IClusterMembershipSer
     private StreamStorage _storage = null!;
     private StoredStream? _stream;
     private StreamCluster? _cluster;
+    private CancellationTokenSource? _aborting;
     private Task _driving = Task.CompletedTask;
 
     private string Name => this.GetPrimaryKeyString();
 
-    private StreamRecord? Record => _cluster?.Record ?? _stream?.Record;
+    private StoredStream? Current => _cluster is null ? _stream : _stream! with { Record = _cluster.Record };
+
+    private bool IsRunning => Current?.Record.Phase == StreamPhase.Running;
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
@@ -41,38 +44,68 @@ internal sealed class StreamGrain(StreamServices services, IClusterMembershipSer
 
     public void Dispose()
     {
+        _aborting?.Dispose();
         _stopping.Dispose();
         _changing.Dispose();
     }
 
-    public async Task StartAsync(StreamPlan plan, CancellationToken cancellationToken)
-    {
-        await _changing.WaitAsync(cancellationToken);
-        try
+    public Task StartAsync(StreamPlan plan, StreamPiece[] mayDrop, CancellationToken cancellationToken) => ChangeAsync(
+        async () =>
         {
-            if (_stream is not null && _stream.Plan != plan)
-            {
-                throw new ArgumentException(
-                    $"The stream {Name} exists and has another pipeline, or is of another build of the program. Choose another name, or stop and forget that stream: 'cluster streams forget {Name}'.",
-                    nameof(plan));
-            }
-
-            if (Record?.Phase == StreamPhase.Running)
+            if (IsRunning && _stream!.Plan.Pipeline == plan.Pipeline)
             {
                 return;
             }
 
             await CheckAsync(plan);
+            plan = plan with { Life = Guid.NewGuid(), Revision = Guid.NewGuid() };
+            var stream = Current ?? new StoredStream(plan, services.Time.GetUtcNow(), new StreamRecord());
+            stream = stream.Plan.Pipeline == plan.Pipeline ? stream : await UpgradeAsync(plan, mayDrop);
             await _driving;
-            var record = (Record ?? new StreamRecord()) with { Phase = StreamPhase.Running, Failures = 0, Error = null };
-            var stream = new StoredStream(plan, _stream?.StartedAt ?? services.Time.GetUtcNow(), record);
-            if (!await _storage.WriteAsync(stream, _stopping.Token))
-            {
-                DeactivateOnIdle();
-                throw new ClusterException($"The stream {Name} was changed by another call at the same time. Try again.");
-            }
+            await SaveAsync(stream with { Record = stream.Record with { Phase = StreamPhase.Running, Failures = 0, Error = null } });
+            Drive(_stream!);
+        },
+        cancellationToken);
 
-            Drive(stream);
+    public Task<StreamLocation?> LocateAsync(CancellationToken cancellationToken) => Task.FromResult(
+        Current is var (plan, _, record) ? new StreamLocation(plan, record.Run, record.Epoch, record.Watermark, IsRunning ? record.Silos : [], record.State) : null);
+
+    public Task<StreamStatus?> GetStatusAsync(CancellationToken cancellationToken)
+    {
+        if (_stream is null && _changing.CurrentCount > 0)
+        {
+            DeactivateOnIdle();
+        }
+
+        return Task.FromResult(Current is { } stream ? StreamStatuses.Of(stream, IsRunning ? _cluster : null) : null);
+    }
+
+    public async Task<bool> StopAsync(CancellationToken cancellationToken)
+    {
+        await ChangeAsync(TryStopAsync, cancellationToken);
+        return !IsRunning;
+    }
+
+    public Task ForgetAsync(CancellationToken cancellationToken) => ChangeAsync(
+        async () =>
+        {
+            if (Current?.Record is { } record && !IsRunning)
+            {
+                // The record goes first: its ETag shows that no other activation needs the documents.
+                await _driving;
+                await _storage.ClearAsync();
+                (_stream, _cluster) = (null, null);
+                await services.Documents(Name, _stopping.Token).DeleteAsync(record.Documents.Concat(record.Abandoned));
+            }
+        },
+        cancellationToken);
+
+    private async Task ChangeAsync(Func<Task> change, CancellationToken cancellationToken)
+    {
+        await _changing.WaitAsync(cancellationToken);
+        try
+        {
+            await change();
         }
         finally
         {
@@ -80,57 +113,58 @@ internal sealed class StreamGrain(StreamServices services, IClusterMembershipSer
         }
     }
 
-    public Task<StreamStatus?> GetStatusAsync(CancellationToken cancellationToken)
+    /// <summary>Stops the old build, and returns the stream as the new one goes on with it.</summary>
+    private async Task<StoredStream> UpgradeAsync(StreamPlan plan, StreamPiece[] mayDrop)
     {
-        if (_stream is null || Record is not { } record)
+        StreamServices.ThrowIfUnreadable(_stream!.Plan);
+        var change = new PlanChange(_stream.Plan, plan);
+        if (change.Dropped.Except(mayDrop).Any())
         {
-            DeactivateOnIdle();
-            return Task.FromResult<StreamStatus?>(null);
+            throw new ArgumentException(
+                $"The stream {Name} has another pipeline, and this one would drop: {string.Join("; ", change.Dropped.Select(piece => piece.Title))}. "
+                + "If that is meant, call PlanUpgradeAsync and ApplyAsync. Otherwise choose another name.");
         }
 
-        return Task.FromResult<StreamStatus?>(new StreamStatus
+        while (IsRunning)
         {
-            Name = Name,
-            State = record.Phase switch
-            {
-                StreamPhase.Running => StreamState.Running,
-                StreamPhase.Stopped => StreamState.Stopped,
-                _ => StreamState.Failed,
-            },
-            Problem = record.Error ?? _cluster?.Problem,
-            StartedAt = _stream.StartedAt,
-            Epoch = record.Epoch,
-            Events = record.Events,
-            Late = record.Late,
-            Watermark = record.Watermark > 0 ? new DateTime(record.Watermark) : null,
-            Silos = record.Phase == StreamPhase.Running ? record.Silos.Length : 0,
-            Inputs = record.Parts.Count,
-        });
-    }
-
-    public async Task<bool> StopAsync(CancellationToken cancellationToken)
-    {
-        if (Record?.Phase == StreamPhase.Running)
-        {
-            _cluster?.Stop();
-            await Task.WhenAny(_driving, Task.Delay(LongestWait, services.Time, cancellationToken));
+            await (_driving.IsCompleted ? throw Conflict() : TryStopAsync());
         }
 
-        return Record?.Phase != StreamPhase.Running;
+        if (Current!.Record.Results.Count > 0 && change.Changed.FirstOrDefault(piece => piece.Kind == PieceKind.Sink) is { } sink)
+        {
+            throw new ArgumentException($"The stream {Name} has stopped with rows of the old type for the {sink.Title}. Let a build with that type publish them first.");
+        }
+
+        var (next, record) = change.Apply(Current.Record);
+        return new StoredStream(next, _stream.StartedAt, record);
     }
 
-    public async Task ForgetAsync(CancellationToken cancellationToken)
+    /// <summary>Asks the driver to stop, and waits a moment. A driver that is stuck is ended as a crash would end it.</summary>
+    private async Task TryStopAsync()
     {
-        if (_stream is null || Record is not { } record || record.Phase == StreamPhase.Running)
+        if (!IsRunning || _cluster is not { } cluster)
         {
             return;
         }
 
-        await _driving;
-        await services.Documents(Name, _stopping.Token).DeleteAsync(record.Documents.Concat(record.Abandoned));
-        await _storage.ClearAsync();
-        (_stream, _cluster) = (null, null);
+        cluster.Stop();
+        await Task.WhenAny(_driving, Task.Delay(LongestWait, services.Time));
+        if (IsRunning && cluster is { IsStuck: true, Problem: var problem })
+        {
+            await _aborting!.CancelAsync();
+            await _driving;
+            await SaveAsync(Current! with { Record = cluster.Record with { Phase = StreamPhase.Stopped, Error = problem } });
+            await new StreamCluster(_stream!, _storage, services, membership, _stopping.Token).CloseAsync();
+            DelayDeactivation(TimeSpan.Zero);
+        }
+    }
+
+    private async Task SaveAsync(StoredStream stream) => (_stream, _cluster) = (await _storage.WriteAsync(stream, _stopping.Token) ? stream : throw Conflict(), null);
+
+    private ClusterException Conflict()
+    {
         DeactivateOnIdle();
+        return new ClusterException($"The stream {Name} was changed by another call at the same time. Try again.");
     }
 
     /// <summary>Finds out before a stream starts whether a silo can run it.</summary>
@@ -138,34 +172,46 @@ internal sealed class StreamGrain(StreamServices services, IClusterMembershipSer
     {
         try
         {
-            await Task.Run(() => services.Load(plan).Dispose());
+            var (code, connections) = (await Task.Run(() => services.Load(plan)), services.Connections(plan));
+            foreach (var source in code.Sources)
+            {
+                source.Open(connections);
+            }
+
+            foreach (var (number, output) in code.Outputs.Index())
+            {
+                await output.Open(connections, number).DisposeAsync();
+            }
         }
         catch (Exception e)
         {
             // Not hidden: the caller gets it.
-            throw new ArgumentException($"The stream cannot run on the silos: {e.Message}", nameof(plan));
+            throw new ArgumentException($"The stream cannot run on the silos: {e.Message}");
         }
     }
 
     private void Drive(StoredStream stream)
     {
-        _stream = stream;
-        _cluster = new StreamCluster(stream, _storage, services, membership, _stopping.Token);
+        // Cancelling ends what the driver before still watches.
+        _aborting?.Cancel();
+        _aborting?.Dispose();
+        _aborting = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+        _cluster = new StreamCluster(stream, _storage, services, membership, _aborting.Token);
         DelayDeactivation(Timeout.InfiniteTimeSpan);
-        _driving = DriveAsync(_cluster);
+        _driving = DriveAsync(_cluster, _aborting.Token);
     }
 
     /// <summary>Drives until the stream has ended, or another activation has it. Does not throw.</summary>
-    private async Task DriveAsync(StreamCluster cluster)
+    private async Task DriveAsync(StreamCluster cluster, CancellationToken ending)
     {
         try
         {
             // The core of streams takes no grain's scheduler.
-            await Task.Run(cluster.DriveAsync);
+            await Task.Run(cluster.DriveAsync, ending);
         }
-        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+        catch (Exception) when (ending.IsCancellationRequested)
         {
-            // This activation ends; the record says where the next one goes on.
+            // The driver was told to end; the record says where the next one goes on.
             return;
         }
         catch (Exception e)

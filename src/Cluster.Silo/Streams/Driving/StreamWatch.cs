@@ -1,13 +1,31 @@
 using Cluster.Silo.Data.Jobs;
 using Cluster.Silo.Streams.Hosting;
+using Cluster.Silo.Streams.Inputs.Pushed;
 using Cluster.Streams;
+using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Driving;
 
-/// <summary>Sees to it that every stream that runs has a driver.</summary>
-internal sealed class StreamWatch(IGrainFactory grains, IClusterMembershipService membership, StreamServices services) : DriverWatch(membership, services.Time)
+/// <summary>Sees to it that every stream that runs has a driver, and frees what this silo keeps of forgotten ones.</summary>
+internal sealed class StreamWatch(IGrainFactory grains, IClusterMembershipService membership, StreamServices services, EventKeeper keeper) : DriverWatch(membership, services.Time)
 {
-    protected override Task<IReadOnlyList<string>> ListAsync(CancellationToken cancellationToken) => grains.GetGrain<IStreamIndexGrain>(0).ListAsync(cancellationToken);
+    protected override async Task<IReadOnlyList<string>> ListAsync(CancellationToken cancellationToken)
+    {
+        var names = await grains.GetGrain<IStreamIndexGrain>(0).ListAsync(cancellationToken);
+        services.KeepOnly(names);
+        foreach (var logs in keeper.Logs().GroupBy(log => log.Split('/')[0]))
+        {
+            // The storage decides, not the grain: a stale activation would cost acknowledged events.
+            var stored = await new StreamStorage(grains.GetGrain<IStreamGrain>(logs.Key).GetGrainId(), services.Storage, services.Time, services.Logger).ReadAsync();
+            var inboxes = stored?.Plan.Of(PieceKind.Source).Select(stored.Plan.InboxOf) ?? [];
+            foreach (var log in logs.Where(log => !inboxes.Contains(PushedEvent.Parts(log).Name)))
+            {
+                keeper.Forget(log, long.MaxValue);
+            }
+        }
+
+        return names;
+    }
 
     protected override Task CallAsync(string name, CancellationToken cancellationToken) => grains.GetGrain<IStreamGrain>(name).GetStatusAsync(cancellationToken);
 

@@ -14,7 +14,6 @@ internal sealed class HostedStream : IAsyncDisposable
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
     private readonly StreamServices _services;
-    private readonly LoadedPipeline _pipeline;
     private readonly StreamMember _member;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Dictionary<string, Task> _senders = [];
@@ -26,17 +25,8 @@ internal sealed class HostedStream : IAsyncDisposable
     {
         Plan = plan;
         _services = services;
-        _pipeline = services.Load(plan);
-        try
-        {
-            _member = new StreamMember(
-                _pipeline.Code, services.Connections(plan.Name), services.Documents(plan.Name, _stopping.Token), () => services.Time.GetUtcNow().UtcTicks, StreamRules.Standard);
-        }
-        catch
-        {
-            _pipeline.Dispose();
-            throw;
-        }
+        _member = new StreamMember(
+            services.CodeOf(plan), services.Connections(plan), services.Documents(plan.Name, _stopping.Token), () => services.Time.GetUtcNow().UtcTicks, StreamRules.Standard);
 
         // Not on the host's scheduler: others call it while this silo reads.
         _reading = Task.Run(ReadAsync);
@@ -62,6 +52,7 @@ internal sealed class HostedStream : IAsyncDisposable
                 }
             }
 
+            Changed();
             return new ShareAnswer(isOpen);
         }
         catch (Exception e) when (!_stopping.IsCancellationRequested)
@@ -85,6 +76,8 @@ internal sealed class HostedStream : IAsyncDisposable
         return next;
     }
 
+    public Task<ViewRows?> ReadViewAsync(int view, long run, long epoch) => Task.Run(() => _member.ReadView(view, run, epoch));
+
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
@@ -96,38 +89,58 @@ internal sealed class HostedStream : IAsyncDisposable
 
         await Task.WhenAll([_reading, .. senders]).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         await _member.DisposeAsync();
-        _pipeline.Dispose();
     }
 
     private async Task ReadAsync()
     {
         var pause = ShortestPause;
+        var logged = new Dictionary<int, string>();
         while (!_stopping.IsCancellationRequested)
         {
-            var read = 0;
+            var changed = _changed.Task;
+            if (!_member.HasRoom)
+            {
+                await Task.WhenAny(changed, Task.Delay(LongestPause, _services.Time, _stopping.Token));
+                continue;
+            }
+
+            var most = 0;
             for (var part = 0; part < _member.PartCount; part++)
             {
                 try
                 {
-                    read += await _member.ReadAsync(part, ReadLimit, _stopping.Token);
+                    most = Math.Max(most, await _member.ReadAsync(part, ReadLimit, _stopping.Token));
                 }
                 catch (Exception e) when (!_stopping.IsCancellationRequested)
                 {
-                    // Not hidden: logged, and the stream shows it.
-                    _services.Logger.Waiting(e, Plan.Name);
+                    // The stream's status shows it for as long as it lasts; the log has it once.
+                    if (logged.GetValueOrDefault(part) != e.Message)
+                    {
+                        logged[part] = e.Message;
+                        _services.Logger.Waiting(e, Plan.Name);
+                    }
+
                     pause = LongestPause;
                 }
             }
 
-            if (read > 0)
+            // Behind a backlog, pairs wait to be folded with more.
+            if (most < ReadLimit || !_member.HasRoom)
             {
                 _member.Flush();
                 Changed();
+            }
+
+            if (most > 0)
+            {
                 pause = ShortestPause;
+
+                // A source that never waits would keep this thread from the pool for good.
+                await Task.Yield();
                 continue;
             }
 
-            await Task.Delay(pause, _services.Time, _stopping.Token);
+            await Task.WhenAny([Task.Delay(pause, _services.Time, _stopping.Token), .. _member.Arrivals()]);
             pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
         }
     }
@@ -160,6 +173,7 @@ internal sealed class HostedStream : IAsyncDisposable
                 _member.Taken(share.Run, to, next);
                 if (next.Count > 0 && messages.Any(message => next.GetValueOrDefault(message.Edge) > message.Number))
                 {
+                    Changed();
                     continue;
                 }
             }

@@ -23,6 +23,10 @@ internal interface IStreamHost : IGrainService
     [Alias("Deliver"), ResponseTimeout("00:00:10")]
     Task<Dictionary<int, long>> DeliverAsync(string stream, [Immutable] IReadOnlyList<StreamMessage> messages);
 
+    /// <summary>The silo's rows of a view at a committed epoch. Null when the silo is not in the run, or is past the epoch.</summary>
+    [Alias("ReadView"), ResponseTimeout("00:00:20")]
+    Task<ViewRows?> ReadViewAsync(string stream, int view, long run, long epoch);
+
     /// <summary>Ends the silo's share of a stream, unless it follows a later run.</summary>
     [Alias("Close"), ResponseTimeout("00:00:05")]
     Task CloseAsync(string stream, long run);

@@ -18,9 +18,14 @@ internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerF
 
     public async Task<HostAnswer> OpenAsync(StreamPlan plan, StreamShare share)
     {
-        if (_streams.GetValueOrDefault(plan.Name) is { } known && known.Plan != plan)
+        if (_streams.GetValueOrDefault(plan.Name) is { } known && known.Plan.Revision != plan.Revision)
         {
-            // The stream was forgotten, and another one has its name.
+            if (known.Plan.Life == plan.Life && known.Run > share.Run)
+            {
+                return new HostAnswer(true, new ShareAnswer(false));
+            }
+
+            // Another build takes over, or the stream was forgotten and another one has its name.
             _streams.Remove(plan.Name);
             await known.DisposeAsync();
         }
@@ -47,7 +52,10 @@ internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerF
         : Task.FromResult(new HostAnswer(true));
 
     public Task<Dictionary<int, long>> DeliverAsync(string stream, IReadOnlyList<StreamMessage> messages) =>
-        Task.FromResult(_streams.TryGetValue(stream, out var hosted) ? hosted.Receive(messages) : []);
+        _streams.TryGetValue(stream, out var hosted) ? Task.Run(() => hosted.Receive(messages)) : Task.FromResult<Dictionary<int, long>>([]);
+
+    public Task<ViewRows?> ReadViewAsync(string stream, int view, long run, long epoch) =>
+        _streams.TryGetValue(stream, out var hosted) && hosted.Run == run ? hosted.ReadViewAsync(view, run, epoch) : Task.FromResult<ViewRows?>(null);
 
     public async Task CloseAsync(string stream, long run)
     {

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Pipelines;
@@ -19,6 +21,10 @@ internal sealed class StreamServices(
     TimeProvider time,
     ILogger<StreamHost> logger)
 {
+    // A load context lives as long as its pipeline is in use, and is unloaded by its finalizer.
+    private readonly ConditionalWeakTable<StreamCode, JobAssemblyContext?> _contexts = [];
+    private readonly ConcurrentDictionary<string, (Guid Revision, StreamCode Code)> _loaded = [];
+
     public StreamHosts Hosts { get; } = hosts;
 
     public TimeProvider Time { get; } = time;
@@ -30,37 +36,56 @@ internal sealed class StreamServices(
 
     public StreamDocuments Documents(string stream, CancellationToken stopping) => new(stream, Storage, Time, Logger, stopping);
 
-    public IConnections Connections(string stream) => new StreamConnections(stream, provider);
+    public IConnections Connections(StreamPlan plan) => new StreamConnections(plan, provider);
+
+    /// <summary>A stream's pipeline. The silo keeps it, so the stream goes on after its assembly was replaced by the next build.</summary>
+    /// <inheritdoc cref="Load" path="/exception"/>
+    public StreamCode CodeOf(StreamPlan plan) =>
+        (_loaded.TryGetValue(plan.Name, out var known) && known.Revision == plan.Revision ? known : _loaded[plan.Name] = (plan.Revision, Load(plan))).Code;
+
+    /// <summary>Releases the pipelines of all other streams.</summary>
+    public void KeepOnly(IEnumerable<string> streams)
+    {
+        foreach (var name in _loaded.Keys.Except(streams))
+        {
+            _loaded.TryRemove(name, out _);
+        }
+    }
 
     /// <summary>Loads a stream's pipeline, with the assemblies that it needs from the folder that is allowed.</summary>
-    /// <exception cref="JobCodeException">One is missing, or is another build.</exception>
-    public LoadedPipeline Load(StreamPlan plan)
+    /// <exception cref="ClusterException">An assembly is missing, or is another build.</exception>
+    public StreamCode Load(StreamPlan plan)
     {
-        var pipeline = PipelinePlan.Read(plan.Pipeline);
-        var (context, assemblies) = pipeline.Assemblies.Count == 0 ? (null, []) : PipelineAssemblies.Load(pipeline, JobCode.AllowedPath(plan.Assembly ?? "", options.Value));
+        ThrowIfUnreadable(plan);
         try
         {
-            return new LoadedPipeline(StreamCode.Read(pipeline, assemblies), context);
+            var pipeline = PipelinePlan.Read(plan.Pipeline);
+            var (context, assemblies) = pipeline.Assemblies.Count == 0 ? (null, []) : PipelineAssemblies.Load(pipeline, JobCode.AllowedPath(plan.Assembly ?? "", options.Value));
+            var code = StreamCode.Read(pipeline, assemblies, plan);
+            _contexts.Add(code, context);
+            return code;
         }
-        catch
+        catch (JobCodeException e)
         {
-            context?.Unload();
-            throw;
+            // Clients do not know that type.
+            throw new ClusterException(e.Message);
         }
     }
 
-    private sealed class StreamConnections(string stream, IServiceProvider services) : IConnections
+    public static void ThrowIfUnreadable(StreamPlan plan)
     {
-        public IStreamSource<T> Open<T>(StreamSource<T> source) => StreamConnectors.Create(source, services);
-
-        public IStreamSink<T> Open<T>(StreamSink<T> sink, int output) => StreamConnectors.Create(sink, new StreamOutput(stream, output), services);
+        if (plan.Pieces.Length == 0)
+        {
+            throw new ClusterException($"The stream {plan.Name} was stored by an unreleased version, in another format. Stop it, forget it, and start it again.");
+        }
     }
-}
 
-/// <summary>A stream's pipeline on this silo. Disposing it lets its assemblies go.</summary>
-internal sealed class LoadedPipeline(StreamCode code, JobAssemblyContext? context) : IDisposable
-{
-    public StreamCode Code { get; } = code;
+    private sealed class StreamConnections(StreamPlan plan, IServiceProvider services) : IConnections
+    {
+        public IStreamSource<T> Open<T>(StreamSource<T> source) => StreamConnectors.Create(
+            source is PushedEvents<T> pushed ? new PushedEvents<T>(plan.InboxOf(plan.Of(PieceKind.Source).First(input => input.Name == pushed.Name))) : source, services);
 
-    public void Dispose() => context?.Unload();
+        public IStreamSink<T> Open<T>(StreamSink<T> sink, int output) =>
+            StreamConnectors.Create(sink, new StreamOutput(plan.Name, plan.Of(PieceKind.Sink).ElementAt(output).Slot, plan.Life), services);
+    }
 }

@@ -1,29 +1,37 @@
 using System.Globalization;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Streams.Inputs.Pushed;
 using Cluster.Streams;
+using Cluster.Streams.Pipelines;
 
 namespace Cluster.Silo.Streams.Inputs;
 
 /// <summary>Events that were pushed to the cluster under a name. What each silo took in since it started is a part.</summary>
-internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts hosts) : IStreamSource<T>, IForgettingSource
+internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts hosts, TimeProvider time) : IStreamSource<T>, IForgettingSource
 {
-    public async ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) =>
-        [.. (await AskAllAsync(hosts, host => host.FindLogsAsync(events.Name), cancellationToken)).SelectMany(logs => logs).Distinct().Order(StringComparer.Ordinal)];
+    private HashSet<string> _filled = [];
+
+    public async ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken)
+    {
+        _filled = [.. (await AskAllAsync(hosts, host => host.FindLogsAsync(events.Name), cancellationToken)).SelectMany(logs => logs)];
+
+        // Empty logs are read too: a first event that waited for its log to be found could be late.
+        return [.. _filled.Union(hosts.All.Keys.Select(silo => PushedEvent.LogOf(events.Name, silo))).Order(StringComparer.Ordinal)];
+    }
 
     public ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken) =>
-        ValueTask.FromResult<IStreamReader<T>>(new Reader(hosts, part, position is null ? 0 : long.Parse(position, CultureInfo.InvariantCulture)));
+        ValueTask.FromResult<IStreamReader<T>>(new Reader(hosts, time, part, position is null ? 0 : long.Parse(position, CultureInfo.InvariantCulture)));
 
-    public async ValueTask ForgetAsync(string part, string position, CancellationToken cancellationToken) => await AskAllAsync(
-        hosts,
-        async host =>
+    public async ValueTask ForgetAsync(string part, string position, CancellationToken cancellationToken)
+    {
+        if (_filled.Contains(part))
         {
-            await host.ForgetAsync(part, long.Parse(position, CultureInfo.InvariantCulture));
-            return true;
-        },
-        cancellationToken);
+            // A silo that misses the call lists the log again, and is told then.
+            await Task.WhenAll(hosts.All.Values.Select(host => host.ForgetAsync(part, long.Parse(position, CultureInfo.InvariantCulture))))
+                .WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
 
     /// <summary>The answers of all silos that can be reached.</summary>
     private static async Task<IReadOnlyList<TAnswer>> AskAllAsync<TAnswer>(EventHosts hosts, Func<IEventHost, Task<TAnswer>> ask, CancellationToken cancellationToken)
@@ -34,42 +42,67 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
         return [.. await Task.WhenAll(asked.Where(answer => answer.IsCompletedSuccessfully))];
     }
 
-    private sealed class Reader(EventHosts hosts, string log, long position) : IStreamReader<T>
+    /// <summary>Keeps a request open once it has read all, so that a new event arrives at once.</summary>
+    private sealed class Reader(EventHosts hosts, TimeProvider time, string log, long position) : IStreamReader<T>
     {
-        private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web) { Converters = { new JsonStringEnumConverter() }, IncludeFields = true };
+        private static readonly TimeSpan Wait = TimeSpan.FromSeconds(2);
+
+        /// <summary>The log of a dead silo grows only when a disk comes back.</summary>
+        private static readonly TimeSpan PauseWhenEnded = TimeSpan.FromSeconds(10);
+
+        private readonly JsonSerializerOptions _options = EventJson.Create();
         private long _position = position;
+        private Task<IReadOnlyList<PushedEvent>>? _next;
 
         public string Position => _position.ToString(CultureInfo.InvariantCulture);
 
+        public Task? Arrival => _next;
+
         public async ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken)
         {
-            var found = await FindAsync(limit, cancellationToken);
+            if (_next is { IsCompleted: false })
+            {
+                return false;
+            }
+
+            var found = await (_next ?? FindAsync(limit, TimeSpan.Zero, TimeSpan.Zero, cancellationToken));
             foreach (var pushed in found)
             {
                 events.Add(Read(pushed));
                 _position = pushed.Number;
             }
 
-            return found.Count == limit;
+            _next = found.Count == limit ? null : FindAsync(limit, Wait, found.Count > 0 ? TimeSpan.Zero : PauseWhenEnded, cancellationToken);
+            return _next is null;
         }
 
-        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+        public ValueTask DisposeAsync()
+        {
+            _next?.Ignore();
+            return ValueTask.CompletedTask;
+        }
 
         /// <summary>Asks the silo that took the events in, which has them all; when it is gone, the one that has the most.</summary>
-        private async Task<IReadOnlyList<PushedEvent>> FindAsync(int limit, CancellationToken cancellationToken) =>
-            hosts.All.TryGetValue(PushedEvent.Parts(log).Silo, out var owner)
-                ? await owner.ReadAsync(log, _position, limit).WaitAsync(cancellationToken)
-                : (await AskAllAsync(hosts, host => host.ReadAsync(log, _position, limit), cancellationToken)).MaxBy(events => events.Count) ?? [];
+        private async Task<IReadOnlyList<PushedEvent>> FindAsync(int limit, TimeSpan wait, TimeSpan pauseWhenEnded, CancellationToken cancellationToken)
+        {
+            if (hosts.All.TryGetValue(PushedEvent.Parts(log).Silo, out var owner))
+            {
+                return await owner.ReadAsync(log, _position, limit, wait).WaitAsync(cancellationToken);
+            }
+
+            await Task.Delay(pauseWhenEnded, time, cancellationToken);
+            return (await AskAllAsync(hosts, host => host.ReadAsync(log, _position, limit, TimeSpan.Zero), cancellationToken)).MaxBy(events => events.Count) ?? [];
+        }
 
         private T Read(PushedEvent pushed)
         {
             try
             {
-                return JsonSerializer.Deserialize<T>(pushed.Content, Options)!;
+                return JsonSerializer.Deserialize<T>(pushed.Content, _options)!;
             }
             catch (JsonException e)
             {
-                throw new ClusterException($"Event {pushed.Number:N0} that was pushed to {PushedEvent.Parts(log).Name} does not fit {TypeNames.Of(typeof(T))}: {e.Message}", e);
+                throw new ClusterException($"An event that was pushed to an earlier build does not fit {TypeNames.Of(typeof(T))}: {e.Message} Start a build whose type takes it.", e);
             }
         }
     }

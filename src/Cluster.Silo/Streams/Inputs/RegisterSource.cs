@@ -20,6 +20,8 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
 
         public string Position { get; private set; } = position ?? "";
 
+        public Task? Arrival => _next;
+
         public async ValueTask<bool> ReadAsync(ICollection<ChangedRegister<T>> events, int limit, CancellationToken cancellationToken)
         {
             for (; limit > 0; limit--)

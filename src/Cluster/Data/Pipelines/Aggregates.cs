@@ -174,7 +174,7 @@ internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggr
         HasFailed = false;
     }
 
-    /// <summary>Tells functions apart by their number in the assembly, and remembers it: to ask for it is slow.</summary>
+    /// <summary>Tells functions apart by a number that other builds give them too, since streams store it. It is remembered, as finding it is slow.</summary>
     internal static int NumberOf(List<(Delegate? Function, int Number)> known, int call, Delegate? function)
     {
         if (call == known.Count)
@@ -184,7 +184,7 @@ internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggr
 
         if (!ReferenceEquals(known[call].Function, function))
         {
-            known[call] = (function, function is null ? 0 : function.Method.MetadataToken);
+            known[call] = (function, function is null ? 0 : MethodListing.NumberOf(function.Method));
         }
 
         return known[call].Number;

@@ -51,4 +51,7 @@ internal enum WorkerFrameKind : byte
     /// The files with the rows of <see cref="WorkerRequest.StoreAs"/>, as a JSON list of paths: one, or one for each bucket. They belong to the silo, which deletes them.
     /// </summary>
     Stored,
+
+    /// <summary>The query was not run: it reads tables that may be views, whose names these are, one a line.</summary>
+    Names,
 }

@@ -38,6 +38,12 @@ internal sealed record WorkerRequest
     /// <summary>Stored rows that the query reads.</summary>
     public IReadOnlyList<RowsFile> Stored { get; init; } = [];
 
+    /// <summary>Whether a query that reads tables which are no files gets <see cref="WorkerFrameKind.Names"/> for an answer.</summary>
+    public bool ReportsNames { get; init; }
+
+    /// <summary>Views that the query reads. Their files lie in <see cref="StoredFolder"/>.</summary>
+    public IReadOnlyList<ViewFile> Views { get; init; } = [];
+
     /// <summary>Which of the stored rows are read: those with this value in <see cref="Bucket"/>; all when it is negative.</summary>
     public int OnlyBucket { get; init; } = -1;
 
@@ -88,6 +94,8 @@ internal sealed record WorkerRequest
         writer.Write(StoreBytes);
         Write(writer, [.. Stored.Select(file => file.Table)]);
         Write(writer, [.. Stored.Select(file => file.Path)]);
+        writer.Write(ReportsNames);
+        Write(writer, [.. Views.SelectMany(view => new[] { view.Name, view.Columns, view.Path })]);
         writer.Write(OnlyBucket);
         writer.Write(Folder);
         writer.Write(Parameters.Length);
@@ -118,6 +126,8 @@ internal sealed record WorkerRequest
             FewRows = reader.ReadInt64(),
             StoreBytes = reader.ReadInt64(),
             Stored = [.. ReadTexts(reader).Zip(ReadTexts(reader), (table, path) => new RowsFile(table, path))],
+            ReportsNames = reader.ReadBoolean(),
+            Views = [.. ReadTexts(reader).Chunk(3).Select(view => new ViewFile(view[0], view[1], view[2]))],
             OnlyBucket = reader.ReadInt32(),
             Folder = reader.ReadString(),
             Parameters = reader.ReadBytes(reader.ReadInt32()),
@@ -157,3 +167,6 @@ internal sealed record WorkerRequest
 /// <param name="Table">The table to which they belong. All files of a table have the same columns.</param>
 /// <param name="Path">A database of DuckDB.</param>
 internal sealed record RowsFile(string Table, string Path);
+
+/// <summary>The rows of a view in a file of JSON lines, with their columns as <c>read_json</c> takes them.</summary>
+internal sealed record ViewFile(string Name, string Columns, string Path);

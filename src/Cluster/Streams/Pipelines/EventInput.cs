@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
@@ -19,6 +20,9 @@ internal abstract class EventInput
         return parts;
     }
 
+    /// <summary>Lets the source drop the events before a committed position, if it keeps any.</summary>
+    public abstract ValueTask ForgetAsync(string part, string position, CancellationToken cancellationToken);
+
     /// <summary>A part, to be read on from where an epoch had read to.</summary>
     public abstract PartInput PartOf(AssignedPart part);
 }
@@ -27,6 +31,9 @@ internal abstract class EventInput
 internal sealed class EventInput<T>(EventNode<T> node, IStreamSource<T> source) : EventInput
 {
     public override ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) => source.FindPartsAsync(cancellationToken);
+
+    public override ValueTask ForgetAsync(string part, string position, CancellationToken cancellationToken) =>
+        (source as IForgettingSource)?.ForgetAsync(part, position, cancellationToken) ?? default;
 
     public override PartInput PartOf(AssignedPart part) => new PartInput<T>(part, node, source);
 }
@@ -51,6 +58,15 @@ internal abstract class PartInput(AssignedPart part) : IAsyncDisposable
 
     /// <summary>Whether there was nothing more to read the last time.</summary>
     public bool IsAtEnd { get; protected set; }
+
+    /// <summary>Since when the part has had unread events, by the silo's clock.</summary>
+    public long? BehindSince { get; protected set; }
+
+    /// <summary>Why the last read failed, or null.</summary>
+    public string? Problem { get; set; }
+
+    /// <inheritdoc cref="IStreamReader{T}.Arrival"/>
+    public abstract Task? Arrival { get; }
 
     public void Advance(long time, long lateness)
     {
@@ -79,6 +95,8 @@ internal sealed class PartInput<T>(AssignedPart part, EventNode<T> node, IStream
     private bool _hasMore;
     private string _position = "";
 
+    public override Task? Arrival => _reader?.Arrival;
+
     public override async ValueTask FillAsync(int limit, CancellationToken cancellationToken)
     {
         if (_isFull)
@@ -95,6 +113,8 @@ internal sealed class PartInput<T>(AssignedPart part, EventNode<T> node, IStream
         }
         catch
         {
+            // The part's unread events would be late if it counted as silent.
+            IsAtEnd = false;
             _read.Clear();
             await DisposeAsync().ConfigureAwait(false);
             throw;
@@ -109,8 +129,8 @@ internal sealed class PartInput<T>(AssignedPart part, EventNode<T> node, IStream
         }
 
         flow.Part = this;
-        var receivers = flow.ReceiversOf(node);
-        foreach (var item in _read)
+        var receivers = CollectionsMarshal.AsSpan(flow.ReceiversOf(node));
+        foreach (var item in CollectionsMarshal.AsSpan(_read))
         {
             foreach (var receiver in receivers)
             {
@@ -120,7 +140,10 @@ internal sealed class PartInput<T>(AssignedPart part, EventNode<T> node, IStream
 
         var count = _read.Count;
         flow.Part = null;
-        LastTaken = count > 0 ? now : LastTaken ?? now;
+
+        // A part that waits for its first events holds the watermark.
+        LastTaken = count > 0 ? now : LastTaken ?? (_hasMore ? null : now);
+        BehindSince = _hasMore ? BehindSince ?? now : null;
         IsAtEnd = !_hasMore;
         Position = new PartPosition(_position, Clock);
         _read.Clear();

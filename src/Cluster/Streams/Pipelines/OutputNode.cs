@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cluster.Data.Pipelines;
+using Cluster.Streams.Testing;
 
 namespace Cluster.Streams.Pipelines;
 
@@ -23,7 +24,7 @@ internal sealed class OutputsNode(NodeParts parts) : Node(parts)
     private static NotSupportedException NoDataset() => new("A stream has no result of its own.");
 }
 
-/// <summary>Results that go to a sink. Each is written behind the place that it has among the results of its operator: a later one of the same place stands for a newer value.</summary>
+/// <summary>Results that go to a sink. In a simulation each is written behind the place that it has among the results of its operator: a later one of the same place stands for a newer value.</summary>
 internal sealed class OutputNode<T, TSink>(NodeParts parts) : Node<T>(parts), IOutputNode
     where TSink : StreamSink<T>
 {
@@ -41,7 +42,11 @@ internal sealed class OutputNode<T, TSink>(NodeParts parts) : Node<T>(parts), IO
         public override void Take(T item)
         {
             _place.Length = 0;
-            flow.WritePlace(_place);
+            if (typeof(TSink) == typeof(SimulatedSink<T>))
+            {
+                flow.WritePlace(_place);
+            }
+
             to.WriteCount(_place.Length);
             to.Write(_place.Written);
             _rows.Write(to, item);
@@ -63,39 +68,6 @@ internal interface IStreamTable<T> : IStreamSink<T>
 /// <summary>Hands an output's results to its sink.</summary>
 internal abstract class Publisher : IAsyncDisposable
 {
-    /// <summary>Writes the results of an epoch, by their outputs.</summary>
-    public static byte[] Write(IReadOnlyDictionary<int, List<byte[]>> results)
-    {
-        var writer = new RowWriter();
-        foreach (var (output, parts) in results)
-        {
-            foreach (var part in parts)
-            {
-                writer.Write((byte)output);
-                writer.WriteCount(part.Length);
-                writer.Write(part);
-            }
-        }
-
-        return writer.Written.ToArray();
-    }
-
-    /// <summary>The results of one output in a document.</summary>
-    public static IEnumerable<byte[]> Read(byte[] document, int output)
-    {
-        var reader = new RowReader();
-        reader.Load(document);
-        while (!reader.IsAtEnd)
-        {
-            var isAsked = reader.ReadByte() == output;
-            var part = reader.Read(reader.ReadCount());
-            if (isAsked)
-            {
-                yield return part.ToArray();
-            }
-        }
-    }
-
     /// <summary>The epoch that the sink has from an earlier stream of the name, or 0.</summary>
     public abstract ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken);
 

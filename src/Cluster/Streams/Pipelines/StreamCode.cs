@@ -1,5 +1,6 @@
 using System.Reflection;
 using Cluster.Data.Pipelines;
+using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
@@ -14,18 +15,30 @@ internal sealed class StreamCode
     private readonly List<IGatheringNode> _gatherings = [];
     private readonly List<StreamEdge> _edges = [];
 
-    public StreamCode(Node root)
+    public StreamCode(Node root, StreamPlan? slots = null)
     {
-        Outputs = [.. root.Parts.Inputs.Cast<IOutputNode>()];
+        Outputs = [.. root.Parts.Inputs.OfType<IOutputNode>()];
+        Views = [.. root.Parts.Inputs.OfType<IViewNode>()];
         foreach (var output in root.Parts.Inputs)
         {
             TasksOf(output);
         }
+
+        StateSlots = [.. slots?.Of(PieceKind.State).Select(piece => piece.Slot) ?? Enumerable.Range(0, _gatherings.Count)];
+        SinkSlots = [.. slots?.Of(PieceKind.Sink).Select(piece => piece.Slot) ?? Enumerable.Range(0, Outputs.Count)];
     }
 
     public IReadOnlyList<IEventNode> Sources => _sources;
 
     public IReadOnlyList<IOutputNode> Outputs { get; }
+
+    public IReadOnlyList<IViewNode> Views { get; }
+
+    /// <summary>The <see cref="StreamPiece.Slot"/> of each task but the first.</summary>
+    public IReadOnlyList<int> StateSlots { get; }
+
+    /// <summary>The <see cref="StreamPiece.Slot"/> of each output.</summary>
+    public IReadOnlyList<int> SinkSlots { get; }
 
     /// <summary>How many tasks there are.</summary>
     public int Tasks => _gatherings.Count + 1;
@@ -58,11 +71,14 @@ internal sealed class StreamCode
         return plan;
     }
 
-    public static StreamCode Read(PipelinePlan plan, IReadOnlyList<Assembly> assemblies) =>
-        new(new PlanReader(assemblies, StreamNames.All, joinsEqual: true).Read(plan.Root));
+    public static StreamCode Read(PipelinePlan plan, IReadOnlyList<Assembly> assemblies, StreamPlan? slots = null) =>
+        new(new PlanReader(assemblies, StreamNames.All, joinsEqual: true).Read(plan.Root), slots);
 
     /// <summary>The operator whose items a task makes. Task 0 has none.</summary>
     public IGatheringNode NodeOf(int task) => _gatherings[task - 1];
+
+    /// <summary>The tasks whose state a view shows.</summary>
+    public IEnumerable<int> TasksOfView(int view) => _tasks[(Node)Views[view]];
 
     public bool IsIn(Node node, int task) => _tasks.TryGetValue(node, out var tasks) && tasks.Contains(task);
 

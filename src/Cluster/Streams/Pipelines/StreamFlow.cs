@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-using Cluster.Data;
 using Cluster.Data.Pipelines;
 using Cluster.Streams.Protocol;
 
@@ -8,7 +6,7 @@ namespace Cluster.Streams.Pipelines;
 /// <summary>Connects what one task of a stream does: from its sources, or the windows that have closed, to the pairs and results that it puts out. For one thread at a time.</summary>
 internal sealed class StreamFlow : Flow
 {
-    private static readonly TimeWindow[] WithoutWindow = [TimeWindow.Forever];
+    private static readonly List<TimeWindow> WithoutWindow = [TimeWindow.Forever];
     private readonly StreamCode _code;
     private readonly int _task;
     private readonly Dictionary<IEventNode, object> _receivers = new(ReferenceEqualityComparer.Instance);
@@ -16,11 +14,18 @@ internal sealed class StreamFlow : Flow
     private readonly List<EdgeOutput> _edges = [];
     private readonly List<(int Output, RowWriter Written)> _outputs = [];
 
-    public StreamFlow(StreamCode code, int task)
+    /// <summary>A flow that serves a view and nothing else: the view connects itself.</summary>
+    public StreamFlow(StreamCode code, int task, Action<StreamFlow>? connect)
     {
         _code = code;
         _task = task;
         Origin = (byte)task;
+        connect?.Invoke(this);
+    }
+
+    public StreamFlow(StreamCode code, int task)
+        : this(code, task, null)
+    {
         foreach (var edge in code.Edges.Where(edge => edge.From == task))
         {
             var output = new EdgeOutput(this, edge, code.NodeOf(edge.To));
@@ -42,6 +47,12 @@ internal sealed class StreamFlow : Flow
     /// <summary>The pairs for the tasks that come next.</summary>
     public IReadOnlyList<EdgeOutput> Edges => _edges;
 
+    /// <summary>Whether an operator or a sink takes the task's items. Views read the state when they are asked.</summary>
+    public bool IsDrained => _drainings.Count > 0;
+
+    /// <summary>The size of the results that wait for the end of the epoch.</summary>
+    public long ResultBytes => _outputs.Sum(output => (long)output.Written.Length);
+
     /// <summary>The part of a source that is being read, in task 0.</summary>
     public PartInput? Part { get; set; }
 
@@ -57,7 +68,7 @@ internal sealed class StreamFlow : Flow
     public DateTimeKind Kind { get; private set; }
 
     /// <summary>The windows of the item at work.</summary>
-    public IReadOnlyList<TimeWindow> Windows { get; set; } = WithoutWindow;
+    public List<TimeWindow> Windows { get; set; } = WithoutWindow;
 
     /// <summary>How many events came too late for all their windows since the last epoch.</summary>
     public long Late { get; set; }
@@ -103,37 +114,27 @@ internal sealed class StreamFlow : Flow
         Part?.Advance(ticks, lateness);
     }
 
-    /// <summary>Makes items of windows that have closed, and hands them on.</summary>
-    public void Drain(IReadOnlyList<ClosedWindow> closed)
+    /// <summary>Makes items of a block of pairs from the task's state, and hands them on.</summary>
+    public void Drain(byte[] pairs)
     {
-        for (var from = 0; from < closed.Count;)
+        List<Draining> drainings = [];
+        for (var pair = new PairBlockReader(pairs); pair.MoveNext();)
         {
-            var window = closed[from].Pane.Window;
-            var to = from;
-            while (to < closed.Count && closed[to].Pane.Window == window)
+            if (pair.BeginsWindow)
             {
-                to++;
+                drainings.ForEach(draining => draining.Complete());
+                Windows = [pair.Window with { Merges = false }];
+                (Time, Kind) = (pair.Window.End - 1, pair.Window.Kind);
+                drainings = _drainings.ConvertAll(drain => drain());
             }
 
-            Windows = [window with { Merges = false }];
-            (Time, Kind) = (window.End - 1, window.Kind);
-            foreach (var drain in _drainings)
+            foreach (var draining in drainings)
             {
-                var draining = drain();
-                for (var i = from; i < to; i++)
-                {
-                    foreach (var (key, value) in closed[i].Pane.Pairs)
-                    {
-                        draining.Take(key, value);
-                    }
-                }
-
-                draining.Complete();
+                draining.Take(pair.Key, pair.Value);
             }
-
-            from = to;
         }
 
+        drainings.ForEach(draining => draining.Complete());
         Windows = WithoutWindow;
     }
 
@@ -160,62 +161,5 @@ internal sealed class StreamFlow : Flow
             parts.Add(written.Written.ToArray());
             written.Length = 0;
         }
-    }
-}
-
-/// <summary>Collects pairs for the silos that have their keys. Pairs of one key and window are folded before they are sent.</summary>
-internal sealed class EdgeOutput : MapOutput
-{
-    private readonly StreamFlow _flow;
-    private readonly IGatheringNode _node;
-    private readonly RowWriter _pair = new();
-    private readonly Dictionary<byte[], long> _pairs = new(KeyComparer.Instance);
-    private readonly Dictionary<byte[], long>.AlternateLookup<ReadOnlySpan<byte>> _lookup;
-
-    public EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNode node)
-    {
-        _flow = flow;
-        _node = node;
-        Edge = edge;
-        _lookup = _pairs.GetAlternateLookup<ReadOnlySpan<byte>>();
-    }
-
-    public StreamEdge Edge { get; }
-
-    /// <summary>About how many bytes are waiting.</summary>
-    public long Bytes { get; private set; }
-
-    public override void Emit(ReadOnlySpan<byte> key, long value)
-    {
-        foreach (var window in _flow.Windows)
-        {
-            _pair.Length = 0;
-            window.Write(_pair);
-            _pair.Write(key);
-            ref var folded = ref CollectionsMarshal.GetValueRefOrAddDefault(_lookup, _pair.Written, out var isKnown);
-            folded = isKnown ? _node.Fold(key, folded, value) : value;
-            Bytes += isKnown ? 0 : _pair.Length + sizeof(long);
-        }
-    }
-
-    /// <summary>Gives the pairs for each silo, and begins anew.</summary>
-    /// <param name="owners">The silo of each key group.</param>
-    /// <param name="silos">How many silos there are.</param>
-    public IReadOnlyList<byte[]?> Take(IReadOnlyList<int> owners, int silos)
-    {
-        var writers = new RowWriter?[silos];
-        foreach (var (pair, value) in _pairs)
-        {
-            var group = KeyGroups.Of(_node, pair.AsSpan(TimeWindow.Bytes));
-            var to = writers[owners[group]] ??= new RowWriter();
-            to.Write((byte)group);
-            to.WriteCount(pair.Length);
-            to.Write(pair);
-            to.WriteWord((ulong)value, sizeof(long));
-        }
-
-        _pairs.Clear();
-        Bytes = 0;
-        return [.. writers.Select(writer => writer?.Written.ToArray())];
     }
 }

@@ -21,11 +21,16 @@ internal interface IEventNode
     ClusterStreams? Owner { get; }
 
     EventInput Open(IConnections connections);
+
+    /// <exception cref="JsonException">The text is no event of this source's type.</exception>
+    void Check(byte[] json);
 }
 
 /// <inheritdoc cref="IEventNode"/>
 internal abstract class EventNode<T>(NodeParts parts) : Node<T>(parts), IEventNode
 {
+    private JsonSerializerOptions? _strict;
+
     public ClusterStreams? Owner { get; set; }
 
     public static EventNode<T> Of(StreamSource<T> source) => (EventNode<T>)Activator.CreateInstance(
@@ -34,6 +39,8 @@ internal abstract class EventNode<T>(NodeParts parts) : Node<T>(parts), IEventNo
     public override void Connect(Flow flow, Receiver<T> next) => ((StreamFlow)flow).Read(this, next);
 
     public abstract EventInput Open(IConnections connections);
+
+    public void Check(byte[] json) => _ = JsonSerializer.Deserialize<T>(json, _strict ??= EventJson.CreateStrict()) ?? throw new JsonException("It is null.");
 }
 
 /// <summary>Events of a source whose description is in the settings.</summary>
@@ -47,7 +54,10 @@ internal sealed class EventNode<T, TSource>(NodeParts parts) : EventNode<T>(part
 internal interface ITimeNode;
 
 /// <summary>Gives events their windows.</summary>
-internal interface IWindowNode;
+internal interface IWindowNode
+{
+    WindowSettings Settings { get; }
+}
 
 /// <summary>What follows from a pipeline's operators alone.</summary>
 internal static class EventTime
@@ -125,8 +135,10 @@ internal sealed record WindowSettings(long Size, long Step, bool IsLate = false)
 /// <summary>Says which windows items belong to, for the operators that gather them.</summary>
 internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNode
 {
+    public WindowSettings Settings => WindowSettings.Read(Parts.Settings);
+
     public override void Connect(Flow flow, Receiver<T> next) =>
-        flow.Connect(Input<T>(), new Windowing((StreamFlow)flow, WindowSettings.Read(Parts.Settings), next));
+        flow.Connect(Input<T>(), new Windowing((StreamFlow)flow, Settings, next));
 
     private sealed class Windowing(StreamFlow flow, WindowSettings settings, Receiver<T> next) : Receiver<T>
     {
@@ -198,6 +210,8 @@ internal static class StreamNames
             ["window"] = typeof(WindowNode<>),
             ["windowGroup"] = typeof(WindowGroupNode<,,>),
             ["words"] = typeof(WordsNode),
+            ["keptRows"] = typeof(KeptRowsNode<>),
+            ["view"] = typeof(ViewNode<>),
             ["output"] = typeof(OutputNode<,>),
             ["outputs"] = typeof(OutputsNode),
         },

@@ -1,362 +1,54 @@
 using Cluster.Data.Pipelines;
+using Cluster.Streams.Pipelines;
 
 namespace Cluster.Streams.Protocol;
 
 /// <summary>
-/// What one operator knows of the keys that a silo has: for each key its windows, and for each of these the folded pairs. Until an epoch is committed, the old values of what
-/// it changed are kept, so that it can be undone in place.
+/// The folded pairs of one operator, for the keys that a silo owns. It can undo the open epoch and the last sealed one. That is enough, because the driver ends an epoch only after
+/// it has committed the one before.
 /// </summary>
-internal sealed class KeyedState
+/// <param name="epoch">The committed epoch that the state begins with.</param>
+internal abstract class KeyedState(long epoch)
 {
-    private readonly IGatheringNode _node;
-    private readonly Dictionary<byte[], KeyedPanes> _keys = new(KeyComparer.Instance);
-    private readonly Dictionary<byte[], KeyedPanes>.AlternateLookup<ReadOnlySpan<byte>> _lookup;
+    private long _oldest = epoch;
 
-    // The keys by the ends of their windows. A window may have been undone or have grown since: whoever closes windows looks at the key itself.
-    private readonly SortedDictionary<long, List<byte[]>> _ends = [];
-    private readonly List<(long Epoch, Dictionary<byte[], KeyedPanes?> Old)> _sealed = [];
-    private Dictionary<byte[], KeyedPanes?> _old = new(KeyComparer.Instance);
-    private long _layer = 1;
+    /// <summary>How many entries there are.</summary>
+    public abstract long Count { get; }
 
-    /// <param name="node">The operator.</param>
-    /// <param name="epoch">The committed epoch that the state is to begin with.</param>
-    public KeyedState(IGatheringNode node, long epoch)
+    /// <summary>The last sealed epoch.</summary>
+    protected long Sealed { get; private set; } = epoch;
+
+    public static KeyedState Of(IGatheringNode node, long epoch) =>
+        ((Node)node).Parts.Inputs[0] is IWindowNode { Settings: { IsSession: true, IsLate: false } } ? new SessionState(node, epoch) : new WindowState(node, epoch);
+
+    public bool CanGoBackTo(long epoch) => epoch == Sealed || epoch == _oldest;
+
+    /// <summary>Folds a block of pairs into their windows.</summary>
+    public abstract void Add(byte[] pairs);
+
+    /// <summary>Removes the windows that end at the watermark or before.</summary>
+    /// <param name="watermark">The watermark.</param>
+    /// <param name="results">Receives their pairs in the order of time and keys, and those of the running groups that have changed. Null when no operator follows.</param>
+    public abstract void Close(long watermark, PairBlockWriter? results);
+
+    /// <summary>Ends an epoch. Returns what it has changed, or the whole state.</summary>
+    public byte[] Seal(long epoch, bool isWhole)
     {
-        _node = node;
-        Committed = epoch;
-        _lookup = _keys.GetAlternateLookup<ReadOnlySpan<byte>>();
+        (_oldest, Sealed) = (Sealed, epoch);
+        return SealChanges(isWhole);
     }
 
-    public int Count => _keys.Count;
+    /// <summary>Loads some key groups of what <see cref="Seal"/> returned, without the windows that had closed by a watermark.</summary>
+    public abstract void Load(byte[] stored, Func<int, bool> isOwn, long watermark);
 
-    /// <summary>The last epoch that is known to be committed: what came after it can be undone.</summary>
-    public long Committed { get; private set; }
-
-    public bool CanGoBackTo(long epoch) => epoch == Committed || (epoch > Committed && _sealed.Exists(layer => layer.Epoch == epoch));
-
-    /// <summary>Folds a pair into its window.</summary>
-    /// <param name="group">The group of its key.</param>
-    /// <param name="pair">The window and the key.</param>
-    /// <param name="value">The value.</param>
-    public void Add(int group, ReadOnlySpan<byte> pair, long value)
-    {
-        var window = TimeWindow.Read(pair);
-        var key = pair[TimeWindow.Bytes..];
-        var name = key[..(_node.IsWhole ? 0 : _node.PlaceLength(key))];
-        if (!_lookup.TryGetValue(name, out var owned, out var panes))
-        {
-            owned = name.ToArray();
-            panes = new KeyedPanes(group) { Layer = _layer };
-            _keys.Add(owned, panes);
-            _old.TryAdd(owned, null);
-        }
-
-        Touch(owned, panes);
-        if (panes.Fold(_node, window, key, value) is { } end)
-        {
-            NoteEnd(end, owned);
-        }
-    }
-
-    /// <summary>
-    /// Takes out the windows that have closed, and looks at those without an end that have changed in this epoch. They come in the order of time, and those of one time in the order
-    /// of their keys.
-    /// </summary>
-    public IReadOnlyList<ClosedWindow> Close(long watermark)
-    {
-        var closed = new List<ClosedWindow>();
-        foreach (var name in _old.Keys)
-        {
-            if (_keys.TryGetValue(name, out var panes) && panes.Find(TimeWindow.Forever) is { } pane)
-            {
-                closed.Add(new ClosedWindow(name, pane));
-            }
-        }
-
-        while (_ends.Count > 0 && _ends.First() is var (end, names) && end <= watermark)
-        {
-            _ends.Remove(end);
-            foreach (var name in names)
-            {
-                if (_keys.TryGetValue(name, out var panes) && panes.HasEnded(watermark))
-                {
-                    Touch(name, panes);
-                    closed.AddRange(panes.TakeEnded(watermark).Select(pane => new ClosedWindow(name, pane)));
-                    if (panes.IsEmpty)
-                    {
-                        _keys.Remove(name);
-                    }
-                }
-            }
-        }
-
-        closed.Sort();
-        return closed;
-    }
-
-    /// <summary>Ends an epoch. Writes what it has changed, or all there is.</summary>
-    public void Seal(long epoch, RowWriter to, bool isWhole)
-    {
-        if (isWhole)
-        {
-            foreach (var (name, panes) in _keys)
-            {
-                Write(to, name, panes);
-            }
-        }
-        else
-        {
-            foreach (var (name, old) in _old)
-            {
-                // A key that is gone is written without windows, and with its group: only who has the group takes it out. One that came and went within the epoch was never written.
-                if ((_keys.GetValueOrDefault(name) ?? (old is null ? null : new KeyedPanes(old.Group))) is { } panes)
-                {
-                    Write(to, name, panes);
-                }
-            }
-        }
-
-        _sealed.Add((epoch, _old));
-        _old = new Dictionary<byte[], KeyedPanes?>(KeyComparer.Instance);
-        _layer++;
-    }
-
-    /// <summary>Takes in what <see cref="Seal"/> wrote, as far as it is of the groups that this silo has.</summary>
-    public void Load(RowReader from, Func<int, bool> isOwn)
-    {
-        while (!from.IsAtEnd)
-        {
-            var name = from.Read(from.ReadCount()).ToArray();
-            var panes = KeyedPanes.Read(from);
-            if (isOwn(panes.Group))
-            {
-                Put(name, panes.IsEmpty ? null : panes);
-            }
-        }
-    }
-
-    /// <summary>Forgets how to undo the epochs up to one that is committed.</summary>
-    public void Commit(long epoch)
-    {
-        _sealed.RemoveAll(layer => layer.Epoch <= epoch);
-        Committed = Math.Max(Committed, epoch);
-    }
-
-    /// <summary>Undoes all that came after an epoch, and drops the groups that this silo has no more.</summary>
+    /// <summary>Undoes all that came after an epoch, and drops the key groups that the silo no longer owns.</summary>
     public void GoBackTo(long epoch, Func<int, bool> isOwn)
     {
-        Undo(_old);
-        _old = new Dictionary<byte[], KeyedPanes?>(KeyComparer.Instance);
-        _layer++;
-        for (var i = _sealed.Count - 1; i >= 0 && _sealed[i].Epoch > epoch; i--)
-        {
-            Undo(_sealed[i].Old);
-        }
-
-        _sealed.Clear();
-        Committed = epoch;
-        foreach (var name in _keys.Where(key => !isOwn(key.Value.Group)).Select(key => key.Key).ToList())
-        {
-            _keys.Remove(name);
-        }
+        Undo(epoch, isOwn);
+        _oldest = Sealed = epoch;
     }
 
-    private static void Write(RowWriter to, byte[] name, KeyedPanes panes)
-    {
-        to.WriteCount(name.Length);
-        to.Write(name);
-        panes.Write(to);
-    }
+    protected abstract byte[] SealChanges(bool isWhole);
 
-    private void Undo(Dictionary<byte[], KeyedPanes?> old)
-    {
-        foreach (var (name, panes) in old)
-        {
-            Put(name, panes);
-        }
-    }
-
-    private void Put(byte[] name, KeyedPanes? panes)
-    {
-        if (panes is null)
-        {
-            _keys.Remove(name);
-            return;
-        }
-
-        _keys[name] = panes;
-        foreach (var end in panes.Ends)
-        {
-            NoteEnd(end, name);
-        }
-    }
-
-    private void Touch(byte[] name, KeyedPanes panes)
-    {
-        if (panes.Layer != _layer)
-        {
-            _old.TryAdd(name, panes.Copy());
-            panes.Layer = _layer;
-        }
-    }
-
-    private void NoteEnd(long end, byte[] name)
-    {
-        if (end == long.MaxValue)
-        {
-            return;
-        }
-
-        if (!_ends.TryGetValue(end, out var names))
-        {
-            _ends.Add(end, names = []);
-        }
-
-        names.Add(name);
-    }
-}
-
-/// <summary>A window of a key that has closed.</summary>
-internal sealed record ClosedWindow(byte[] Name, Pane Pane) : IComparable<ClosedWindow>
-{
-    public int CompareTo(ClosedWindow? other)
-    {
-        var byTime = (Pane.Window.End, Pane.Window.Start).CompareTo((other!.Pane.Window.End, other.Pane.Window.Start));
-        return byTime != 0 ? byTime : Name.AsSpan().SequenceCompareTo(other.Name);
-    }
-}
-
-/// <summary>The windows of one key.</summary>
-internal sealed class KeyedPanes(int group)
-{
-    private List<Pane> _panes = [];
-
-    public int Group { get; } = group;
-
-    /// <summary>The epoch, as the state counts them, in which this was changed last.</summary>
-    public long Layer { get; set; }
-
-    public bool IsEmpty => _panes.Count == 0;
-
-    public IEnumerable<long> Ends => _panes.Select(pane => pane.Window.End);
-
-    public static KeyedPanes Read(RowReader from)
-    {
-        var panes = new KeyedPanes(from.ReadByte());
-        for (var left = from.ReadCount(); left > 0; left--)
-        {
-            panes._panes.Add(Pane.Read(from));
-        }
-
-        return panes;
-    }
-
-    public void Write(RowWriter to)
-    {
-        to.Write((byte)Group);
-        to.WriteCount(_panes.Count);
-        foreach (var pane in _panes)
-        {
-            pane.Write(to);
-        }
-    }
-
-    public KeyedPanes Copy() => new(Group) { _panes = _panes.ConvertAll(pane => pane.Copy()), Layer = Layer };
-
-    public Pane? Find(TimeWindow window) => _panes.Find(pane => pane.Window == window);
-
-    public bool HasEnded(long watermark) => _panes.Exists(pane => pane.Window.End <= watermark);
-
-    public List<Pane> TakeEnded(long watermark)
-    {
-        var ended = _panes.FindAll(pane => pane.Window.End <= watermark);
-        _panes.RemoveAll(pane => pane.Window.End <= watermark);
-        return ended;
-    }
-
-    /// <summary>Folds a pair into its window. Gives the window's end when the window is new or has grown.</summary>
-    public long? Fold(IGatheringNode node, TimeWindow window, ReadOnlySpan<byte> key, long value)
-    {
-        if (Find(window) is { } found)
-        {
-            found.Fold(node, key, value);
-            return null;
-        }
-
-        var pane = new Pane(window);
-        var merged = window.Merges ? _panes.FindAll(other => other.Window.Merges && other.Window.Overlaps(window)) : [];
-        foreach (var other in merged)
-        {
-            pane.Merge(node, other);
-            _panes.Remove(other);
-        }
-
-        pane.Fold(node, key, value);
-        _panes.Add(pane);
-        return merged.Exists(other => other.Window.End == pane.Window.End) ? null : pane.Window.End;
-    }
-}
-
-/// <summary>The folded pairs of one key in one window, in the order of their bytes.</summary>
-internal sealed class Pane(TimeWindow window)
-{
-    private List<KeyValuePair<byte[], long>> _pairs = [];
-
-    public TimeWindow Window { get; private set; } = window;
-
-    public IReadOnlyList<KeyValuePair<byte[], long>> Pairs => _pairs;
-
-    public static Pane Read(RowReader from)
-    {
-        var pane = new Pane(TimeWindow.Read(from.Read(TimeWindow.Bytes)));
-        for (var left = from.ReadCount(); left > 0; left--)
-        {
-            var key = from.Read(from.ReadCount()).ToArray();
-            pane._pairs.Add(new(key, (long)from.ReadWord(sizeof(long))));
-        }
-
-        return pane;
-    }
-
-    public void Write(RowWriter to)
-    {
-        Window.Write(to);
-        to.WriteCount(_pairs.Count);
-        foreach (var (key, value) in _pairs)
-        {
-            to.WriteCount(key.Length);
-            to.Write(key);
-            to.WriteWord((ulong)value, sizeof(long));
-        }
-    }
-
-    public Pane Copy() => new(Window) { _pairs = [.. _pairs] };
-
-    public void Merge(IGatheringNode node, Pane other)
-    {
-        Window = Window.With(other.Window);
-        foreach (var (key, value) in other._pairs)
-        {
-            Fold(node, key, value);
-        }
-    }
-
-    public void Fold(IGatheringNode node, ReadOnlySpan<byte> key, long value)
-    {
-        var (from, to) = (0, _pairs.Count);
-        while (from < to)
-        {
-            var middle = (from + to) / 2;
-            var order = _pairs[middle].Key.AsSpan().SequenceCompareTo(key);
-            if (order == 0)
-            {
-                _pairs[middle] = new(_pairs[middle].Key, node.Fold(key, _pairs[middle].Value, value));
-                return;
-            }
-
-            (from, to) = order < 0 ? (middle + 1, to) : (from, middle);
-        }
-
-        _pairs.Insert(from, new(key.ToArray(), value));
-    }
+    protected abstract void Undo(long epoch, Func<int, bool> isOwn);
 }

@@ -62,8 +62,8 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     /// <summary>The stream as it is now. Epochs in which nothing happened are not stored.</summary>
     public StreamRecord Record { get; private set; } = record;
 
-    /// <summary>What keeps a silo from reading on, or null.</summary>
-    public string? Problem { get; private set; }
+    /// <summary>What the silos reported of the last epoch.</summary>
+    public IReadOnlyList<EpochReport> Reports { get; private set; } = [];
 
     /// <summary>Drives until the stream has stopped or failed, or another driver has taken over.</summary>
     public async Task RunAsync()
@@ -154,7 +154,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         }
 
         var reports = (await Task.WhenAll(answers).ConfigureAwait(false)).OfType<EpochReport>().ToList();
-        Problem = reports.Select(report => report.Problem).FirstOrDefault(problem => problem is not null);
+        Reports = reports;
         var next = Record.With(epoch, watermark, _owners, reports);
         next = ++_epochs == EpochsOfSuccess ? next with { Failures = 0, Error = null } : next;
         _watermark = SiloClock.Next(watermark, [.. reports.Select(report => report.Clock)]);
@@ -163,7 +163,8 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             await silos.PublishAsync(epoch, next.Results).ConfigureAwait(false);
         }
 
-        if (reports.TrueForAll(report => report.IsEmpty) && !isStopping)
+        // The first empty epoch is stored to say that the results before it are published.
+        if (reports.TrueForAll(report => report.IsEmpty) && _saved.Results.Count == 0 && !isStopping)
         {
             Record = next;
             return Next.Epoch;
@@ -179,7 +180,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             return Next.Epoch;
         }
 
-        await SaveAsync(Record with { Phase = StreamPhase.Stopped }).ConfigureAwait(false);
+        await SaveAsync(Record with { Phase = StreamPhase.Stopped, Results = [] }).ConfigureAwait(false);
         return Next.End;
     }
 
@@ -188,7 +189,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     {
         var failures = Record.Failures + 1;
         var isOver = failures >= MostFailures;
-        var next = Record with { Failures = failures, Error = error, Phase = isOver ? StreamPhase.Failed : StreamPhase.Running };
+        var next = Record with { Failures = failures, Error = error, Results = [], Phase = isOver ? StreamPhase.Failed : StreamPhase.Running };
         if (!await SaveAsync(next).ConfigureAwait(false) || isOver)
         {
             return Next.End;

@@ -1,4 +1,3 @@
-using Cluster.Data.Pipelines;
 using Cluster.Streams.Pipelines;
 
 namespace Cluster.Streams.Protocol;
@@ -18,6 +17,7 @@ internal interface IStreamDocuments
 internal sealed class StreamMember(StreamCode code, IConnections connections, IStreamDocuments documents, Func<long> clock, StreamRules rules) : IAsyncDisposable
 {
     private readonly Lock _gate = new();
+    private readonly Lock _turnstile = new();
     private readonly IReadOnlyList<EventInput> _inputs = [.. code.Sources.Select(source => source.Open(connections))];
     private Attempt? _attempt;
 
@@ -26,7 +26,7 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
     {
         get
         {
-            lock (_gate)
+            using (Enter())
             {
                 return _attempt is { Worker: not null } attempt ? attempt.Share : null;
             }
@@ -38,11 +38,50 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
     {
         get
         {
-            lock (_gate)
+            using (Enter())
             {
                 return _attempt?.Parts.Count ?? 0;
             }
         }
+    }
+
+    /// <summary>Whether the silo may read: it is in a run, and the others take its pairs.</summary>
+    public bool HasRoom
+    {
+        get
+        {
+            using (Enter())
+            {
+                return _attempt is { Worker.HasRoom: true, Error: null };
+            }
+        }
+    }
+
+    /// <summary>Tasks that complete when a part has new events, of the parts that can tell.</summary>
+    public IReadOnlyList<Task> Arrivals()
+    {
+        using (Enter())
+        {
+            return [.. _attempt?.Parts.Select(part => part.Arrival).OfType<Task>() ?? []];
+        }
+    }
+
+    /// <summary>The silo's rows of a view at a committed epoch. Null when the silo is not in the run, or is past the epoch.</summary>
+    public ViewRows? ReadView(int view, long run, long epoch)
+    {
+        List<(int, byte[])> pairs = [];
+        var at = code.Views[view].Settings.IsLatest || !rules.ViewsCommitted ? (long?)null : epoch;
+        using (Enter())
+        {
+            if (_attempt is not { Worker: { } worker, Error: null } attempt || attempt.Share.Run != run || (at is not null && !worker.States.All(state => state.CanGoBackTo(epoch))))
+            {
+                return null;
+            }
+
+            pairs.AddRange(code.TasksOfView(view).Select(task => (task, ((WindowState)worker.States[task - 1]).Snapshot(at))));
+        }
+
+        return code.Views[view].Read(code, pairs);
     }
 
     /// <summary>The parts of all sources.</summary>
@@ -53,7 +92,7 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
     {
         Attempt? before;
         Attempt attempt;
-        lock (_gate)
+        using (Enter())
         {
             if (_attempt is { } current && share.Run <= current.Share.Run)
             {
@@ -61,7 +100,7 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
             }
 
             before = _attempt;
-            _attempt = attempt = new Attempt(share, [.. share.Parts.Select(PartOf)]);
+            _attempt = attempt = new Attempt(share, [.. share.Parts.Select(PartOf)], new ReadingMeter(clock));
         }
 
         return OpenAsync(attempt, before);
@@ -73,7 +112,7 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         Attempt attempt;
         TaskCompletionSource<EpochReport?> report;
         Dictionary<string, PartPosition> positions;
-        lock (_gate)
+        using (Enter())
         {
             if (_attempt is not { Worker: { } worker } current || (current.Share.Run != end.Run && rules.ChecksRuns))
             {
@@ -90,6 +129,8 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
             attempt.Report = report = new TaskCompletionSource<EpochReport?>();
             attempt.Ended = new TaskCompletionSource<SealedEpoch?>();
             positions = attempt.TakePositions();
+            attempt.Problem = attempt.Parts.Select(part => part.Problem).FirstOrDefault(problem => problem is not null);
+            attempt.Meter.EndEpoch(attempt.Parts.Min(part => part.BehindSince));
             Try(attempt, () =>
             {
                 worker.Commit(end.Epoch - 1);
@@ -112,7 +153,7 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
     {
         PartInput part;
         Attempt attempt;
-        lock (_gate)
+        using (Enter())
         {
             if (_attempt is not { Worker.HasRoom: true, Error: null } current || index >= current.Parts.Count)
             {
@@ -128,12 +169,12 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         try
         {
             await part.FillAsync(limit, cancellationToken).ConfigureAwait(false);
-            attempt.Problem = null;
+            part.Problem = null;
             Work(attempt, worker => taken = worker.Take(part, clock()));
         }
         catch (Exception e)
         {
-            attempt.Problem = e.Message;
+            part.Problem = e.Message;
             throw;
         }
         finally
@@ -154,7 +195,7 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
     /// <summary>The messages for a silo of the run that it has not taken.</summary>
     public IReadOnlyList<StreamMessage> MessagesTo(int silo, int limit)
     {
-        lock (_gate)
+        using (Enter())
         {
             return _attempt is { Worker: { } worker } attempt && silo < attempt.Share.Silos.Length ? worker.MessagesTo(silo, limit) : [];
         }
@@ -189,7 +230,7 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
     public async ValueTask DisposeAsync()
     {
         Attempt? last;
-        lock (_gate)
+        using (Enter())
         {
             (last, _attempt) = (_attempt, null);
         }
@@ -204,10 +245,10 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         {
             await CloseAsync(before).ConfigureAwait(false);
             var states = await RestoreAsync(attempt.Share, before).ConfigureAwait(false);
-            lock (_gate)
+            using (Enter())
             {
                 isOpen = _attempt == attempt;
-                attempt.Worker = isOpen ? new StreamWorker(code, attempt.Share, states, rules) : null;
+                attempt.Worker = isOpen ? new StreamWorker(code, attempt.Share, states, rules, clock) : null;
             }
 
             return isOpen;
@@ -228,30 +269,30 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         bool IsOwn(int group) => share.Owners[group] == share.Index;
         bool IsKept(int group) => IsOwn(group) && before!.Share.Owners[group] == before.Share.Index;
 
-        var kept = before is { Worker: { } worker, Error: null } && worker.States.All(state => state.CanGoBackTo(share.Epoch)) ? worker.States : null;
+        // After a run without this silo, an epoch of the same number may be another one.
+        var kept = before is { Worker: { } worker, Error: null } && before.Share.Run == share.Run - 1 && worker.States.All(state => state.CanGoBackTo(share.Epoch)) ? worker.States : null;
         foreach (var state in kept ?? [])
         {
             state.GoBackTo(share.Epoch, IsKept);
         }
 
-        var states = kept ?? [.. Enumerable.Range(1, code.Tasks - 1).Select(task => new KeyedState(code.NodeOf(task), share.Epoch))];
+        var states = kept ?? [.. Enumerable.Range(1, code.Tasks - 1).Select(task => KeyedState.Of(code.NodeOf(task), share.Epoch))];
         foreach (var stored in share.State)
         {
             var lacking = stored.Groups.Where(group => IsOwn(group) && (kept is null || !IsKept(group))).ToHashSet();
-            foreach (var name in lacking.Count > 0 ? stored.Documents : [])
-            {
-                var document = new RowReader();
-                document.Load(await documents.ReadAsync(name).ConfigureAwait(false));
-                foreach (var state in states)
-                {
-                    var part = new RowReader();
-                    part.Load(document.Read(document.ReadCount()));
-                    state.Load(part, lacking.Contains);
-                }
-            }
+            await StoredSections.LoadAsync(documents, stored, code.StateSlots.Zip(states), lacking, share.Watermark).ConfigureAwait(false);
         }
 
         return states;
+    }
+
+    /// <summary>Takes the gate in turn. Without the turnstile, the reading loop would take it again before a caller that waits has woken up.</summary>
+    private Lock.Scope Enter()
+    {
+        lock (_turnstile)
+        {
+            return _gate.EnterScope();
+        }
     }
 
     private PartInput PartOf(AssignedPart part) => _inputs[part.Source].PartOf(part);
@@ -264,7 +305,7 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
             Signal(attempt);
             if (await attempt.Ended.Task.ConfigureAwait(false) is { } ended)
             {
-                made = await StoreAsync(ended, end).ConfigureAwait(false) with { Problem = attempt.Problem };
+                made = await StoreAsync(ended, end).ConfigureAwait(false) with { Problem = attempt.Problem, Reading = attempt.Meter.Last };
             }
         }
         catch (Exception e) when (e is not OperationCanceledException)
@@ -284,21 +325,15 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         string? results = null;
         if (ended.States.Any(part => part.Length > 0))
         {
-            var writer = new RowWriter();
-            foreach (var part in ended.States)
-            {
-                writer.WriteCount(part.Length);
-                writer.Write(part);
-            }
-
             state = $"{end.Document}{StreamRecord.StateEnding}";
-            await documents.WriteAsync(state, writer.Written.ToArray()).ConfigureAwait(false);
+            await documents.WriteAsync(state, StoredSections.Write(code.StateSlots.Zip(ended.States))).ConfigureAwait(false);
         }
 
         if (ended.Results.Count > 0)
         {
             results = $"{end.Document}{StreamRecord.ResultsEnding}";
-            await documents.WriteAsync(results, Publisher.Write(ended.Results)).ConfigureAwait(false);
+            var sections = ended.Results.SelectMany(output => output.Value, (output, bytes) => (code.SinkSlots[output.Key], bytes));
+            await documents.WriteAsync(results, StoredSections.Write(sections)).ConfigureAwait(false);
         }
 
         return new EpochReport
@@ -312,12 +347,13 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
             Clock = ended.Clock,
             Events = ended.Events,
             Late = ended.Late,
+            Stages = ended.Stages,
         };
     }
 
     private void Work(Attempt? attempt, Action<StreamWorker> act)
     {
-        lock (_gate)
+        using (Enter())
         {
             if (attempt is not { Worker: { } worker, Error: null } || attempt != _attempt)
             {
@@ -325,6 +361,7 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
             }
 
             Try(attempt, () => act(worker));
+            attempt.Meter.Note(isBlocked: !worker.HasRoom);
         }
 
         Signal(attempt);
@@ -354,7 +391,7 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
     private void Signal(Attempt attempt)
     {
         SealedEpoch? ended;
-        lock (_gate)
+        using (Enter())
         {
             ended = attempt.Worker?.Sealed(attempt.Ending);
         }
@@ -381,13 +418,15 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
     }
 
     /// <summary>The silo's part in one run.</summary>
-    private sealed class Attempt(StreamShare share, List<PartInput> parts) : IAsyncDisposable
+    private sealed class Attempt(StreamShare share, List<PartInput> parts, ReadingMeter meter) : IAsyncDisposable
     {
         private readonly Dictionary<string, PartPosition> _reported = share.Parts.Where(part => part.Position is not null).ToDictionary(part => part.Key, part => part.Position!);
 
         public StreamShare Share { get; } = share;
 
         public List<PartInput> Parts { get; } = parts;
+
+        public ReadingMeter Meter { get; } = meter;
 
         public StreamWorker? Worker { get; set; }
 

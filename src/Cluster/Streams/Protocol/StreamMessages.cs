@@ -2,13 +2,6 @@ using System.Globalization;
 
 namespace Cluster.Streams.Protocol;
 
-/// <summary>What a stream runs.</summary>
-/// <param name="Name">The stream's name.</param>
-/// <param name="Pipeline">The pipeline.</param>
-/// <param name="Assembly">The file of the first assembly that it needs, or null.</param>
-[GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamPlan")]
-internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1)] string Pipeline, [property: Id(2)] string? Assembly);
-
 /// <summary>How far a part of a source has been read.</summary>
 /// <param name="Position">The reader's position.</param>
 /// <param name="Clock">The latest time of its events less the lateness, in ticks; null when there was none with a time.</param>
@@ -139,6 +132,13 @@ internal sealed record EpochReport
     [Id(10)]
     public string? Problem { get; init; }
 
+    [Id(11)]
+    public ReadingReport Reading { get; init; }
+
+    /// <summary>One for each task.</summary>
+    [Id(12)]
+    public StageReport[] Stages { get; init; } = [];
+
     /// <summary>Whether nothing has happened that must be stored.</summary>
     public bool IsEmpty => State is null && Results is null && !IsWhole && Parts.Count == 0;
 }
@@ -160,3 +160,37 @@ internal sealed record StreamMessage(
     [property: Id(4)] long Epoch,
     [property: Id(5)] byte[]? Pairs,
     [property: Id(6)] long Watermark);
+
+/// <summary>Where a stream's state is at its last committed epoch.</summary>
+/// <param name="Plan">What the stream runs.</param>
+/// <param name="Run">The run.</param>
+/// <param name="Epoch">The epoch.</param>
+/// <param name="Watermark">The watermark that it ended with.</param>
+/// <param name="Silos">The silos that have the state in memory; none when the stream does not run.</param>
+/// <param name="State">The state in the shared storage.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamLocation")]
+internal sealed record StreamLocation(
+    [property: Id(0)] StreamPlan Plan,
+    [property: Id(1)] long Run,
+    [property: Id(2)] long Epoch,
+    [property: Id(3)] long Watermark,
+    [property: Id(4)] string[] Silos,
+    [property: Id(5)] StoredGroups[] State);
+
+/// <summary>Rows of a view.</summary>
+/// <param name="Columns">Their names and types in SQL, as DuckDB's <c>read_json</c> takes them.</param>
+/// <param name="Lines">A JSON object for each row.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Streams.ViewRows")]
+internal sealed record ViewRows([property: Id(0)] string Columns, [property: Id(1)] byte[] Lines)
+{
+    private const int MostBytes = 64 << 20;
+
+    public static void ThrowIfTooLarge(string view, long bytes)
+    {
+        if (bytes > MostBytes)
+        {
+            throw new ClusterException(
+                $"The view {view} has more than {MostBytes >> 20} MiB of rows. Put a Where before ToView, keep its rows for a shorter time, or write them to files or PostgreSQL.");
+        }
+    }
+}

@@ -16,4 +16,7 @@ internal class StreamRules
 
     /// <summary>Whether a driver that takes over publishes the last epoch once more.</summary>
     public virtual bool PublishesAnew => true;
+
+    /// <summary>Whether views hide what is not committed.</summary>
+    public virtual bool ViewsCommitted => true;
 }

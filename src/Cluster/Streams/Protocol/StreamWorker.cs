@@ -1,4 +1,3 @@
-using Cluster.Data.Pipelines;
 using Cluster.Streams.Pipelines;
 
 namespace Cluster.Streams.Protocol;
@@ -12,8 +11,8 @@ internal sealed class StreamWorker
     /// <summary>How many messages a way takes that cannot be worked on yet.</summary>
     private const int MostHeld = 8;
 
-    /// <summary>A message is sent when it has so many bytes.</summary>
-    private const long MessageBytes = 64 << 10;
+    /// <summary>While events keep coming, a silo folds so many bytes of pairs before it sends them.</summary>
+    private const long FoldedBytes = 32 << 20;
 
     /// <summary>Changes are not written together before they have so many bytes.</summary>
     private const long LeastChanges = 256 << 10;
@@ -21,8 +20,8 @@ internal sealed class StreamWorker
     /// <summary>How many documents with changes there are at most behind one that has all.</summary>
     private const int MostChanges = 200;
 
-    /// <summary>How many events an epoch takes: a silo does not read on without end while nobody ends it.</summary>
-    private const long MostEvents = 4_000_000;
+    /// <summary>How many bytes of pairs and results a silo makes of its events in one epoch. It bounds memory while the driver waits for a sink.</summary>
+    private const long EpochBytes = 64 << 20;
 
     private readonly StreamCode _code;
     private readonly StreamShare _share;
@@ -33,7 +32,9 @@ internal sealed class StreamWorker
     private readonly Queue<StreamMessage>[,] _outbound;
     private readonly long[,] _sent;
     private readonly SortedDictionary<long, SealedEpoch> _sealed = [];
+    private readonly Func<long> _clock;
     private long _events;
+    private long _sentBytes;
 
     // What has changed is written each epoch, and all there is when the changes have come to as much.
     private bool _isWholeNext;
@@ -45,8 +46,10 @@ internal sealed class StreamWorker
     /// <param name="share">What the silo is to do.</param>
     /// <param name="states">The state of each task but the first, as of the share's epoch.</param>
     /// <param name="rules">The rules.</param>
-    public StreamWorker(StreamCode code, StreamShare share, IReadOnlyList<KeyedState> states, StreamRules rules)
+    /// <param name="clock">The silo's clock, in ticks.</param>
+    public StreamWorker(StreamCode code, StreamShare share, IReadOnlyList<KeyedState> states, StreamRules rules, Func<long> clock)
     {
+        _clock = clock;
         _code = code;
         _share = share;
         _rules = rules;
@@ -88,7 +91,7 @@ internal sealed class StreamWorker
                 }
             }
 
-            return _events < MostEvents;
+            return _sentBytes + _flows[0].ResultBytes < EpochBytes;
         }
     }
 
@@ -97,7 +100,7 @@ internal sealed class StreamWorker
     {
         var taken = part.Take(_flows[0], now);
         _events += taken;
-        SendPairs(0, MessageBytes);
+        SendPairs(0, FoldedBytes);
         Work();
         return taken;
     }
@@ -120,22 +123,19 @@ internal sealed class StreamWorker
         var ended = SealedOf(epoch);
         (ended.Parts, ended.Clock, ended.Events) = (parts, clock, _events);
         ended.IsWhole = _isWholeNext || _changes >= MostChanges || _changedBytes > Math.Max(_wholeBytes, LeastChanges);
-        _events = 0;
+        ended.Began = _clock();
+        ended.Items[0] = _events;
         Pass(0, watermark);
+        (_events, _sentBytes) = (0, 0);
         Work();
     }
 
     /// <summary>The epoch if all tasks have ended it.</summary>
     public SealedEpoch? Sealed(long epoch) => _sealed.GetValueOrDefault(epoch) is { } found && found.Tasks == _code.Tasks ? found : null;
 
-    /// <summary>Forgets what was needed to undo or to report the epochs up to one that is committed.</summary>
+    /// <summary>Forgets what was needed to report the epochs up to one that is committed.</summary>
     public void Commit(long epoch)
     {
-        foreach (var state in States)
-        {
-            state.Commit(epoch);
-        }
-
         foreach (var old in _sealed.Keys.TakeWhile(sealedEpoch => sealedEpoch <= epoch).ToList())
         {
             _sealed.Remove(old);
@@ -233,14 +233,7 @@ internal sealed class StreamWorker
                 continue;
             }
 
-            var reader = new RowReader();
-            reader.Load(message.Pairs);
-            while (!reader.IsAtEnd)
-            {
-                var group = reader.ReadByte();
-                var pair = reader.Read(reader.ReadCount());
-                States[task - 1].Add(group, pair, (long)reader.ReadWord(sizeof(long)));
-            }
+            States[task - 1].Add(message.Pairs);
         }
 
         return hasWorked;
@@ -256,34 +249,37 @@ internal sealed class StreamWorker
             }
         }
 
-        _flows[task].Drain(States[task - 1].Close(watermark));
+        var results = _flows[task].IsDrained ? new PairBlockWriter() : null;
+        States[task - 1].Close(watermark, results);
+        _flows[task].Drain(results?.Take() ?? []);
         Pass(task, watermark);
     }
 
     /// <summary>A task has ended its epoch: it sends what is left, and the mark behind it.</summary>
     private void Pass(int task, long watermark)
     {
+        var ended = SealedOf(_epochs[task]);
         SendPairs(task, 1);
         foreach (var edge in _flows[task].Edges)
         {
+            ended.Items[edge.Edge.To] += edge.Emitted;
+            edge.Emitted = 0;
             for (var silo = 0; silo < _share.Silos.Length; silo++)
             {
                 Send(silo, edge.Edge.Number, _epochs[task], null, watermark);
             }
         }
 
-        var ended = SealedOf(_epochs[task]);
         _flows[task].TakeResults(ended.Results);
         ended.Late += _flows[task].Late;
         _flows[task].Late = 0;
         _flows[task].Watermark = watermark;
         if (task > 0)
         {
-            var written = new RowWriter();
-            States[task - 1].Seal(_epochs[task], written, ended.IsWhole);
-            ended.States[task - 1] = written.Written.ToArray();
+            ended.States[task - 1] = States[task - 1].Seal(_epochs[task], ended.IsWhole);
         }
 
+        ended.Stages[task] = new StageReport(ended.Items[task], task > 0 ? States[task - 1].Count : 0, _clock() - ended.Began);
         ended.Tasks++;
         _epochs[task]++;
         if (ended.Tasks == _code.Tasks)
@@ -298,14 +294,8 @@ internal sealed class StreamWorker
     {
         foreach (var edge in _flows[task].Edges.Where(edge => edge.Bytes >= least))
         {
-            var pairs = edge.Take(_share.Owners, _share.Silos.Length);
-            for (var silo = 0; silo < pairs.Count; silo++)
-            {
-                if (pairs[silo] is { } some)
-                {
-                    Send(silo, edge.Edge.Number, _epochs[task], some, 0);
-                }
-            }
+            _sentBytes += task == 0 ? edge.Bytes : 0;
+            edge.Take(_share, (silo, pairs) => Send(silo, edge.Edge.Number, _epochs[task], pairs, 0));
         }
     }
 
@@ -361,6 +351,14 @@ internal sealed class SealedEpoch(int states)
 
     /// <summary>The state of each task but the first.</summary>
     public byte[][] States { get; } = new byte[states][];
+
+    /// <summary>When the silo began to end the epoch, by its clock.</summary>
+    public long Began { get; set; }
+
+    /// <summary>For each task, how many events or pairs this silo gave it.</summary>
+    public long[] Items { get; } = new long[states + 1];
+
+    public StageReport[] Stages { get; } = new StageReport[states + 1];
 
     /// <summary>The results by their outputs.</summary>
     public Dictionary<int, List<byte[]>> Results { get; } = [];

@@ -41,8 +41,9 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
 
     /// <summary>Runs the stream until all events are read and all windows have closed.</summary>
     /// <param name="troubles">How often something goes wrong or is changed on the way.</param>
+    /// <param name="observe">Called after each step while events are read.</param>
     /// <exception cref="InvalidOperationException">The stream has failed, or does not get on.</exception>
-    public void Run(int troubles)
+    public void Run(int troubles, Action? observe = null)
     {
         var context = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(null);
@@ -57,6 +58,7 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
             while (troubles > 0 || !events.AreRead(Record))
             {
                 Step();
+                observe?.Invoke();
                 if (troubles > 0 && _draw(60) == 0)
                 {
                     troubles--;
@@ -80,6 +82,13 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
         {
             SynchronizationContext.SetSynchronizationContext(context);
         }
+    }
+
+    /// <summary>The rows of a view at the last committed epoch, as JSON lines, with that epoch's record. Null while a silo cannot give its rows.</summary>
+    public (StreamRecord Record, byte[] Rows)? ReadView(int view)
+    {
+        var parts = Record.Silos.Select(name => _silos.Find(silo => silo.Name == name)?.Member.ReadView(view, Record.Run, Record.Epoch)).ToList();
+        return parts.Contains(null) ? null : (Record, [.. parts.SelectMany(rows => rows!.Lines)]);
     }
 
     private void Later(Action act) => _waiting.Add(act);
@@ -391,7 +400,7 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
                 return false;
             }
 
-            var published = world._publishers[output].PublishAsync(epoch, documents.SelectMany(name => Publisher.Read(world._documents[name], output)), CancellationToken.None);
+            var published = world._publishers[output].PublishAsync(epoch, documents.SelectMany(name => StoredSections.Read(world._documents[name], output)), CancellationToken.None);
             return published.IsCompletedSuccessfully;
         }
 

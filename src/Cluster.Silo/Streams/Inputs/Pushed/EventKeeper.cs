@@ -11,7 +11,6 @@ namespace Cluster.Silo.Streams.Inputs.Pushed;
 internal sealed class EventKeeper : SiloLoop
 {
     private const int MessageBytes = 1 << 20;
-    private const int LargestEvent = 1 << 20;
     private const long MostBytes = 256L << 20;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private readonly Lock _gate = new();
@@ -22,6 +21,7 @@ internal sealed class EventKeeper : SiloLoop
     private readonly ILogger _logger;
     private readonly string _folder;
     private readonly Intake _intake;
+    private readonly Dictionary<string, TaskCompletionSource> _readers = [];
     private EventJournal? _journal;
     private string? _partner;
 
@@ -47,14 +47,9 @@ internal sealed class EventKeeper : SiloLoop
     /// <param name="name">What the events are pushed to.</param>
     /// <param name="contents">JSON, one for each event.</param>
     /// <param name="cancellationToken">Stops waiting. The events may count or not.</param>
-    /// <exception cref="ClusterException">An event is too large, too much waits to be read, or the silo stops.</exception>
+    /// <exception cref="ClusterException">Too much waits to be read, or the silo stops.</exception>
     public async Task PushAsync(string name, IReadOnlyList<byte[]> contents, CancellationToken cancellationToken)
     {
-        if (contents.FirstOrDefault(content => content.Length > LargestEvent) is { } large)
-        {
-            throw new ClusterException($"An event that is pushed to {name} has {large.Length:N0} bytes, and {LargestEvent:N0} are the most. Push a reference to what is large.");
-        }
-
         var left = contents.Count;
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         List<TakenEvent> taken;
@@ -74,9 +69,11 @@ internal sealed class EventKeeper : SiloLoop
                 }
             }))];
             durable = Journal.AddAsync(taken.Select(one => one.Event));
+            _readers.Remove(PushedEvent.LogOf(name, _hosts.Local), out var reader);
+            reader?.SetResult();
         }
 
-        if (left == 0)
+        if (contents.Count == 0)
         {
             return;
         }
@@ -91,7 +88,7 @@ internal sealed class EventKeeper : SiloLoop
         await Task.WhenAny(done.Task, _stopped.Task).WaitAsync(cancellationToken);
         if (!done.Task.IsCompleted)
         {
-            throw new ClusterException($"The silo stops before another one has the events that were pushed to {name}. They may count or not.");
+            throw new OutcomeUnknownException("The silo stops before another one has the pushed events. They may count or not.");
         }
     }
 
@@ -106,19 +103,32 @@ internal sealed class EventKeeper : SiloLoop
         await durable;
     }
 
-    public IReadOnlyList<PushedEvent> Read(string log, long after, int limit)
+    /// <inheritdoc cref="IEventHost.ReadAsync"/>
+    public async Task<IReadOnlyList<PushedEvent>> ReadAsync(string log, long after, int limit, TimeSpan wait)
     {
+        Task pushed;
         lock (_gate)
         {
-            return _journal?.Kept.Read(log, after, limit) ?? [];
+            var events = _journal?.Kept.Read(log, after, limit) ?? [];
+            if (events.Count > 0 || wait == TimeSpan.Zero)
+            {
+                return events;
+            }
+
+            _readers.TryAdd(log, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+            pushed = _readers[log].Task;
         }
+
+        await Task.WhenAny(pushed, Task.Delay(wait, _time));
+        return await ReadAsync(log, after, limit, TimeSpan.Zero);
     }
 
-    public IReadOnlyList<string> FindLogs(string name)
+    /// <summary>The logs of which this silo has events.</summary>
+    public List<string> Logs()
     {
         lock (_gate)
         {
-            return [.. (_journal?.Kept.Logs ?? []).Where(log => PushedEvent.Parts(log).Name == name)];
+            return [.. _journal?.Kept.Logs ?? []];
         }
     }
 

@@ -13,9 +13,9 @@ internal interface IEventHost : IGrainService
     [Alias("Store"), ResponseTimeout("00:00:05")]
     Task StoreAsync([Immutable] IReadOnlyList<PushedEvent> events);
 
-    /// <summary>The events that follow a place in a log, as far as this silo has them without a gap.</summary>
+    /// <summary>The events that follow a place in a log, as far as this silo has them without a gap. Waits a while for the first one.</summary>
     [Alias("Read"), ResponseTimeout("00:00:05")]
-    Task<IReadOnlyList<PushedEvent>> ReadAsync(string log, long after, int limit);
+    Task<IReadOnlyList<PushedEvent>> ReadAsync(string log, long after, int limit, TimeSpan wait);
 
     /// <summary>The logs with events that were pushed to a name.</summary>
     [Alias("FindLogs"), ResponseTimeout("00:00:05")]

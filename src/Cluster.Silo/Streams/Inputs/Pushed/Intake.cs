@@ -12,7 +12,7 @@ namespace Cluster.Silo.Streams.Inputs.Pushed;
 internal sealed class Intake(string silo)
 {
     private readonly Dictionary<string, long> _last = [];
-    private readonly List<TakenEvent> _waiting = [];
+    private readonly Queue<TakenEvent> _waiting = [];
 
     /// <summary>How many events are not acknowledged.</summary>
     public int Count => _waiting.Count;
@@ -21,7 +21,7 @@ internal sealed class Intake(string silo)
     {
         ref var last = ref CollectionsMarshal.GetValueRefOrAddDefault(_last, name, out _);
         var taken = new TakenEvent(new PushedEvent(PushedEvent.LogOf(name, silo), ++last, content), acknowledge);
-        _waiting.Add(taken);
+        _waiting.Enqueue(taken);
         return taken;
     }
 
@@ -63,12 +63,10 @@ internal sealed class Intake(string silo)
 
     private void Acknowledge()
     {
-        foreach (var taken in _waiting.Where(taken => taken.IsKept && taken.IsConfirmed))
+        while (_waiting.TryPeek(out var first) && first is { IsKept: true, IsConfirmed: true })
         {
-            taken.Acknowledge();
+            _waiting.Dequeue().Acknowledge();
         }
-
-        _waiting.RemoveAll(taken => taken.IsKept && taken.IsConfirmed);
     }
 }
 

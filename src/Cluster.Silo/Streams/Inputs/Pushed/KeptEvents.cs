@@ -3,9 +3,13 @@ namespace Cluster.Silo.Streams.Inputs.Pushed;
 /// <summary>The pushed events that a silo has, its own and those of others, until they have been read for good. For one thread at a time.</summary>
 internal sealed class KeptEvents
 {
+    /// <summary>The memory of an event beside its content.</summary>
+    private const int Overhead = 64;
+
+    private const int MostReadBytes = 4 << 20;
     private readonly Dictionary<string, KeptLog> _logs = [];
 
-    /// <summary>How much there is, in bytes of content.</summary>
+    /// <summary>About how much memory the events take.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>The logs in which there are events.</summary>
@@ -26,7 +30,7 @@ internal sealed class KeptEvents
             return false;
         }
 
-        Bytes += pushed.Content.Length;
+        Bytes += pushed.Content.Length + Overhead;
         return true;
     }
 
@@ -36,7 +40,7 @@ internal sealed class KeptEvents
         var events = new List<PushedEvent>();
         if (_logs.TryGetValue(log, out var kept))
         {
-            while (events.Count < limit && kept.Events.TryGetValue(after + 1, out var content))
+            for (var bytes = 0; events.Count < limit && bytes < MostReadBytes && kept.Events.TryGetValue(after + 1, out var content); bytes += content.Length)
             {
                 events.Add(new PushedEvent(log, ++after, content));
             }
@@ -56,7 +60,7 @@ internal sealed class KeptEvents
         foreach (var number in kept.Events.Keys.Where(number => number <= through).ToList())
         {
             kept.Events.Remove(number, out var content);
-            Bytes -= content!.Length;
+            Bytes -= content!.Length + Overhead;
         }
 
         kept.Forgotten = through;

@@ -13,6 +13,9 @@ internal sealed class RowReader
 
     public bool IsAtEnd => Position == _length;
 
+    /// <summary>Reads an array in place. <see cref="Load"/> would overwrite it.</summary>
+    public static RowReader Over(byte[] bytes) => new() { _buffer = bytes, _length = bytes.Length };
+
     /// <summary>Begins anew with a copy of these bytes.</summary>
     public void Load(ReadOnlySpan<byte> bytes)
     {

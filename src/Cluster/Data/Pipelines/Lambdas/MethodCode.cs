@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Numerics;
 using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
@@ -41,10 +42,10 @@ internal static class MethodCode
             {
                 if (code.OperandType == OperandType.InlineField)
                 {
-                    fields.Add(Definition(at.Module.ResolveField(token, TypeArguments(at), MethodArguments(at))!));
+                    fields.Add(Definition(at.Module.ResolveField((int)token, TypeArguments(at), MethodArguments(at))!));
                 }
                 else if (code.OperandType is OperandType.InlineMethod or OperandType.InlineTok
-                    && at.Module.ResolveMember(token, TypeArguments(at), MethodArguments(at)) is MethodBase { DeclaringType: { } type } called
+                    && at.Module.ResolveMember((int)token, TypeArguments(at), MethodArguments(at)) is MethodBase { DeclaringType: { } type } called
                     && called.Module == method.Module && (called.Name.StartsWith('<') || type.Name.StartsWith('<')))
                 {
                     // A function within the function, or an iterator, whose code lies in a method beside the one that is called.
@@ -73,7 +74,7 @@ internal static class MethodCode
 
         return Instructions(function.Method) is [var (load, _), var (call, token), var (end, _)]
             && load == (function.Method.IsStatic ? OpCodes.Ldarg_0 : OpCodes.Ldarg_1) && call == OpCodes.Call && end == OpCodes.Ret
-            && function.Method.Module.ResolveMethod(token, TypeArguments(function.Method), MethodArguments(function.Method)) == method;
+            && function.Method.Module.ResolveMethod((int)token, TypeArguments(function.Method), MethodArguments(function.Method)) == method;
     }
 
     private const BindingFlags Everything =
@@ -83,14 +84,24 @@ internal static class MethodCode
 
     private static Type[]? MethodArguments(MethodBase method) => method.IsGenericMethod ? method.GetGenericArguments() : null;
 
-    private static List<(OpCode Code, int Operand)>? Instructions(MethodBase method)
+    /// <summary>A method's instructions with the members, texts and numbers that they name; none when its code cannot be read.</summary>
+    public static IEnumerable<(OpCode Code, object? Operand)> Resolved(MethodBase method) => (Instructions(method) ?? []).Select(step => (step.Code, step.Code.OperandType switch
+    {
+        OperandType.InlineField or OperandType.InlineMethod or OperandType.InlineTok or OperandType.InlineType =>
+            method.Module.ResolveMember((int)step.Operand, TypeArguments(method), MethodArguments(method)),
+        OperandType.InlineString => method.Module.ResolveString((int)step.Operand),
+        OperandType.InlineNone or OperandType.InlineSig => null,
+        _ => (object?)step.Operand,
+    }));
+
+    private static List<(OpCode Code, long Operand)>? Instructions(MethodBase method)
     {
         if (method.GetMethodBody()?.GetILAsByteArray() is not { } code)
         {
             return null;
         }
 
-        var instructions = new List<(OpCode, int)>();
+        var instructions = new List<(OpCode, long)>();
         for (var at = 0; at < code.Length;)
         {
             // Codes of two bytes begin with FE.
@@ -98,7 +109,7 @@ internal static class MethodCode
             value = value == 0xFE ? (short)((0xFE << 8) | code[at++]) : value;
             var opCode = OpCodesByValue[value];
             var length = OperandLength(opCode, code.AsSpan(at));
-            instructions.Add((opCode, length == sizeof(int) ? BinaryPrimitives.ReadInt32LittleEndian(code.AsSpan(at)) : 0));
+            instructions.Add((opCode, length <= sizeof(long) ? (long)new BigInteger(code.AsSpan(at, length)) : 0));
             at += length;
         }
 

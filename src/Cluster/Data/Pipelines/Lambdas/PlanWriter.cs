@@ -52,7 +52,7 @@ internal sealed class PlanWriter(PlanNames? names = null)
             : new PlanType(null, IndexOf(type.Assembly), definition.MetadataToken, arguments);
     }
 
-    private PlanFunction WriteFunction(Delegate function)
+    public PlanFunction WriteFunction(Delegate function)
     {
         var method = function.Method;
         if (method.DeclaringType is not { } declaring || IsPlatform(declaring.Assembly))
@@ -131,7 +131,7 @@ internal sealed class PlanWriter(PlanNames? names = null)
     }
 
     /// <summary>Whether an assembly belongs to .NET or to Cluster: what is in there is not the user's to name.</summary>
-    private static bool IsPlatform(Assembly assembly) =>
+    public static bool IsPlatform(Assembly assembly) =>
         assembly == typeof(PlanWriter).Assembly || assembly.GetName().Name is not { } name || name == "mscorlib" || name == "netstandard"
         || name.StartsWith("System.", StringComparison.Ordinal) || name.StartsWith("Microsoft.", StringComparison.Ordinal);
 }

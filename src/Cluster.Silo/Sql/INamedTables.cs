@@ -1,0 +1,12 @@
+namespace Cluster.Silo.Sql;
+
+/// <summary>Tables that queries know by a name instead of a path: the views of streams.</summary>
+internal interface INamedTables
+{
+    /// <summary>Null when there is no such table.</summary>
+    /// <exception cref="ClusterException">It cannot be read.</exception>
+    Task<NamedTable?> ReadAsync(string name, CancellationToken cancellationToken);
+}
+
+/// <summary>A table as JSON lines, with its columns as <c>read_json</c> takes them.</summary>
+internal sealed record NamedTable(string Name, string Columns, byte[] Lines);

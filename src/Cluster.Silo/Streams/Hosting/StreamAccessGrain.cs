@@ -1,0 +1,51 @@
+using System.Text.Json;
+using Cluster.Silo.Streams.Inputs.Pushed;
+using Cluster.Streams;
+using Cluster.Streams.Protocol;
+using Orleans.Concurrency;
+
+namespace Cluster.Silo.Streams.Hosting;
+
+/// <inheritdoc cref="IStreamAccessGrain"/>
+[StatelessWorker(1), Reentrant]
+internal sealed class StreamAccessGrain(StreamServices services, StreamFinder finder, EventKeeper keeper, ViewReader views) : Grain, IStreamAccessGrain
+{
+    private const int LargestEvent = 1 << 20;
+
+    public Task<bool> PushAsync(string stream, string? input, byte[][] events, CancellationToken cancellationToken) => Task.Run(
+        async () =>
+        {
+            if (await finder.LocateAsync(stream, cancellationToken) is not { Plan: var plan })
+            {
+                return false;
+            }
+
+            var (number, piece) = Find(plan, input);
+            var source = services.CodeOf(plan).Sources[number];
+            foreach (var (i, content) in events.Index())
+            {
+                try
+                {
+                    source.Check(content.Length <= LargestEvent ? content : throw new JsonException($"It has more than {LargestEvent >> 20} MiB. Push a reference to what is large."));
+                }
+                catch (JsonException e)
+                {
+                    throw new ArgumentException($"Event {i + 1} does not fit the stream {stream}, so no event was taken. {e.Message}");
+                }
+            }
+
+            await keeper.PushAsync(plan.InboxOf(piece), events, cancellationToken);
+            return true;
+        },
+        cancellationToken);
+
+    public Task<ViewRows?> ReadViewAsync(string view, CancellationToken cancellationToken) => Task.Run(() => views.ReadAsync(view, cancellationToken), cancellationToken);
+
+    private static (int Number, StreamPiece Piece) Find(StreamPlan plan, string? input)
+    {
+        var inputs = plan.Of(PieceKind.Source).Index().Where(source => source.Item.Name is not null).ToList();
+        return inputs.FindAll(source => input is null || source.Item.Name == input) is [var only] ? only : throw new ArgumentException(inputs.Count == 0
+            ? $"The stream {plan.Name} takes no pushed events. Begin it with From(new PushedEvents<T>())."
+            : $"Name one of the inputs of the stream {plan.Name}: {string.Join(", ", inputs.Select(source => source.Item.Name))}.");
+    }
+}

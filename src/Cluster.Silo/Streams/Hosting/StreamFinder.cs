@@ -1,0 +1,55 @@
+using System.Collections.Concurrent;
+using Cluster.Streams;
+using Cluster.Streams.Protocol;
+
+namespace Cluster.Silo.Streams.Hosting;
+
+/// <summary>Finds streams and views by name, also while the silo of a stream's driver dies.</summary>
+internal sealed class StreamFinder(IGrainFactory grains, TimeProvider time)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private readonly ConcurrentDictionary<string, string> _streamsOfViews = new(StringComparer.OrdinalIgnoreCase);
+
+    public Task<StreamLocation?> LocateAsync(string stream, CancellationToken cancellationToken) =>
+        RepeatAsync(() => grains.GetGrain<IStreamGrain>(stream).LocateAsync(cancellationToken), cancellationToken);
+
+    /// <summary>The stream that has a view, and the view's number there; null when there is none.</summary>
+    public async Task<(StreamLocation Stream, int View)?> FindViewAsync(string view, CancellationToken cancellationToken)
+    {
+        if (_streamsOfViews.TryGetValue(view, out var known) && await FindAsync(known) is { } again)
+        {
+            return again;
+        }
+
+        foreach (var name in await RepeatAsync(() => grains.GetGrain<IStreamIndexGrain>(0).ListAsync(cancellationToken), cancellationToken))
+        {
+            if (await FindAsync(name) is { } found)
+            {
+                _streamsOfViews[view] = name;
+                return found;
+            }
+        }
+
+        _streamsOfViews.TryRemove(view, out _);
+        return null;
+
+        async Task<(StreamLocation, int)?> FindAsync(string name) => await LocateAsync(name, cancellationToken) is { } stream
+            && stream.Plan.Of(PieceKind.View).ToList().FindIndex(piece => view.Equals(piece.Name, StringComparison.OrdinalIgnoreCase)) is >= 0 and var number ? (stream, number) : null;
+    }
+
+    private async Task<T> RepeatAsync<T>(Func<Task<T>> call, CancellationToken cancellationToken)
+    {
+        for (var began = time.GetTimestamp(); ; await Task.Delay(Pause, time, cancellationToken))
+        {
+            try
+            {
+                return await call();
+            }
+            catch (Exception e) when (e is OrleansException or TimeoutException && time.GetElapsedTime(began) < Patience)
+            {
+                // The grain's silo is gone; a later call activates the grain on another.
+            }
+        }
+    }
+}

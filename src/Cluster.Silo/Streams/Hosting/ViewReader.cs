@@ -1,0 +1,85 @@
+using Cluster.Silo.Sql;
+using Cluster.Streams.Protocol;
+
+namespace Cluster.Silo.Streams.Hosting;
+
+/// <summary>Reads views: from the memory of the silos while their stream runs, and otherwise from the grain storage.</summary>
+internal sealed class ViewReader(StreamServices services, StreamFinder finder) : INamedTables
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>How long silos that begin a new run are waited for.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    /// <summary>The rows of a view; null when there is no such view.</summary>
+    public async Task<ViewRows?> ReadAsync(string name, CancellationToken cancellationToken)
+    {
+        var began = services.Time.GetTimestamp();
+        while (await finder.FindViewAsync(name, cancellationToken) is var (stream, view))
+        {
+            var parts = await AskSilosAsync(stream, view).WaitAsync(cancellationToken);
+            if (parts is null && (stream.Silos.Length == 0 || services.Time.GetElapsedTime(began) > Patience))
+            {
+                parts = await ReadStoredAsync(stream, view, cancellationToken);
+            }
+
+            if (parts is not null)
+            {
+                ViewRows.ThrowIfTooLarge(name, parts.Sum(part => (long)part.Lines.Length));
+                return parts[0] with { Lines = parts.SelectMany(part => part.Lines).ToArray() };
+            }
+
+            await Task.Delay(Pause, services.Time, cancellationToken);
+        }
+
+        return null;
+    }
+
+    async Task<NamedTable?> INamedTables.ReadAsync(string name, CancellationToken cancellationToken) =>
+        await ReadAsync(name, cancellationToken) is { } rows ? new NamedTable(name, rows.Columns, rows.Lines) : null;
+
+    private async Task<List<ViewRows>?> AskSilosAsync(StreamLocation stream, int view)
+    {
+        var parts = await Task.WhenAll(stream.Silos.Select(async silo =>
+        {
+            try
+            {
+                return await services.Hosts.At(silo).ReadViewAsync(stream.Plan.Name, view, stream.Run, stream.Epoch);
+            }
+            catch (Exception e) when (e is OrleansException or TimeoutException or IOException)
+            {
+                services.Logger.SiloDoesNotAnswer(e, stream.Plan.Name, silo);
+                return null;
+            }
+        }));
+        return parts.Length == 0 || parts.Any(part => part is null) ? null : [.. parts.OfType<ViewRows>()];
+    }
+
+    /// <summary>Loads the state of one silo at a time. Null when the stream has gone on and deleted a document.</summary>
+    private async Task<List<ViewRows>?> ReadStoredAsync(StreamLocation stream, int view, CancellationToken cancellationToken)
+    {
+        var (code, documents) = (services.CodeOf(stream.Plan), services.Documents(stream.Plan.Name, cancellationToken));
+        List<ViewRows> parts = [code.Views[view].Read(code, [])];
+        foreach (var (stored, task) in stream.State.SelectMany(_ => code.TasksOfView(view), ValueTuple.Create))
+        {
+            var state = new WindowState(code.NodeOf(task), stream.Epoch);
+            try
+            {
+                await StoredSections.LoadAsync(documents, stored, [(code.StateSlots[task - 1], state)], [.. stored.Groups], stream.Watermark);
+            }
+            catch (InvalidOperationException)
+            {
+                if ((await finder.LocateAsync(stream.Plan.Name, cancellationToken))?.Epoch == stream.Epoch)
+                {
+                    throw;
+                }
+
+                return null;
+            }
+
+            parts.Add(code.Views[view].Read(code, [(task, state.Snapshot(null))]));
+        }
+
+        return parts;
+    }
+}

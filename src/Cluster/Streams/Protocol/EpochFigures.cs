@@ -1,0 +1,40 @@
+namespace Cluster.Streams.Protocol;
+
+/// <summary>How a silo read during an epoch, in ticks.</summary>
+/// <param name="Length">The epoch's length.</param>
+/// <param name="Blocked">How long back-pressure kept the silo from reading.</param>
+/// <param name="Lag">For how long a part has had unread events.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Streams.ReadingReport")]
+internal readonly record struct ReadingReport([property: Id(0)] long Length, [property: Id(1)] long Blocked, [property: Id(2)] long Lag);
+
+/// <summary>What a task did during an epoch on one silo.</summary>
+/// <param name="Items">The events that the silo read, or the pairs that it made for the task.</param>
+/// <param name="Entries">The entries of the task's state.</param>
+/// <param name="Delay">The ticks from the end of the epoch until the task had sealed it.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Streams.StageReport")]
+internal readonly record struct StageReport([property: Id(0)] long Items, [property: Id(1)] long Entries, [property: Id(2)] long Delay);
+
+/// <summary>Measures a silo's reading from epoch to epoch.</summary>
+internal sealed class ReadingMeter(Func<long> clock)
+{
+    private long _began = clock();
+    private long? _blockedSince;
+    private long _blocked;
+
+    public ReadingReport Last { get; private set; }
+
+    public void Note(bool isBlocked)
+    {
+        var now = clock();
+        _blocked += now - (_blockedSince ?? now);
+        _blockedSince = isBlocked ? now : null;
+    }
+
+    public void EndEpoch(long? behindSince)
+    {
+        Note(_blockedSince is not null);
+        var now = clock();
+        Last = new ReadingReport(Math.Max(1, now - _began), _blocked, now - (behindSince ?? now));
+        (_began, _blocked) = (now, 0);
+    }
+}

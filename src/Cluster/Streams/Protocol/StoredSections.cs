@@ -1,0 +1,49 @@
+using Cluster.Data.Pipelines;
+
+namespace Cluster.Streams.Protocol;
+
+/// <summary>The documents of a stream: sections of bytes, each under the slot of its operator or sink. Slots outlive upgrades, so a new build reads the old one's documents.</summary>
+internal static class StoredSections
+{
+    public static byte[] Write(IEnumerable<(int Slot, byte[] Bytes)> sections)
+    {
+        var writer = new RowWriter();
+        foreach (var (slot, bytes) in sections)
+        {
+            writer.WriteCount(slot);
+            writer.WriteCount(bytes.Length);
+            writer.Write(bytes);
+        }
+
+        return writer.Written.ToArray();
+    }
+
+    public static IEnumerable<byte[]> Read(byte[] document, int slot)
+    {
+        for (var reader = RowReader.Over(document); !reader.IsAtEnd;)
+        {
+            var isAsked = reader.ReadCount() == slot;
+            var section = reader.Read(reader.ReadCount());
+            if (isAsked)
+            {
+                yield return section.ToArray();
+            }
+        }
+    }
+
+    /// <summary>Loads some key groups of a silo's documents into the states of some slots.</summary>
+    public static async Task LoadAsync(IStreamDocuments documents, StoredGroups stored, IEnumerable<(int Slot, KeyedState State)> states, HashSet<int> groups, long watermark)
+    {
+        foreach (var name in groups.Count > 0 ? stored.Documents : [])
+        {
+            var document = await documents.ReadAsync(name).ConfigureAwait(false);
+            foreach (var (slot, state) in states)
+            {
+                foreach (var section in Read(document, slot))
+                {
+                    state.Load(section, groups.Contains, watermark);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,50 @@
+namespace Cluster.Streams.Protocol;
+
+/// <summary>What a stream runs.</summary>
+/// <param name="Name">The stream's name.</param>
+/// <param name="Pipeline">The pipeline.</param>
+/// <param name="Assembly">The file of the first assembly that it needs, or null.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamPlan")]
+internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1)] string Pipeline, [property: Id(2)] string? Assembly)
+{
+    /// <summary>The sources, operators with state, sinks and views; those of a kind in the order of the pipeline.</summary>
+    [Id(3)]
+    public StreamPiece[] Pieces { get; init; } = [];
+
+    /// <summary>Tells the stream from forgotten ones of the same name.</summary>
+    [Id(4)]
+    public Guid Life { get; init; }
+
+    /// <summary>Changes with each upgrade.</summary>
+    [Id(5)]
+    public Guid Revision { get; init; }
+
+    public IEnumerable<StreamPiece> Of(PieceKind kind) => Pieces.Where(piece => piece.Kind == kind);
+
+    /// <summary>The name under which the silos keep the events that are pushed to an input.</summary>
+    public string InboxOf(StreamPiece input) => $"{Name}/{Life:N}/{input.Slot}";
+}
+
+internal enum PieceKind
+{
+    Source,
+    State,
+    Sink,
+    View,
+}
+
+/// <summary>A piece of a stream, described so that another build can be compared with it.</summary>
+/// <param name="Kind">What it is.</param>
+/// <param name="Title">What people call it.</param>
+/// <param name="Form">A hash of all that must be equal for another piece to go on with what this one stored.</param>
+/// <param name="Detail">A hash of what else decides its content: the functions before an operator, the row type of a sink.</param>
+/// <param name="Slot">The number that its data is stored under.</param>
+/// <param name="Name">The name of a view or of a pushed input; otherwise null.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamPiece")]
+internal sealed record StreamPiece(
+    [property: Id(0)] PieceKind Kind,
+    [property: Id(1)] string Title,
+    [property: Id(2)] string Form,
+    [property: Id(3)] string Detail,
+    [property: Id(4)] int Slot,
+    [property: Id(5)] string? Name = null);

@@ -1,0 +1,88 @@
+using System.Runtime.InteropServices;
+using Cluster.Data.Pipelines;
+
+namespace Cluster.Streams.Protocol;
+
+/// <summary>The state of running groups and of windows with fixed bounds: a table for each window.</summary>
+internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(epoch)
+{
+    private readonly Dictionary<TimeWindow, WindowPairs> _open = [];
+
+    // The windows that the last sealed epoch closed. Going back before it opens them again.
+    private List<WindowPairs> _closed = [];
+
+    public override long Count => _open.Values.Sum(window => (long)window.Count);
+
+    public override void Add(byte[] pairs)
+    {
+        WindowPairs? window = null;
+        for (var pair = new PairBlockReader(pairs); pair.MoveNext();)
+        {
+            window = pair.BeginsWindow ? Open(pair.Window) : window!;
+            window.Fold(pair.Key, pair.Value);
+        }
+    }
+
+    public override void Close(long watermark, PairBlockWriter? results)
+    {
+        _closed = [.. _open.Values.Where(pairs => pairs.Window.End <= watermark).OrderBy(pairs => (pairs.Window.End, pairs.Window.Start))];
+        _closed.ForEach(pairs => _open.Remove(pairs.Window));
+        if (results is not null)
+        {
+            _closed.ForEach(pairs => pairs.WriteSorted(results));
+            _open.GetValueOrDefault(TimeWindow.Forever)?.WriteChangedGroups(results);
+        }
+    }
+
+    public override void Load(byte[] stored, Func<int, bool> isOwn, long watermark)
+    {
+        WindowPairs? window = null;
+        for (var pair = new PairBlockReader(stored); pair.MoveNext();)
+        {
+            if (pair.BeginsWindow)
+            {
+                window = pair.Window.End > watermark ? Open(pair.Window) : null;
+            }
+
+            if (window is not null && isOwn(KeyGroups.Of(node, pair.Key)))
+            {
+                window.Load(pair.Key, pair.Value);
+            }
+        }
+    }
+
+    /// <summary>Returns all pairs as of an epoch that the state can go back to, or as they are now.</summary>
+    public byte[] Snapshot(long? epoch)
+    {
+        var block = new PairBlockWriter();
+        foreach (var window in epoch < Sealed ? _open.Values.Concat(_closed) : _open.Values)
+        {
+            window.WriteGroups(block, undoesOpen: epoch is not null, undoesSealed: epoch < Sealed);
+        }
+
+        return block.Take();
+    }
+
+    protected override byte[] SealChanges(bool isWhole)
+    {
+        var block = new PairBlockWriter();
+        foreach (var window in _open.Values)
+        {
+            window.WriteChanges(block, isWhole);
+            window.Seal();
+        }
+
+        _closed.ForEach(window => window.Seal());
+        return block.Take();
+    }
+
+    protected override void Undo(long epoch, Func<int, bool> isOwn)
+    {
+        var pairs = Snapshot(epoch);
+        _open.Clear();
+        _closed.Clear();
+        Load(pairs, isOwn, long.MinValue);
+    }
+
+    private WindowPairs Open(TimeWindow window) => CollectionsMarshal.GetValueRefOrAddDefault(_open, window, out _) ??= new WindowPairs(node, window);
+}

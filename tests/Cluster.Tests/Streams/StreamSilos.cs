@@ -1,0 +1,41 @@
+using Cluster.Streams;
+using Cluster.Tests.Hosting;
+using Cluster.Tests.Sql;
+using Microsoft.Extensions.Hosting;
+using Orleans.Hosting;
+
+namespace Cluster.Tests.Streams;
+
+/// <summary>Two silos in this process that run the functions of these tests, with SQL and Kafka.</summary>
+public sealed class StreamSilos : IAsyncLifetime
+{
+    private readonly EmbeddedCluster _cluster = new();
+
+    public ClusterClient Client { get; private set; } = null!;
+
+    public ClusterStreams Streams => Client.Streams;
+
+    public IReadOnlyList<IHost> Silos { get; private set; } = [];
+
+    public async ValueTask InitializeAsync()
+    {
+        var settings = new Dictionary<string, string?> { ["Cluster:Data:JobAssemblies"] = AppContext.BaseDirectory, ["Cluster:Sql:Worker"] = QueryFiles.Worker };
+        Silos = await Task.WhenAll(Enumerable.Range(1, 2).Select(number => _cluster.StartSiloAsync($"silo-{number}", silo => silo.AddKafkaStreams(), settings)));
+        Client = await _cluster.StartClientAsync();
+    }
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    /// <summary>Waits until a view has these rows and no others.</summary>
+    public Task ShowsAsync<T>(string view, params T[] rows) => Eventually.GivesAsync(async () => TextOf(await Streams.ReadViewAsync<T>(view)), found => found == TextOf(rows));
+
+    private static string TextOf<T>(IEnumerable<T> rows) => string.Join("; ", rows.Select(row => $"{row}").Order(StringComparer.Ordinal));
+}
+
+/// <summary>Tests that share the silos of <see cref="StreamSilos"/>.</summary>
+[CollectionDefinition(nameof(StreamSilos))]
+public sealed class StreamSilosCollection : ICollectionFixture<StreamSilos>;
+
+internal sealed record Purchase(string Shop, decimal Price, DateTime Time = default);
+
+internal sealed record Takings(string Shop, decimal Total);
