@@ -22,10 +22,14 @@ public sealed class StreamsPageTests(RunningCluster cluster, Chromium chromium)
         try
         {
             await File.WriteAllTextAsync(Path.Combine(folder.FullName, "app.log"), "one\ntwo\none\n", Cancel);
-            var stream = await host.Services.GetRequiredService<ClusterClient>().Streams.From(new TextFiles(Path.Combine(folder.FullName, "*.log")))
-                .CountByKey().To(new JsonOutput<KeyValuePair<string, long>>(Path.Combine(folder.FullName, "counts.json"))).StartAsync("page-lines", Cancel);
+            var streams = host.Services.GetRequiredService<ClusterClient>().Streams;
+            var stream = await streams.From(new TextFiles(Path.Combine(folder.FullName, "*.log"))).Concat(streams.From(new PushedEvents<string>()))
+                .CountByKey().ToView("lines").StartAsync("page-lines", Cancel);
+            using var pushed = await cluster.Http.PostAsJsonAsync<string[]>("api/streams/page-lines/events", ["one", "<b>three"], Cancel);
+            using var refused = await cluster.Http.PostAsJsonAsync("api/streams/page-lines/events", 4, Cancel);
+            Assert.Equal((HttpStatusCode.NoContent, HttpStatusCode.BadRequest), (pushed.StatusCode, refused.StatusCode));
 
-            await chromium.ShootAllAsync(cluster.Url, "/streams", "streams-running", tab => Expect(Card(tab).Locator("dd").First).ToHaveTextAsync("3"));
+            await chromium.ShootAllAsync(cluster.Url, "/streams", "streams-running", tab => Expect(Card(tab).Locator("[data-view=lines] .word")).ToHaveTextAsync(["one", "<b>three", "two"]));
             await using var tab = await chromium.OpenAsync(cluster.Url);
             await tab.GoAsync("/streams");
             await Card(tab).GetByRole(AriaRole.Button, new() { Name = "Stop" }).ClickAsync();
@@ -33,7 +37,7 @@ public sealed class StreamsPageTests(RunningCluster cluster, Chromium chromium)
             await Expect(Card(tab).Locator(".badge")).ToHaveTextAsync("Stopped");
 
             var seen = await cluster.Http.GetFromJsonAsync<JsonElement>("api/streams/page-lines", Cancel);
-            Assert.Equal(("Stopped", 3), (seen.GetProperty("state").GetString(), seen.GetProperty("events").GetInt64()));
+            Assert.Equal(("Stopped", 5), (seen.GetProperty("state").GetString(), seen.GetProperty("events").GetInt64()));
             using var missing = await cluster.Http.GetAsync("api/streams/no-such", Cancel);
             Assert.Equal(HttpStatusCode.NotFound, missing.StatusCode);
             await stream.ForgetAsync(Cancel);

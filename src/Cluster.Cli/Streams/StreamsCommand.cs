@@ -89,6 +89,22 @@ internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a strea
 
         context.WriteLine($"{status.Events:N0} events from {status.Inputs:N0} inputs, {status.Late:N0} of them too late for their windows");
         context.WriteLine($"epoch {status.Epoch}, on {status.Silos} silos{(status.Watermark is { } watermark ? $"; windows have closed up to {watermark:yyyy-MM-dd HH:mm:ss}" : "")}");
+        if (status.Views.Count > 0)
+        {
+            context.WriteLine($"views for 'cluster sql': {string.Join(", ", status.Views)}");
+        }
+
+        if (status.Stages.Count > 0)
+        {
+            context.WriteLine($"lag {status.Lag.TotalSeconds:N1} s, back-pressure {status.BackPressure:P0}, last epoch committed in {status.EpochTime.TotalMilliseconds:N0} ms");
+            var table = PlainTable.Create("STAGE", "PER SECOND", "STATE", "EPOCH DONE AFTER");
+            foreach (var stage in status.Stages)
+            {
+                table.AddTexts(stage.Name, $"{stage.PerSecond:N0}", $"{stage.Entries:N0}", $"{stage.Delay.TotalMilliseconds:N0} ms");
+            }
+
+            context.Terminal.OutputConsole().Write(table);
+        }
     }
 }
 

@@ -53,6 +53,7 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         QuorumUnreachableException { MayHaveTakenEffect: false } or StaleReplicasException => (StatusCodes.Status503ServiceUnavailable, exception.Message),
         DrillRefusedException or RegisterTypeException => (StatusCodes.Status409Conflict, exception.Message),
         QuorumUnreachableException or OutcomeUnknownException => (StatusCodes.Status504GatewayTimeout, exception.Message),
+        _ when exception.GetType() == typeof(ClusterException) => (StatusCodes.Status503ServiceUnavailable, exception.Message),
         _ => (StatusCodes.Status500InternalServerError, "The dashboard failed on this request; its log says why."),
     };
 

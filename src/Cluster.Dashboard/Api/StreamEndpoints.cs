@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json;
 using Cluster.Dashboard.Live;
 using Cluster.Streams;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -18,6 +19,19 @@ internal static class StreamEndpoints
         var stream = streams.MapGroup("/{name}").ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status404NotFound);
         stream.MapGet("/", GetAsync).WithName("GetStream").WithSummary("How far a stream is, and what keeps it from going on");
         stream.MapPost("/stop", StopAsync).WithName("StopStream").WithSummary("Stop a stream behind what it has read; started again, it goes on from there");
+        stream.MapPost("/events", PushAsync).WithName("PushEvents").WithSummary("Give a stream an event or an array of events; answered when they are on the disks of two silos")
+            .ProducesProblem(StatusCodes.Status504GatewayTimeout);
+    }
+
+    private static async Task<NoContent> PushAsync(
+        [Description(NameIs)] string name,
+        [Description("The input's name, when the stream has several.")] string? input,
+        JsonElement events,
+        ClusterConnection cluster,
+        CancellationToken cancellationToken)
+    {
+        await cluster.Client.Streams.Get(name).PushAsync(events.ValueKind == JsonValueKind.Array ? events.EnumerateArray().AsEnumerable() : [events], input, cancellationToken);
+        return TypedResults.NoContent();
     }
 
     private static async Task<Ok<IReadOnlyList<StreamStatus>>> ListAsync(ClusterConnection cluster, CancellationToken cancellationToken) =>
