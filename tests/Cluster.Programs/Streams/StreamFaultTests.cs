@@ -4,6 +4,7 @@ using Cluster.Programs.Data;
 using Cluster.Programs.Nodes;
 using Cluster.Streams;
 using Cluster.Tests.Hosting;
+using Npgsql;
 using Orleans.Runtime;
 
 namespace Cluster.Programs.Streams;
@@ -79,6 +80,61 @@ public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>,
         AssertEachOnce();
     }
 
+    [Fact(Timeout = 400_000)]
+    public async Task FilesAndPushedEvents_WhileSilosAreKilledAtRandomAndJoin_AreOnceInAFileATableAndAView()
+    {
+        Assert.SkipUnless(IsFull, "It takes a minute. CLUSTER_FAULTS=full runs it, as .ci/full does.");
+        await using var server = await PostgresServer.TryStartAsync();
+        Assert.SkipWhen(server is null, PostgresServer.WhyNot);
+        var connectionString = server.ConnectionString.Replace("Database=grains", "Database=postgres", StringComparison.Ordinal);
+        await using var database = NpgsqlDataSource.Create(connectionString);
+        await database.CreateCommand("CREATE TABLE lines (key text, value bigint)").ExecuteNonQueryAsync(Ended);
+        var streams = (await _silos.ConnectAsync(Ended)).Streams;
+        var lines = streams.From(new TextFiles(Input)).Concat(streams.From(new PushedEvents<string>()));
+        var job = await lines.To(new TextOutput(Copy)).And(lines.ToView("lines"))
+            .And(lines.CountByKey().To(new PostgresOutput<KeyValuePair<string, long>>(connectionString, "lines"))).StartAsync("at-random", Ended);
+
+        var killing = KillAtRandomAsync();
+        var unknown = new HashSet<string>();
+        for (var i = 0; !killing.IsCompleted; i++)
+        {
+            Grow(5);
+            try
+            {
+                await job.PushAsync([$"pushed {i}"], cancellationToken: Ended);
+                _lines.Add($"pushed {i}");
+            }
+            catch (ClusterException e) when (e is OutcomeUnknownException or ClusterUnreachableException)
+            {
+                unknown.Add($"pushed {i}");
+            }
+
+            await Task.Delay(20, Ended);
+        }
+
+        await killing;
+        await Eventually.GivesAsync(async () => _lines.Except(await streams.ReadViewAsync<string>("lines", Ended)).Count(), missing => missing == 0);
+        await job.StopAsync(Ended);
+
+        var copied = File.ReadLines(Copy).Order(StringComparer.Ordinal).ToList();
+        Assert.Equal(_lines.Concat(unknown.Intersect(copied)).Order(StringComparer.Ordinal), copied);
+        Assert.Equal(copied, (await streams.ReadViewAsync<string>("lines", Ended)).Order(StringComparer.Ordinal));
+        Assert.Equal(copied, ((string[])(await database.CreateCommand("SELECT array_agg(repeat(key, value::int)) FROM lines").ExecuteScalarAsync(Ended))!).Order(StringComparer.Ordinal));
+
+        async Task KillAtRandomAsync()
+        {
+            for (var kills = 0; kills < 5; kills++)
+            {
+                // The silo does not come back, so its disk is lost too. Pushed events bear that once until they are committed.
+                var epoch = (await job.GetStatusAsync(Ended)).Epoch;
+                await Eventually.GivesAsync(() => job.GetStatusAsync(Ended), status => status.Silos == 3 && status.Epoch > epoch + 2);
+                await Task.Delay(Random.Shared.Next(1200), Ended);
+                _silos.Silos[Random.Shared.Next(_silos.Silos.Count)].Kill();
+                await _silos.ReplaceDeadAsync(Ended);
+            }
+        }
+    }
+
     private Task<StreamJob> StartAsync(ClusterClient cluster, string name) => GrowingWords.Of(cluster.Streams, Input, Counts, Copy).StartAsync(name, Ended);
 
     /// <summary>Looks at the stream, stops it and forgets it, as people do.</summary>
@@ -98,11 +154,11 @@ public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>,
     }
 
     /// <summary>Appends some lines to each of four files.</summary>
-    private void Grow()
+    private void Grow(int count = 500)
     {
         for (var file = 0; file < 4; file++)
         {
-            var lines = Enumerable.Range(_lines.Count, 500).Select(i => $"line {i} has word{i % 100}").ToList();
+            var lines = Enumerable.Range(_lines.Count, count).Select(i => $"line {i} has word{i % 100}").ToList();
             File.AppendAllLines(Path.Combine(Input, $"{file}.txt"), lines);
             _lines.AddRange(lines);
         }
