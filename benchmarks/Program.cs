@@ -5,6 +5,7 @@ using Cluster.Benchmarks.Pipelines;
 using Cluster.Benchmarks.Registers;
 using Cluster.Benchmarks.Registers.Akka;
 using Cluster.Benchmarks.Sql;
+using Cluster.Benchmarks.Streams;
 using Cluster.Benchmarks.Transactions;
 using Cluster.Benchmarks.Transactions.Peers;
 using Cluster.Benchmarks.WordCount;
@@ -21,5 +22,6 @@ return await new RootCommand("Measures Cluster beside its peers, in the same run
     TransactionsCommand.Create(),
     OrleansSiloCommand.Create(),
     SqlBenchmarkCommand.Create(),
+    StreamsBenchmarkCommand.Create(),
     LearningBenchmarkCommand.Create(),
 }.Parse(args).InvokeAsync();

@@ -1,0 +1,90 @@
+using System.CommandLine;
+using System.Diagnostics;
+using Cluster.Benchmarks.Measuring;
+using Cluster.Programs.Nodes;
+using Cluster.Streams;
+
+namespace Cluster.Benchmarks.Streams;
+
+/// <summary>Streams on silo processes: throughput beside Akka.Streams and Dataflow, the time from an event to a view, and the pause after a kill.</summary>
+internal static class StreamsBenchmarkCommand
+{
+    private const int Samples = 500;
+
+    public static Command Create()
+    {
+        var keys = new Option<int[]>("--keys") { Description = "Different keys; several for several streams.", DefaultValueFactory = _ => [10_000, 1_000_000], AllowMultipleArgumentsPerToken = true };
+        var events = new Option<int>("--events") { Description = "Events of a run, in millions.", DefaultValueFactory = _ => 100 };
+        var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
+        var only = new Option<string?>("--only") { Description = "One measurement." }.AcceptOnlyFromAmong("throughput", "latency", "recovery");
+        var command = new Command("streams", "Streams: throughput beside Akka.Streams and Dataflow, latency of a view, recovery from a kill.") { keys, events, runs, only };
+        command.SetAction(async (arguments, cancellationToken) =>
+        {
+            await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 2, cancellationToken);
+            var own = typeof(Clicks).Assembly.Location;
+            File.Copy(own, Path.Combine(silos.JobAssemblies, Path.GetFileName(own)));
+            var cluster = await silos.ConnectAsync(cancellationToken);
+            if (arguments.GetValue(only) is null or "latency")
+            {
+                await MeasureLatencyAsync(cluster.Streams, arguments.GetValue(runs), cancellationToken);
+            }
+
+            foreach (var count in arguments.GetValue(only) is null or "throughput" ? arguments.GetValue(keys)! : [])
+            {
+                await StreamThroughput.RunAsync(cluster.Streams, arguments.GetValue(events) * 1_000_000L, count, arguments.GetValue(runs), cancellationToken);
+            }
+
+            foreach (var count in arguments.GetValue(only) is null or "recovery" ? arguments.GetValue(keys)! : [])
+            {
+                await MeasureRecoveryAsync(silos, cluster.Streams, count, arguments.GetValue(runs), cancellationToken);
+            }
+        });
+        return command;
+    }
+
+    /// <summary>From before a push until a client has read a view with the event, one event at a time.</summary>
+    private static async Task MeasureLatencyAsync(ClusterStreams streams, int runs, CancellationToken cancellationToken)
+    {
+        await using var stream = await MeasuredStream.StartAsync(Clicks.Pushed(streams), cancellationToken);
+        var times = new List<double>();
+        while (times.Count < (runs + 1) * Samples)
+        {
+            var began = Stopwatch.GetTimestamp();
+            await stream.Job.PushAsync([Clicks.Of(times.Count, Clicks.ComparedKeys)], cancellationToken: cancellationToken);
+            for (long seen = 0; seen <= times.Count;)
+            {
+                seen = (await streams.ReadViewAsync<KeyValuePair<long, long>>(Clicks.View, cancellationToken)).Sum(count => count.Value);
+            }
+
+            times.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+        }
+
+        var sorted = times.Skip(Samples).Order().ToList();
+        Console.WriteLine($"From a push to a view of {Clicks.ComparedKeys} rows, {sorted.Count:N0} events: p50 {Statistics.Median(sorted):F1} ms, p99 {sorted[sorted.Count * 99 / 100]:F1} ms");
+    }
+
+    /// <summary>Kills one of two silos under full load, and waits for the first epoch that the other commits alone.</summary>
+    private static async Task MeasureRecoveryAsync(SiloProcesses silos, ClusterStreams streams, int keys, int runs, CancellationToken cancellationToken)
+    {
+        var (epochs, pauses, memory) = (new List<double>(), new List<double>(), new List<double>());
+        for (var run = 0; run < runs; run++)
+        {
+            await silos.ReplaceDeadAsync(cancellationToken);
+            PeakMemory.Begin();
+            await using var stream = await MeasuredStream.StartAsync(Clicks.Counted(streams, long.MaxValue, keys), cancellationToken);
+            var full = await stream.WaitAsync(status => status is { Silos: 2, Stages: [_, var counts] } && counts.Entries > keys * 0.95);
+            epochs.Add((await stream.WaitAsync(status => status.Epoch > full.Epoch + 1)).EpochTime.TotalSeconds);
+            memory.Add(PeakMemory.Bytes(own: false) / 1e6);
+
+            var killed = Stopwatch.GetTimestamp();
+            silos.Silos.First(silo => !silo.HasExited).Kill();
+            var alone = await stream.WaitAsync(status => status.Silos == 1);
+            await stream.WaitAsync(status => status.Events > alone.Events);
+            pauses.Add(Stopwatch.GetElapsedTime(killed).TotalSeconds);
+        }
+
+        Console.WriteLine(
+            $"{keys:N0} keys, {runs} runs: epoch time {Statistics.Median(epochs):F3} s, peak of a silo {Statistics.Median(memory):F0} MB, "
+            + $"next epoch {Statistics.Median(pauses):F1} s after a kill ({pauses.Min():F1} to {pauses.Max():F1})");
+    }
+}
