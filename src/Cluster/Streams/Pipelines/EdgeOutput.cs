@@ -9,12 +9,11 @@ namespace Cluster.Streams.Pipelines;
 internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNode node) : MapOutput
 {
     private const int MessageBytes = 256 << 10;
-    private readonly bool _sums = node.Sums;
     private readonly RowWriter _key = new();
-    private readonly PairTable _running = new();
+    private readonly Folding _running = new(node, 0);
 
     // These keys begin with their window.
-    private readonly PairTable _windowed = new();
+    private readonly Folding _windowed = new(node, TimeWindow.Bytes);
 
     public StreamEdge Edge { get; } = edge;
 
@@ -29,9 +28,14 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
         Emitted++;
         foreach (ref readonly var window in CollectionsMarshal.AsSpan(flow.Windows))
         {
-            var table = window.IsForever ? _running : _windowed;
-            ref var folded = ref table.ValueOf(table.FindOrAdd(window.IsForever ? key : Behind(window, key), out var isNew));
-            folded = isNew ? value : _sums ? checked(folded + value) : node.Fold(key, folded, value);
+            if (window.IsForever)
+            {
+                _running.Add(key, value);
+            }
+            else
+            {
+                _windowed.Add(Behind(window, key), value);
+            }
         }
     }
 
@@ -41,14 +45,15 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
     public void Take(StreamShare share, Action<int, byte[]> send)
     {
         var blocks = Array.ConvertAll(share.Silos, _ => new PairBlockWriter());
-        for (var i = 0; i < _running.Count; i++)
+        var (running, windowed) = (_running.Complete(), _windowed.Complete());
+        for (var i = 0; i < running.Count; i++)
         {
-            Write(TimeWindow.Forever, _running.KeyOf(i), _running.ValueOf(i));
+            Write(TimeWindow.Forever, running.KeyOf(i), running.ValueOf(i));
         }
 
-        for (var i = 0; i < _windowed.Count; i++)
+        for (var i = 0; i < windowed.Count; i++)
         {
-            Write(TimeWindow.Read(_windowed.KeyOf(i)), _windowed.KeyOf(i)[TimeWindow.Bytes..], _windowed.ValueOf(i));
+            Write(TimeWindow.Read(windowed.KeyOf(i)), windowed.KeyOf(i)[TimeWindow.Bytes..], windowed.ValueOf(i));
         }
 
         foreach (var (silo, block) in blocks.Index().Where(block => block.Item.Length > 0))
@@ -56,8 +61,8 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
             send(silo, block.Take());
         }
 
-        _running.Clear();
-        _windowed.Clear();
+        running.Clear();
+        windowed.Clear();
 
         void Write(in TimeWindow window, ReadOnlySpan<byte> key, long value)
         {
@@ -76,5 +81,49 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
         window.Write(_key);
         _key.Write(key);
         return _key.Written;
+    }
+
+    /// <summary>Folds pairs into a table: at once while it is small, and then in batches.</summary>
+    private sealed class Folding(IGatheringNode node, int windowBytes)
+    {
+        private readonly bool _sums = node.Sums;
+        private readonly PairTable _table = new();
+        private readonly PairBatch _batch = new();
+
+        public long Bytes => _table.Bytes + _batch.Count;
+
+        public void Add(ReadOnlySpan<byte> key, long value)
+        {
+            if (!_table.IsLarge)
+            {
+                Fold(key, value);
+                return;
+            }
+
+            _batch.Add(key, value);
+            if (_batch.IsFull)
+            {
+                Complete();
+            }
+        }
+
+        /// <summary>Folds what waits, and returns the table.</summary>
+        public PairTable Complete()
+        {
+            _table.Prefetch(_batch);
+            for (var i = 0; i < _batch.Count; i++)
+            {
+                Fold(_batch.KeyOf(i), _batch.ValueOf(i));
+            }
+
+            _batch.Clear();
+            return _table;
+        }
+
+        private void Fold(ReadOnlySpan<byte> key, long value)
+        {
+            ref var folded = ref _table.ValueOf(_table.FindOrAdd(key, out var isNew));
+            folded = isNew ? value : _sums ? checked(folded + value) : node.Fold(key[windowBytes..], folded, value);
+        }
     }
 }

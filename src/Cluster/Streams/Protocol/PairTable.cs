@@ -20,6 +20,9 @@ internal sealed class PairTable
 
     public int Count { get; private set; }
 
+    /// <summary>Whether the table outgrows the cache, so that <see cref="Prefetch"/> pays.</summary>
+    public bool IsLarge => _entries.Length > 1 << 15;
+
     /// <summary>The size of all keys and values.</summary>
     public long Bytes => _keys.Length + ((long)Count * sizeof(long));
 
@@ -49,6 +52,31 @@ internal sealed class PairTable
 
         isNew = true;
         return Add(key, digest);
+    }
+
+    /// <summary>Brings the entries of a batch into the cache. The processor waits for these loads together, where look-ups would wait one by one.</summary>
+    public void Prefetch(PairBatch batch)
+    {
+        Span<ulong> digests = stackalloc ulong[batch.Count];
+        Span<int> next = stackalloc int[batch.Count];
+        for (var i = 0; i < digests.Length; i++)
+        {
+            digests[i] = DigestOf(batch.KeyOf(i));
+        }
+
+        for (var i = 0; i < digests.Length; i++)
+        {
+            next[i] = BucketOf(digests[i]);
+        }
+
+        // The first two entries of each chain.
+        for (var step = 0; step < 2; step++)
+        {
+            foreach (ref var index in next)
+            {
+                index = _entries[(index - 1) & (_entries.Length - 1)].Next;
+            }
+        }
     }
 
     /// <summary>Sorts indexes by the bytes of their keys.</summary>
@@ -118,4 +146,28 @@ internal sealed class PairTable
         public int Next;
         public int Stamp;
     }
+}
+
+/// <summary>Pairs that are looked up together.</summary>
+internal sealed class PairBatch
+{
+    private const int Size = 128;
+    private readonly RowWriter _keys = new();
+    private readonly (int Offset, int Length, long Value)[] _pairs = new (int, int, long)[Size];
+
+    public int Count { get; private set; }
+
+    public bool IsFull => Count == Size;
+
+    public ReadOnlySpan<byte> KeyOf(int index) => _keys.Written.Slice(_pairs[index].Offset, _pairs[index].Length);
+
+    public long ValueOf(int index) => _pairs[index].Value;
+
+    public void Add(ReadOnlySpan<byte> key, long value)
+    {
+        _pairs[Count++] = (_keys.Length, key.Length, value);
+        _keys.Write(key);
+    }
+
+    public void Clear() => (Count, _keys.Length) = (0, 0);
 }

@@ -19,22 +19,31 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
 
     public int Count => _pairs.Count;
 
-    public void Fold(ReadOnlySpan<byte> key, long value)
+    public void Fold(PairBatch batch)
     {
-        var index = FindOrAdd(key, out var isNew);
-        ref var folded = ref _pairs.ValueOf(index);
-        if (index < _open.Count && Mark(_pairs, index))
+        _pairs.Prefetch(batch);
+        for (var i = 0; i < batch.Count; i++)
         {
-            _open.Old.Add((index, folded));
-        }
+            var index = FindOrAdd(batch.KeyOf(i), out var isNew);
+            ref var folded = ref _pairs.ValueOf(index);
+            if (index < _open.Count && Mark(_pairs, index))
+            {
+                _open.Old.Add((index, folded));
+            }
 
-        folded = isNew ? value : node.Fold(key, folded, value);
+            folded = isNew ? batch.ValueOf(i) : node.Fold(batch.KeyOf(i), folded, batch.ValueOf(i));
+        }
     }
 
-    /// <summary>Sets a committed value, before anything is folded.</summary>
-    public void Load(ReadOnlySpan<byte> key, long value)
+    /// <summary>Sets committed values, before anything is folded.</summary>
+    public void Load(PairBatch batch)
     {
-        _pairs.ValueOf(FindOrAdd(key, out _)) = value;
+        _pairs.Prefetch(batch);
+        for (var i = 0; i < batch.Count; i++)
+        {
+            _pairs.ValueOf(FindOrAdd(batch.KeyOf(i), out _)) = batch.ValueOf(i);
+        }
+
         _open.Count = _sealed.Count = Count;
     }
 
@@ -79,7 +88,9 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
 
     private static int[] All(int count) => Enumerable.Range(0, count).ToArray();
 
-    private int[] Changed() => _open.Old.Select(old => old.Index).Concat(Enumerable.Range(_open.Count, Count - _open.Count)).ToArray();
+    /// <summary>Where much has changed, a walk through the table is faster than the jumps of the undo log.</summary>
+    private int[] Changed() => (_open.Old.Count > Count / 8 ? Enumerable.Range(0, _open.Count).Where(index => _pairs.StampOf(index) == _stamp) : _open.Old.Select(old => old.Index))
+        .Concat(Enumerable.Range(_open.Count, Count - _open.Count)).ToArray();
 
     /// <summary>True at the first call for an entry in an epoch.</summary>
     private bool Mark(PairTable table, int index)

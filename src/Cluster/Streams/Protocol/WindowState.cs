@@ -7,21 +7,14 @@ namespace Cluster.Streams.Protocol;
 internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(epoch)
 {
     private readonly Dictionary<TimeWindow, WindowPairs> _open = [];
+    private readonly PairBatch _batch = new();
 
     // The windows that the last sealed epoch closed. Going back before it opens them again.
     private List<WindowPairs> _closed = [];
 
     public override long Count => _open.Values.Sum(window => (long)window.Count);
 
-    public override void Add(byte[] pairs)
-    {
-        WindowPairs? window = null;
-        for (var pair = new PairBlockReader(pairs); pair.MoveNext();)
-        {
-            window = pair.BeginsWindow ? Open(pair.Window) : window!;
-            window.Fold(pair.Key, pair.Value);
-        }
-    }
+    public override void Add(byte[] pairs) => InBatches(pairs, null, long.MinValue, (window, batch) => window.Fold(batch));
 
     public override void Close(long watermark, PairBlockWriter? results)
     {
@@ -34,22 +27,7 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
         }
     }
 
-    public override void Load(byte[] stored, Func<int, bool> isOwn, long watermark)
-    {
-        WindowPairs? window = null;
-        for (var pair = new PairBlockReader(stored); pair.MoveNext();)
-        {
-            if (pair.BeginsWindow)
-            {
-                window = pair.Window.End > watermark ? Open(pair.Window) : null;
-            }
-
-            if (window is not null && isOwn(KeyGroups.Of(node, pair.Key)))
-            {
-                window.Load(pair.Key, pair.Value);
-            }
-        }
-    }
+    public override void Load(byte[] stored, Func<int, bool> isOwn, long watermark) => InBatches(stored, isOwn, watermark, (window, batch) => window.Load(batch));
 
     /// <summary>Returns all pairs as of an epoch that the state can go back to, or as they are now.</summary>
     public byte[] Snapshot(long? epoch)
@@ -82,6 +60,36 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
         _open.Clear();
         _closed.Clear();
         Load(pairs, isOwn, long.MinValue);
+    }
+
+    /// <summary>Hands a block's pairs to their windows, but for those of closed windows and of other silos' key groups.</summary>
+    private void InBatches(byte[] block, Func<int, bool>? isOwn, long watermark, Action<WindowPairs, PairBatch> take)
+    {
+        TimeWindow window = default;
+        for (var pair = new PairBlockReader(block); pair.MoveNext();)
+        {
+            if (pair.BeginsWindow || _batch.IsFull)
+            {
+                Flush();
+                window = pair.Window;
+            }
+
+            if (window.End > watermark && (isOwn is null || isOwn(KeyGroups.Of(node, pair.Key))))
+            {
+                _batch.Add(pair.Key, pair.Value);
+            }
+        }
+
+        Flush();
+
+        void Flush()
+        {
+            if (_batch.Count > 0)
+            {
+                take(Open(window), _batch);
+                _batch.Clear();
+            }
+        }
     }
 
     private WindowPairs Open(TimeWindow window) => CollectionsMarshal.GetValueRefOrAddDefault(_open, window, out _) ??= new WindowPairs(node, window);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Cluster.Data.Pipelines;
@@ -29,6 +30,7 @@ internal sealed class RowWriter
     }
 
     /// <summary>Writes the lowest bytes of a number, the greatest first, so that bytes compare as numbers do.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void WriteWord(ulong value, int bytes)
     {
         Reserve(sizeof(ulong));
@@ -89,6 +91,7 @@ internal sealed class RowWriter
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Reserve(int bytes)
     {
         if (_buffer.Length - Length < bytes)
