@@ -34,7 +34,9 @@ internal sealed class KafkaSource<T>(KafkaTopic<T> topic, KafkaClients clients, 
     public ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken)
     {
         var next = position is null ? Offset.Beginning.Value : long.Parse(position, CultureInfo.InvariantCulture);
-        return new(new Reader(clients.Consumer(_settings), new TopicPartitionOffset(topic.Topic, int.Parse(part, CultureInfo.InvariantCulture), next), topic.Brokers));
+        var (consumer, first) = (clients.Consumer(_settings), new TopicPartitionOffset(topic.Topic, int.Parse(part, CultureInfo.InvariantCulture), next));
+        consumer.Assign(first);
+        return new(new Reader(consumer, first, topic.Brokers));
     }
 
     private List<string> FindPartitions()
@@ -54,10 +56,8 @@ internal sealed class KafkaSource<T>(KafkaTopic<T> topic, KafkaClients clients, 
     private sealed class Reader(IConsumer<Ignore, byte[]> consumer, TopicPartitionOffset first, string brokers) : IStreamReader<T>
     {
         private const int MostBytes = 4 << 20;
-        private static readonly TimeSpan FirstWait = TimeSpan.FromSeconds(2);
         private readonly JsonSerializerOptions _options = EventJson.Create();
         private long _next = first.Offset;
-        private bool _isAssigned;
         private bool _isAtEnd;
 
         public string Position => _next.ToString(CultureInfo.InvariantCulture);
@@ -90,15 +90,7 @@ internal sealed class KafkaSource<T>(KafkaTopic<T> topic, KafkaClients clients, 
         {
             try
             {
-                if (_isAssigned)
-                {
-                    return consumer.Consume(TimeSpan.Zero);
-                }
-
-                // The first read waits for the broker: an empty one would clear the stream's problem between two failures.
-                consumer.Assign(first);
-                _isAssigned = true;
-                return consumer.Consume(FirstWait);
+                return consumer.Consume(TimeSpan.Zero);
             }
             catch (ConsumeException e) when (e.Error.Code is ErrorCode.Local_AutoOffsetReset or ErrorCode.OffsetOutOfRange)
             {

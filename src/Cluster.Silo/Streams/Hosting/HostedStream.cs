@@ -13,6 +13,7 @@ internal sealed class HostedStream : IAsyncDisposable
 
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(500);
     private readonly StreamServices _services;
     private readonly StreamMember _member;
     private readonly CancellationTokenSource _stopping = new();
@@ -94,7 +95,7 @@ internal sealed class HostedStream : IAsyncDisposable
     private async Task ReadAsync()
     {
         var pause = ShortestPause;
-        var logged = new Dictionary<int, string>();
+        var failures = new Dictionary<int, (string Message, long At)>();
         while (!_stopping.IsCancellationRequested)
         {
             var changed = _changed.Task;
@@ -107,6 +108,11 @@ internal sealed class HostedStream : IAsyncDisposable
             var most = 0;
             for (var part = 0; part < _member.PartCount; part++)
             {
+                if (failures.TryGetValue(part, out var failure) && _services.Time.GetElapsedTime(failure.At) < PauseAfterFailure)
+                {
+                    continue;
+                }
+
                 try
                 {
                     most = Math.Max(most, await _member.ReadAsync(part, ReadLimit, _stopping.Token));
@@ -114,13 +120,12 @@ internal sealed class HostedStream : IAsyncDisposable
                 catch (Exception e) when (!_stopping.IsCancellationRequested)
                 {
                     // The stream's status shows it for as long as it lasts; the log has it once.
-                    if (logged.GetValueOrDefault(part) != e.Message)
+                    if (failure.Message != e.Message)
                     {
-                        logged[part] = e.Message;
                         _services.Logger.Waiting(e, Plan.Name);
                     }
 
-                    pause = LongestPause;
+                    failures[part] = (e.Message, _services.Time.GetTimestamp());
                 }
             }
 

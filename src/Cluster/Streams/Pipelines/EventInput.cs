@@ -62,7 +62,7 @@ internal abstract class PartInput(AssignedPart part) : IAsyncDisposable
     /// <summary>Since when the part has had unread events, by the silo's clock.</summary>
     public long? BehindSince { get; protected set; }
 
-    /// <summary>Why the last read failed, or null.</summary>
+    /// <summary>Why a read failed, until the part gets on again.</summary>
     public string? Problem { get; set; }
 
     /// <inheritdoc cref="IStreamReader{T}.Arrival"/>
@@ -145,6 +145,7 @@ internal sealed class PartInput<T>(AssignedPart part, EventNode<T> node, IStream
         LastTaken = count > 0 ? now : LastTaken ?? (_hasMore ? null : now);
         BehindSince = _hasMore ? BehindSince ?? now : null;
         IsAtEnd = !_hasMore;
+        Problem = count > 0 || IsAtEnd ? null : Problem;
         Position = new PartPosition(_position, Clock);
         _read.Clear();
         _isFull = false;

@@ -169,7 +169,6 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         try
         {
             await part.FillAsync(limit, cancellationToken).ConfigureAwait(false);
-            part.Problem = null;
             Work(attempt, worker => taken = worker.Take(part, clock()));
         }
         catch (Exception e)
