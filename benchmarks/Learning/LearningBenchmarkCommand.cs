@@ -18,9 +18,16 @@ internal static class LearningBenchmarkCommand
         var only = new Option<string?>("--only") { Description = "One training, such as SVC." };
         only.AcceptOnlyFromAmong([.. TrainingTask.All.Select(task => task.Name)]);
         var alone = new Option<bool>("--alone") { Description = "Measure Cluster without its peers, and its memory." };
-        var command = new Command("learning", "Trainings: Cluster beside scikit-learn, if it is installed, and ML.NET, in processor time.") { runs, scale, only, alone };
+        var file = new Option<bool>("--from-file") { Description = "Least squares from a CSV file to the model: one and four silo processes beside pandas and scikit-learn." };
+        var command = new Command("learning", "Trainings: Cluster beside scikit-learn, if it is installed, and ML.NET, in processor time.") { runs, scale, only, alone, file };
         command.SetAction(async (arguments, cancellationToken) =>
         {
+            if (arguments.GetValue(file))
+            {
+                await FileTraining.RunAsync(TrainingTask.All[0] with { Rows = (int)(TrainingTask.All[0].Rows * arguments.GetValue(scale)) }, arguments.GetValue(runs), cancellationToken);
+                return;
+            }
+
             foreach (var task in TrainingTask.All.Where(task => arguments.GetValue(only) is not { } name || name == task.Name))
             {
                 await RunAsync(task with { Rows = (int)(task.Rows * arguments.GetValue(scale)) }, arguments.GetValue(runs), arguments.GetValue(alone), cancellationToken);
@@ -35,7 +42,7 @@ internal static class LearningBenchmarkCommand
         var folder = Directory.CreateTempSubdirectory("cluster-benchmark-");
         try
         {
-            using var peer = alone ? null : await ScikitLearn.StartAsync(task, folder.FullName, cancellationToken);
+            using var peer = alone ? null : await ScikitLearn.StartAsync(task, folder.FullName, null, cancellationToken);
             var contenders = new List<(string Name, Func<Task<(double Seconds, double Score)>> Train)> { ("Cluster", () => Task.FromResult(Measure(task.Train))) };
             if (peer is not null) contenders.Add(("scikit-learn", () => peer.TrainAsync(cancellationToken)));
             if (!alone && MlNet.Has(task))
@@ -78,7 +85,7 @@ internal static class LearningBenchmarkCommand
         return ((process.TotalProcessorTime - started).TotalSeconds, score);
     }
 
-    private static void Print(TrainingTask task, string[] names, List<List<(double Seconds, double Score)>> results)
+    public static void Print(TrainingTask task, string[] names, List<List<(double Seconds, double Score)>> results)
     {
         var table = new Table().Title(Markup.Escape(string.Create(CultureInfo.InvariantCulture, $"{task.Name}, {task.Rows:N0} x {task.Columns}, {results[0].Count} alternating runs")))
             .AddColumns("contender", "median processor s", "least", "most", "ratio", "score");

@@ -17,10 +17,12 @@ internal sealed class ScikitLearn : IDisposable
         table = np.fromfile(file).reshape(columns + 1, -1)
         x, y = np.ascontiguousarray(table[:-1].T), table[-1].copy()
         make = {"least squares": LinearRegression, "logistic regression": LogisticRegression, "SVC": SVC, "SVC, 26 classes": SVC, "forest": lambda: RandomForestClassifier(random_state=1)}[name.replace(", 256 bins", "")]
+        if sys.argv[5]: import pandas
         print("ready", flush=True)
         for _ in sys.stdin:
             started = time.process_time()
-            model = make().fit(x[:rows], y[:rows])
+            read = pandas.read_csv(sys.argv[5]).to_numpy() if sys.argv[5] else None
+            model = make().fit(x[:rows], y[:rows]) if read is None else make().fit(read[:, :-1], read[:, -1])
             print(time.process_time() - started, model.score(x[rows:], y[rows:]), flush=True)
         """;
 
@@ -28,8 +30,8 @@ internal sealed class ScikitLearn : IDisposable
 
     private ScikitLearn(Process process) => _process = process;
 
-    /// <summary>Starts it; null if this machine has no Python with scikit-learn.</summary>
-    public static async Task<ScikitLearn?> StartAsync(TrainingTask task, string folder, CancellationToken cancellationToken)
+    /// <summary>Starts it; null if this machine has no Python with scikit-learn. With a CSV file, each training reads it with pandas.</summary>
+    public static async Task<ScikitLearn?> StartAsync(TrainingTask task, string folder, string? csv, CancellationToken cancellationToken)
     {
         var file = Path.Combine(folder, "table.bin");
         await using (var stream = File.Create(file))
@@ -40,7 +42,7 @@ internal sealed class ScikitLearn : IDisposable
         // Debian's package belongs to Debian's Python, which need not be the first of the path.
         foreach (var python in new[] { "python3", "/usr/bin/python3" })
         {
-            var start = new ProcessStartInfo(python, ["-c", Program, task.Name, file, Text(task.Rows), Text(task.Columns)]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
+            var start = new ProcessStartInfo(python, ["-c", Program, task.Name, file, Text(task.Rows), Text(task.Columns), csv ?? ""]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
             try
             {
                 var process = Process.Start(start)!;
