@@ -22,6 +22,21 @@ public sealed class JobTrackerTests
         Assert.Equal(cluster.Expected, cluster.Tracker.Completed!.Total);
     }
 
+    [Theory]
+    [InlineData(0, "a")]
+    [InlineData(7, "b")]
+    public void Job_WithOneTask_RunsItOnItsOwnFirstSilo(int first, string silo)
+    {
+        var tracker = SimulatedSilos.NewTracker(splits: 1, partitions: 1, epoch: 1);
+        tracker.FirstHost = first;
+        tracker.AddHost("a", "a", 2, []);
+        tracker.AddHost("b", "b", 2, []);
+
+        tracker.Start();
+
+        Assert.Equal(silo, Assert.Single(tracker.Hosts, host => host.Maps > 0).Name);
+    }
+
     [Fact]
     public void Job_WhileSilosDieAndJoin_CountsEachSplitOnce() => Gen.Select(Gen.Int[0, 1_000_000], Gen.Int[1, 12], Gen.Int[1, 5], Gen.Int[1, 3]).Sample(
         (seed, splits, partitions, shuffles) =>

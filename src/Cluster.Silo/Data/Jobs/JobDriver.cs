@@ -32,7 +32,7 @@ internal sealed class JobDriver
         Logger = logger;
         _hosts = hosts;
         _membership = membership;
-        _tracker = new JobTracker(plan, epoch, time);
+        _tracker = new JobTracker(plan, epoch, time) { FirstHost = (int)(StableHash.ComputeHash(plan.JobId) >> 1) };
         if (earlier is not null)
         {
             _tracker.Learn(earlier);

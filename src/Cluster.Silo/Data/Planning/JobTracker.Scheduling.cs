@@ -5,6 +5,9 @@ namespace Cluster.Silo.Data.Planning;
 /// <summary>What is to be done next, and where.</summary>
 internal sealed partial class JobTracker
 {
+    /// <summary>Which of equally loaded silos comes first. Jobs know nothing of each other, so with one order all small ones would run on one silo.</summary>
+    public int FirstHost { get; set; }
+
     private void Schedule()
     {
         if (_started && Error is null && _write.State != TrackedTaskState.Done && _hosts.Count > 0)
@@ -103,7 +106,8 @@ internal sealed partial class JobTracker
     private TrackedHost? LeastLoaded(TrackedTask task, Func<TrackedHost, int> free)
     {
         TrackedHost? best = null;
-        foreach (var host in _hosts.Values)
+        var first = FirstHost % _hosts.Count;
+        foreach (var host in _hosts.Values.Skip(first).Concat(_hosts.Values.Take(first)))
         {
             if (free(host) > 0 && (best is null || Rank(host) > Rank(best)))
             {
