@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Globalization;
 
 namespace Cluster.Faults.Containers;
@@ -30,6 +31,12 @@ internal sealed class ContainerLoad : IAsyncDisposable
 
     /// <summary>What was thrown but for unknown outcomes.</summary>
     public ConcurrentQueue<Exception> Errors { get; } = [];
+
+    /// <summary>What is being done to the cluster.</summary>
+    public string Step { get; set; } = "start";
+
+    /// <summary>The longest update of a register that ended in each step.</summary>
+    public ConcurrentDictionary<string, TimeSpan> Longest { get; } = [];
 
     public long Locks => Interlocked.Read(ref _locks);
 
@@ -90,6 +97,7 @@ internal sealed class ContainerLoad : IAsyncDisposable
 
     private async Task AddAsync(int caller)
     {
+        var watch = Stopwatch.StartNew();
         try
         {
             await Register(caller).UpdateAsync(now => now.Value + 1);
@@ -98,6 +106,10 @@ internal sealed class ContainerLoad : IAsyncDisposable
         catch (OutcomeUnknownException)
         {
             Interlocked.Increment(ref _unknown);
+        }
+        finally
+        {
+            Longest.AddOrUpdate(Step, watch.Elapsed, (_, before) => before > watch.Elapsed ? before : watch.Elapsed);
         }
     }
 

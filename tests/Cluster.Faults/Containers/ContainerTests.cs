@@ -66,19 +66,23 @@ public sealed class ContainerTests
         await StartSilosAsync(first, 4, 5);
         await WorkAsync("five silos");
 
+        load.Step = "kill";
         await podman.KillAsync("silo-2");
         await WorkAsync("a killed silo");
+        load.Step = "restart";
         await podman.RestartAsync("silo-2");
         await SettleAsync(1, 2, 3, 4, 5);
 
         foreach (var (leaving, others) in new[] { (5, new[] { 1, 2, 3, 4 }), (4, [1, 2, 3]) })
         {
+            load.Step = $"stop {leaving}";
             Assert.Equal("0", await podman.StopAsync($"silo-{leaving}"));
             await SettleAsync(others);
         }
 
         foreach (var number in new[] { 1, 2, 3 })
         {
+            load.Step = $"replace {number}";
             Assert.Equal("0", await podman.StopAsync($"silo-{number}"));
             await StartSilosAsync(second, number);
             await SettleAsync(1, 2, 3);
@@ -87,8 +91,8 @@ public sealed class ContainerTests
         await WorkAsync("three silos of the new image");
         await load.StopAsync();
         Assert.Equal(["silo-1", "silo-2", "silo-3"], (await cluster.Silos.ListAsync(cancellationToken: TestContext.Current.CancellationToken)).Select(member => member.Name));
+        TestContext.Current.TestOutputHelper?.WriteLine($"{load.Locks} locks, {load.Added} additions, {load.Unknown} of unknown outcome; longest: {string.Join(", ", load.Longest)}");
         Assert.Empty(load.Errors);
-        TestContext.Current.TestOutputHelper?.WriteLine($"{load.Locks} locks, {load.Added} additions, {load.Unknown} of unknown outcome");
         Assert.InRange(await load.TotalAsync(), load.Added, load.Added + load.Unknown);
         await host.StopAsync(TestContext.Current.CancellationToken);
 
