@@ -5,8 +5,10 @@ namespace Cluster.Silo.Data.Blocks;
 /// <summary>The memory that a silo's blocks may take together. Safe for many threads.</summary>
 internal sealed class BlockMemory(IOptions<ClusterDataOptions> options)
 {
+    private const long MostGarbage = 192 << 20;
     private readonly long _limit = options.Value.MemoryBytes;
     private long _used;
+    private long _leastHeap;
 
     public long Used => Interlocked.Read(ref _used);
 
@@ -19,6 +21,23 @@ internal sealed class BlockMemory(IOptions<ClusterDataOptions> options)
 
         Interlocked.Add(ref _used, -bytes);
         return false;
+    }
+
+    /// <summary>
+    /// Starts a background collection when the heap has grown while blocks take much memory. By itself the collector lets dead blocks grow to a multiple of the live ones.
+    /// </summary>
+    public void LimitGarbage()
+    {
+        if (Used < MostGarbage)
+        {
+            return;
+        }
+
+        var (heap, least) = (GC.GetTotalMemory(forceFullCollection: false), Interlocked.Read(ref _leastHeap));
+        if ((heap < least || heap > least + MostGarbage) && Interlocked.CompareExchange(ref _leastHeap, heap, least) == least && heap > least)
+        {
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+        }
     }
 
     public void Release(long bytes) => Interlocked.Add(ref _used, -bytes);

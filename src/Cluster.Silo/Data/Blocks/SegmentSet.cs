@@ -42,6 +42,7 @@ internal sealed class SegmentSet : IDisposable
     /// <summary>Adds a block to a segment; its bytes are copied.</summary>
     public void Append(int segment, ReadOnlySpan<byte> bytes)
     {
+        _memory.LimitGarbage();
         Bytes += bytes.Length;
         lock (_gate)
         {
@@ -64,6 +65,7 @@ internal sealed class SegmentSet : IDisposable
     /// <exception cref="ObjectDisposedException">The output was given up.</exception>
     public byte[] Read(int segment, int block)
     {
+        _memory.LimitGarbage();
         var (memory, offset, length) = _segments[segment][block];
         if (memory is not null)
         {
@@ -83,6 +85,7 @@ internal sealed class SegmentSet : IDisposable
     /// <exception cref="ObjectDisposedException">The output was given up.</exception>
     public async ValueTask<byte[]> ReadAsync(int segment, int block, CancellationToken cancellationToken)
     {
+        _memory.LimitGarbage();
         var (memory, offset, length) = _segments[segment][block];
         if (memory is not null)
         {
