@@ -103,9 +103,13 @@ internal sealed record CsvBlock(Stream Text, string Path, CsvDialect Dialect, Cs
 
         public void Add(ReadOnlySpan<byte> field)
         {
-            if (_values is null) return;
+            if (_values is not null) AddText(field);
+        }
+
+        private void AddText(ReadOnlySpan<byte> field)
+        {
             Span<char> text = stackalloc char[LongestCategory];
-            _values.GetAlternateLookup<ReadOnlySpan<char>>().Add(Decode(field, text));
+            _values!.GetAlternateLookup<ReadOnlySpan<char>>().Add(Decode(field, text));
             if (_values.Count > ColumnProfile.MostCategories) _values = null;
         }
 

@@ -29,8 +29,9 @@ internal sealed record CsvSettings(byte? Separator = null, bool? DecimalComma = 
     public bool IsMissing(ReadOnlySpan<byte> field)
     {
         if (field.IsEmpty) return true;
-        // Few fields end as one of these texts does.
+        // Few fields end as one of these texts does, and none of the usual ones ends in a digit.
         var last = field[^1];
+        if (char.IsAsciiDigit((char)last) && _missing.Length < Usual.Length) return false;
         foreach (var missing in _missing)
             if (missing[^1] == last && field.SequenceEqual(missing))
                 return true;

@@ -1,3 +1,6 @@
+using System.Numerics;
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics;
 using System.Text;
 
 namespace Cluster.Learning.Training;
@@ -42,6 +45,7 @@ internal sealed class CsvReader(Stream text, byte separator, long firstLine = 1)
     /// <summary>The text of a field, without its quotes. Valid until the next call.</summary>
     public ReadOnlySpan<byte> this[int index]
     {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         get
         {
             var field = _fields[index];
@@ -106,7 +110,7 @@ internal sealed class CsvReader(Stream text, byte separator, long firstLine = 1)
     {
         _fields.Clear();
         var all = _buffer.AsSpan(0, _length);
-        for (var place = _next; ; place++)
+        for (var place = AddSimple(all); ; place++)
         {
             while (place < _length && all[place] == ' ' && separator != ' ') place++;
             if (place < _length && all[place] == Quote)
@@ -126,6 +130,26 @@ internal sealed class CsvReader(Stream text, byte separator, long firstLine = 1)
             if (place + 1 == _length && !_isEnd) return null;
             return place + 1 < _length && all[place + 1] == '\n' ? place + 2 : place + 1;
         }
+    }
+
+    // Adds the fields that end before the row's first quote, space or line end, many bytes at a time. Returns where the next field begins.
+    private int AddSimple(ReadOnlySpan<byte> all)
+    {
+        var start = _next;
+        for (var at = start; Vector128.IsHardwareAccelerated && at + Vector128<byte>.Count <= all.Length; at += Vector128<byte>.Count)
+        {
+            var bytes = Vector128.Create(all[at..]);
+            var separators = Vector128.Equals(bytes, Vector128.Create(separator)).ExtractMostSignificantBits();
+            var others = Vector128.LessThanOrEqual(bytes, Vector128.Create(Quote)).ExtractMostSignificantBits() & ~separators;
+            for (separators &= others ^ (others - 1); separators != 0; separators &= separators - 1)
+            {
+                var end = at + BitOperations.TrailingZeroCount(separators);
+                _fields.Add(new Field(start, end - start, false));
+                start = end + 1;
+            }
+            if (others != 0) break;
+        }
+        return start;
     }
 
     // Returns where the field ends.

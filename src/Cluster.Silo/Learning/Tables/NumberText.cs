@@ -24,12 +24,14 @@ internal static class NumberText
     /// <param name="text">The text, in UTF-8.</param>
     /// <param name="decimalComma">Whether the decimal sign is a comma.</param>
     /// <param name="number">The number.</param>
-    public static bool TryParse(ReadOnlySpan<byte> text, bool decimalComma, out double number)
+    public static bool TryParse(ReadOnlySpan<byte> text, bool decimalComma, out double number) =>
+        TryParseShort(text, decimalComma ? (byte)',' : (byte)'.', out number) || TryParseOther(text, decimalComma, out number);
+
+    private static bool TryParseOther(ReadOnlySpan<byte> text, bool decimalComma, out double number)
     {
         number = 0;
         // What begins with a letter is no number: "Infinity" may be a name.
         if (text.IsEmpty || text.Length > Longest || !(text[0] is >= (byte)'0' and <= (byte)'9' or (byte)'-' or (byte)'+' or (byte)'.' or (byte)',' or (byte)'(' or FirstOfMinus)) return false;
-        if (TryParseShort(text, decimalComma ? (byte)',' : (byte)'.', out number)) return true;
         if (!decimalComma && double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out number)) return double.IsFinite(number);
 
         Span<char> letters = stackalloc char[Longest];
@@ -57,28 +59,22 @@ internal static class NumberText
     private static bool TryParseShort(ReadOnlySpan<byte> text, byte sign, out double number)
     {
         number = 0;
-        var (digits, count, decimals) = (0UL, 0, -1);
-        foreach (var character in text[(text[0] is (byte)'-' or (byte)'+' ? 1 : 0)..])
+        if (text.IsEmpty) return false;
+
+        // Without a branch for the minus sign, which could not be foreseen.
+        var minus = text[0] == '-' ? 1 : 0;
+        text = text[(minus + (text[0] == '+' ? 1 : 0))..];
+        var (digits, point) = (0UL, -1);
+        for (var i = 0; i < text.Length; i++)
         {
-            var digit = (uint)character - '0';
-            if (digit <= 9)
-            {
-                digits = digits * 10 + digit;
-                if (++count > MostDigits) return false;
-                if (decimals >= 0) decimals++;
-            }
-            else if (character == sign && decimals < 0)
-            {
-                decimals = 0;
-            }
-            else
-            {
-                return false;
-            }
+            var digit = (uint)text[i] - '0';
+            if (digit <= 9) digits = digits * 10 + digit;
+            else if (text[i] == sign && point < 0) point = i;
+            else return false;
         }
-        if (count == 0 || digits > LargestWhole) return false;
-        number = digits / Powers[Math.Max(decimals, 0)];
-        if (text[0] == '-') number = -number;
+        var count = point < 0 ? text.Length : text.Length - 1;
+        if (count is 0 or > MostDigits || digits > LargestWhole) return false;
+        number = (long)digits / Powers[point < 0 ? 0 : count - point] * (1 - 2 * minus);
         return true;
     }
 }
