@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Cluster.Learning.Training;
 
 /// <summary>How the impurity of a node is measured where targets are classes.</summary>
@@ -19,6 +21,10 @@ internal sealed class ClassSearch : SplitSearch
     private readonly int _count;
     private readonly int[] _atRank;
     private readonly int[] _aside;
+
+    // The classes and weights of the rows that were counted last, in their order: each feature reads them.
+    private readonly (int Class, int Weight)[] _ofRows;
+    private readonly int[]? _allRanks;
     private readonly long[] _node;
     private readonly long[] _left;
     private readonly long[] _right;
@@ -47,6 +53,8 @@ internal sealed class ClassSearch : SplitSearch
         _count = count;
         _atRank = new int[Distinct * count];
         _aside = new int[classes.Length];
+        _ofRows = new (int, int)[classes.Length];
+        if (count == 2 && criterion == ClassCriterion.Gini && smallestLeaf == 1) _allRanks = [.. Enumerable.Range(0, Distinct)];
         _node = new long[count];
         _left = new long[count];
         _right = new long[count];
@@ -80,13 +88,16 @@ internal sealed class ClassSearch : SplitSearch
     // Both sides keep their order, so that columns are read from front to back.
     public override int Partition(Span<int> rows, int[] ranks, int leftRank)
     {
-        int left = 0, right = 0;
-        foreach (var row in rows)
+        var (aside, left, right) = (_aside, 0, 0);
+
+        // Without a branch, which could not be foreseen. The sign of a row says its side.
+        foreach (ref var row in rows) row |= (leftRank - ranks[row]) & int.MinValue;
+        foreach (var marked in rows)
         {
-            if (ranks[row] <= leftRank)
-                rows[left++] = row;
-            else
-                _aside[right++] = row;
+            var isLeft = ~marked >>> 31;
+            rows[left] = aside[right] = marked & int.MaxValue;
+            left += isLeft;
+            right += 1 - isLeft;
         }
         _aside.AsSpan(0, right).CopyTo(rows[left..]);
         return left;
@@ -104,10 +115,56 @@ internal sealed class ClassSearch : SplitSearch
         return new Children(_leftWeight, ImpurityOf(_left, _leftWeight), ImpurityOf(_right, _weight - _leftWeight));
     }
 
+    /// <summary>With two classes and the default settings, the same split is found without a call or a division for most ranks.</summary>
+    public override bool Try(int feature, RankedColumn column, Span<int> rows, ref Split best)
+    {
+        if (_allRanks is null) return base.Try(feature, column, rows, ref best);
+        Add(rows, column.Ranks);
+        var ranks = rows.Length >= 2 * column.Values.Length ? _allRanks.AsSpan(0, column.Values.Length) : RanksOf(rows, column.Ranks);
+        var (first, last) = (-1, -1);
+        var (atRank, zeros, ones, bar) = (_atRank, 0.0, 0.0, BarOf(best.Gain));
+        double allZeros = _node[0], allOnes = _node[1];
+        var (gain, lower, higher) = (best.Gain, -1, -1);
+        foreach (var rank in ranks)
+        {
+            var (moreZeros, moreOnes) = (atRank[2 * rank], atRank[2 * rank + 1]);
+            if ((moreZeros | moreOnes) == 0) continue;
+            atRank[2 * rank] = atRank[2 * rank + 1] = 0;
+            var (rightZeros, rightOnes) = (allZeros - zeros, allOnes - ones);
+            var (left, right) = (zeros + ones, rightZeros + rightOnes);
+            if (last < 0)
+            {
+                first = rank;
+            }
+            else if (zeros * ones * right + rightZeros * rightOnes * left <= bar * left * right
+                && GiniGain(left, zeros * zeros + ones * ones, right, rightZeros * rightZeros + rightOnes * rightOnes) is var exact && exact > gain && AreApart(column, last, rank))
+            {
+                (gain, lower, higher, bar) = (exact, last, rank, BarOf(exact));
+            }
+            (zeros, ones, last) = (zeros + moreZeros, ones + moreOnes, rank);
+        }
+        if (lower >= 0) best = Between(feature, column, lower, higher, gain);
+        return AreApart(column, first, last);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
     protected override void Add(ReadOnlySpan<int> rows, int[] ranks)
     {
-        var (atRank, classes, weights, count) = (_atRank, _classes, _weights, _count);
-        foreach (var row in rows) atRank[ranks[row] * count + classes[row]] += weights[row];
+        var (atRank, count) = (_atRank, _count);
+        var ofRows = _ofRows.AsSpan(0, rows.Length);
+        var cells = _aside.AsSpan(0, rows.Length);
+        for (var i = 0; i < cells.Length; i++) cells[i] = ranks[rows[i]] * count + ofRows[i].Class;
+
+        // Places are found ahead of the stores, so that no load from the column waits for one.
+        for (; cells.Length >= 4 && ofRows.Length >= 4; cells = cells[4..], ofRows = ofRows[4..])
+        {
+            var (a, b, c, d) = (cells[0], cells[1], cells[2], cells[3]);
+            atRank[a] += ofRows[0].Weight;
+            atRank[b] += ofRows[1].Weight;
+            atRank[c] += ofRows[2].Weight;
+            atRank[d] += ofRows[3].Weight;
+        }
+        for (var i = 0; i < cells.Length; i++) atRank[cells[i]] += ofRows[i].Weight;
 
         _leftWeight = _leftSquares = _rightSquares = 0;
         for (var i = 0; i < count; i++)
@@ -145,14 +202,31 @@ internal sealed class ClassSearch : SplitSearch
         // Rounded as in scikit-learn, which decides between splits that are equally good.
         double left = _leftWeight, right = _weight - _leftWeight;
         return _criterion == ClassCriterion.Gini
-            ? -right * (1 - _rightSquares / (right * right)) - left * (1 - _leftSquares / (left * left))
+            ? GiniGain(left, _leftSquares, right, _rightSquares)
             : -right * ImpurityOf(_right, _weight - _leftWeight) - left * ImpurityOf(_left, _leftWeight);
     }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static double GiniGain(double left, double leftSquares, double right, double rightSquares) =>
+        -right * (1 - rightSquares / (right * right)) - left * (1 - leftSquares / (left * left));
+
+    // A gain is -2 times the sum over both sides of zeros * ones / weight. The margin is far above its rounding, so no better split is passed over.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private double BarOf(double gain) => _weight * 1e-12 - gain / 2;
 
     private void Count(ReadOnlySpan<int> rows, long[] counts)
     {
         Array.Clear(counts);
-        foreach (var row in rows) counts[_classes[row]] += _weights[row];
+        var ofRows = _ofRows.AsSpan(0, rows.Length);
+        var (classes, weights, all, ones) = (_classes, _weights, 0L, 0L);
+        for (var i = 0; i < ofRows.Length; i++)
+        {
+            var (number, weight) = ofRows[i] = (classes[rows[i]], weights[rows[i]]);
+            all += weight;
+            ones += number * weight;
+        }
+        if (_count == 2) (counts[0], counts[1]) = (all - ones, ones);
+        else foreach (var (number, weight) in ofRows) counts[number] += weight;
     }
 
     private double ImpurityOf(long[] counts, long weight)

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.Intrinsics;
 
 namespace Cluster.Learning.Training;
 
@@ -10,23 +11,33 @@ internal sealed class RankSet(int ranks)
     /// <summary>So few ranks have a byte each: bits would have to wait for those set just before in the same word.</summary>
     private const int FewRanks = 1024;
 
-    private readonly byte[]? _marks = ranks <= FewRanks ? new byte[ranks] : null;
+    private readonly byte[]? _marks = ranks <= FewRanks ? new byte[(ranks + 31) & ~31] : null;
+    private readonly int[] _gathered = new int[1024];
     private readonly ulong[] _bits = new ulong[(ranks >> 6) + 1];
     private readonly ulong[] _words = new ulong[(ranks >> 12) + 1];
 
     /// <summary>Adds the ranks of some rows.</summary>
     public void Add(ReadOnlySpan<int> rows, int[] ranks)
     {
+        for (; !rows.IsEmpty; rows = rows[Math.Min(rows.Length, _gathered.Length)..])
+        {
+            var some = _gathered.AsSpan(0, Math.Min(rows.Length, _gathered.Length));
+            for (var i = 0; i < some.Length; i++) some[i] = ranks[rows[i]];
+            Add(some);
+        }
+    }
+
+    private void Add(ReadOnlySpan<int> ranks)
+    {
         if (_marks is { } marks)
         {
-            foreach (var row in rows) marks[ranks[row]] = 1;
+            foreach (var rank in ranks) marks[rank] = byte.MaxValue;
             return;
         }
 
         var (bits, words) = (_bits, _words);
-        foreach (var row in rows)
+        foreach (var rank in ranks)
         {
-            var rank = ranks[row];
             bits[rank >> 6] |= 1UL << rank;
             words[rank >> 12] |= 1UL << (rank >> 6);
         }
@@ -38,11 +49,10 @@ internal sealed class RankSet(int ranks)
         var count = 0;
         if (_marks is { } marks)
         {
-            for (var next = 0; marks.AsSpan(next).IndexOf((byte)1) is var ahead and >= 0;)
+            for (var first = 0; first < marks.Length; first += Vector256<byte>.Count)
             {
-                next += ahead;
-                marks[next] = 0;
-                ranks[count++] = next++;
+                for (var bits = Vector256.Create(marks, first).ExtractMostSignificantBits(); bits != 0; bits &= bits - 1) ranks[count++] = first + BitOperations.TrailingZeroCount(bits);
+                Vector256<byte>.Zero.CopyTo(marks, first);
             }
             return count;
         }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Cluster.Learning.Training;
 
 /// <summary>A way to divide the rows of a node: those whose value of <paramref name="Feature"/> is at most <paramref name="Threshold"/> go left.</summary>
@@ -76,15 +78,12 @@ internal abstract class SplitSearch
     /// <summary>Compares all splits by one feature with <paramref name="best"/>, which is replaced by a better one only, never by an equal one.</summary>
     /// <remarks>It may change the order of rows.</remarks>
     /// <returns>False if the rows of the node have one value.</returns>
-    public bool Try(int feature, RankedColumn column, Span<int> rows, ref Split best)
+    public virtual bool Try(int feature, RankedColumn column, Span<int> rows, ref Split best)
     {
         var ranks = column.Ranks;
-        _set.Add(rows, ranks);
-        var count = _set.Drain(_present);
-        var present = _present.AsSpan(0, count);
-        var (values, lowest) = (column.Values, column.Lowest ?? column.Values);
+        var present = RanksOf(rows, ranks);
         Arrange(rows, ranks, present);
-        if (lowest[present[^1]] <= values[present[0]] + SmallestGap) return false;
+        if (!AreApart(column, present[0], present[^1])) return false;
 
         Add(rows, ranks);
         if (_rowsAtRank is { } rowsAtRank)
@@ -96,10 +95,10 @@ internal abstract class SplitSearch
         {
             var rank = present[i];
             var leavesAreLarge = _rowsAtRank is null || (left >= _smallestLeaf && rows.Length - left >= _smallestLeaf);
-            if (i > 0 && lowest[rank] > values[present[i - 1]] + SmallestGap && leavesAreLarge)
+            if (i > 0 && AreApart(column, present[i - 1], rank) && leavesAreLarge)
             {
                 var gain = Gain();
-                if (gain > best.Gain) best = new Split(feature, present[i - 1], values[present[i - 1]] / 2.0 + lowest[rank] / 2.0, gain);
+                if (gain > best.Gain) best = Between(feature, column, present[i - 1], rank, gain);
             }
             MoveLeft(rank);
             if (_rowsAtRank is null) continue;
@@ -107,6 +106,19 @@ internal abstract class SplitSearch
             _rowsAtRank[rank] = 0;
         }
         return true;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    protected static bool AreApart(RankedColumn column, int lower, int higher) => (column.Lowest ?? column.Values)[higher] > column.Values[lower] + SmallestGap;
+
+    protected static Split Between(int feature, RankedColumn column, int lower, int higher, double gain) =>
+        new(feature, lower, column.Values[lower] / 2.0 + (column.Lowest ?? column.Values)[higher] / 2.0, gain);
+
+    /// <summary>The ranks of some rows, each once and in ascending order. Valid until the next call.</summary>
+    protected ReadOnlySpan<int> RanksOf(ReadOnlySpan<int> rows, int[] ranks)
+    {
+        _set.Add(rows, ranks);
+        return _present.AsSpan(0, _set.Drain(_present));
     }
 
     /// <summary>Sorts rows by rank, where their order matters. The ranks that occur are given in ascending order.</summary>
