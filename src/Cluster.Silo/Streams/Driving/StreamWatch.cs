@@ -1,4 +1,4 @@
-using Cluster.Silo.Data.Jobs;
+using Cluster.Silo.Membership;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Inputs.Pushed;
 using Cluster.Streams;
@@ -7,7 +7,7 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Silo.Streams.Driving;
 
 /// <summary>Sees to it that every stream that runs has a driver, and frees what this silo keeps of forgotten ones.</summary>
-internal sealed class StreamWatch(IGrainFactory grains, IClusterMembershipService membership, StreamServices services, EventKeeper keeper) : DriverWatch(membership, services.Time)
+internal sealed class StreamWatch(IGrainFactory grains, IClusterMembershipService membership, StreamServices services, EventKeeper keeper) : DriverWatch<string>(membership, services.Time)
 {
     protected override async Task<IReadOnlyList<string>> ListAsync(CancellationToken cancellationToken)
     {

@@ -1,13 +1,13 @@
 using Cluster.Silo.Membership;
 using Microsoft.Extensions.Hosting;
 
-namespace Cluster.Silo.Data.Jobs;
+namespace Cluster.Silo.Membership;
 
 /// <summary>
 /// Sees to it that everything in an index that has not ended has a driver. Whenever a silo leaves, when this one starts, and now and then, it calls what has not
 /// ended; a grain whose activation was lost is activated by the call and goes on. Every silo does so, and one is enough.
 /// </summary>
-internal abstract class DriverWatch(IClusterMembershipService membership, TimeProvider time) : BackgroundService
+internal abstract class DriverWatch<TName>(IClusterMembershipService membership, TimeProvider time) : BackgroundService
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -19,9 +19,15 @@ internal abstract class DriverWatch(IClusterMembershipService membership, TimePr
             var left = LeaveAsync(stoppingToken);
             while (true)
             {
-                while (!await ResumeAsync(stoppingToken))
+                HashSet<TName> reached = [];
+                while (!await ResumeAsync(reached, stoppingToken))
                 {
                     await Task.Delay(Pause, time, stoppingToken);
+                    if (left.IsCompleted)
+                    {
+                        // One that keeps failing must not leave the others without a driver.
+                        break;
+                    }
                 }
 
                 await Task.WhenAny(left, Task.Delay(Period, time, stoppingToken));
@@ -39,19 +45,19 @@ internal abstract class DriverWatch(IClusterMembershipService membership, TimePr
     }
 
     /// <summary>The names of what has not ended.</summary>
-    protected abstract Task<IReadOnlyList<string>> ListAsync(CancellationToken cancellationToken);
+    protected abstract Task<IReadOnlyList<TName>> ListAsync(CancellationToken cancellationToken);
 
     /// <summary>Calls the grain that drives one of them.</summary>
-    protected abstract Task CallAsync(string name, CancellationToken cancellationToken);
+    protected abstract Task CallAsync(TName name, CancellationToken cancellationToken);
 
     protected abstract void ListFailed(Exception exception);
 
-    protected abstract void CallFailed(Exception exception, string name);
+    protected abstract void CallFailed(Exception exception, TName name);
 
-    /// <summary>Calls all that has not ended; false when something could not be reached.</summary>
-    private async Task<bool> ResumeAsync(CancellationToken cancellationToken)
+    /// <summary>Calls all that has not ended and was not reached yet; false when something could not be reached.</summary>
+    private async Task<bool> ResumeAsync(HashSet<TName> reached, CancellationToken cancellationToken)
     {
-        IReadOnlyList<string> names;
+        IReadOnlyList<TName> names;
         try
         {
             names = await ListAsync(cancellationToken);
@@ -63,21 +69,24 @@ internal abstract class DriverWatch(IClusterMembershipService membership, TimePr
             return false;
         }
 
-        var all = true;
-        foreach (var name in names)
-        {
-            try
-            {
-                await CallAsync(name, cancellationToken);
-            }
-            catch (Exception e) when (!cancellationToken.IsCancellationRequested)
-            {
-                CallFailed(e, name);
-                all = false;
-            }
-        }
+        TName[] open = [.. names.Except(reached)];
+        var answered = await Task.WhenAll(open.Select(name => TryCallAsync(name, cancellationToken)));
+        reached.UnionWith(open.Where((_, index) => answered[index]));
+        return !answered.Contains(false);
+    }
 
-        return all;
+    private async Task<bool> TryCallAsync(TName name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await CallAsync(name, cancellationToken);
+            return true;
+        }
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        {
+            CallFailed(e, name);
+            return false;
+        }
     }
 
     /// <summary>Ends when a silo that was active is so no more.</summary>
