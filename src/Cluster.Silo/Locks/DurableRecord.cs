@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cluster.Silo.Storage;
 using Orleans.Runtime;
 using Orleans.Storage;
 
@@ -11,7 +12,8 @@ namespace Cluster.Silo.Locks;
 internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, GrainId grain) where T : class, new()
 {
     private readonly List<Change> _waiting = [];
-    private GrainState<StoredRecord> _state = new(new StoredRecord());
+    private readonly JsonRow<StoredRecord> _row = new(storage, stateName, grain);
+    private string? _eTag;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task? _refreshing;
     private bool _isWriting;
@@ -29,26 +31,19 @@ internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, 
 
     private async Task ReadForAllAsync()
     {
-        var before = _state;
-        var found = await ReadAsync();
-        if (!_isWriting && _state == before)
+        var before = _eTag;
+        var found = await _row.ReadAsync();
+        if (!_isWriting && _eTag == before)
             Accept(found);
     }
 
-    private async Task<GrainState<StoredRecord>> ReadAsync()
+    private void Accept((string? Json, string? ETag) found)
     {
-        var state = new GrainState<StoredRecord>(new StoredRecord());
-        await storage.ReadStateAsync(stateName, grain, state);
-        return state;
-    }
-
-    private void Accept(GrainState<StoredRecord> found)
-    {
-        var isNew = found.ETag != _state.ETag;
-        _state = found;
+        var isNew = found.ETag != _eTag;
+        _eTag = found.ETag;
         _isUncertain = false;
         if (isNew)
-            Become(found.State?.Json is { } json ? JsonSerializer.Deserialize<T>(json)! : new T());
+            Become(found.Json is { } json ? JsonSerializer.Deserialize<T>(json)! : new T());
     }
 
     /// <summary>Changes the record, and gives the function's result when the change is durable. The function may be called more than once.</summary>
@@ -91,15 +86,13 @@ internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, 
         while (true)
         {
             if (_isUncertain)
-                Accept(await ReadAsync());
+                Accept(await _row.ReadAsync());
             var changed = batch.Aggregate(Current, (record, change) => change.Apply(record));
             if (ReferenceEquals(changed, Current))
                 return;
             try
             {
-                var next = new GrainState<StoredRecord>(new StoredRecord { Json = JsonSerializer.Serialize(changed) }, _state.ETag) { RecordExists = _state.RecordExists };
-                await storage.WriteStateAsync(stateName, grain, next);
-                _state = next;
+                _eTag = await _row.WriteAsync(JsonSerializer.Serialize(changed), _eTag);
                 Become(changed);
                 return;
             }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cluster.Silo.Locks.Protocol;
+using Cluster.Silo.Storage;
 using Orleans.Runtime;
 using Orleans.Storage;
 
@@ -8,34 +9,22 @@ namespace Cluster.Silo.Locks;
 /// <summary>Reads and writes the record of one shard, each write naming the ETag of the last.</summary>
 internal sealed class LockShardStorage(IGrainStorage storage, GrainId shard)
 {
-    private const string StateName = "locks";
-    private GrainState<StoredLockShard> _state = new(new StoredLockShard());
+    private readonly JsonRow<StoredLockShard> _row = new(storage, "locks", shard);
+    private string? _eTag;
 
     /// <summary>Reads the record and remembers its ETag for the next write.</summary>
     public async Task<LockShardRecord?> ReadForWriteAsync()
     {
-        var state = new GrainState<StoredLockShard>(new StoredLockShard());
-        await storage.ReadStateAsync(StateName, shard, state);
-        _state = state;
-        return Parse(state);
+        (var json, _eTag) = await _row.ReadAsync();
+        return Parse(json);
     }
 
     /// <summary>Reads the record.</summary>
-    public async Task<LockShardRecord?> ReadAsync()
-    {
-        var state = new GrainState<StoredLockShard>(new StoredLockShard());
-        await storage.ReadStateAsync(StateName, shard, state);
-        return Parse(state);
-    }
+    public async Task<LockShardRecord?> ReadAsync() => Parse((await _row.ReadAsync()).Json);
 
     /// <summary>Writes the record over the one that was last read for it or written.</summary>
     /// <exception cref="InconsistentStateException">There is another record by now.</exception>
-    public async Task WriteAsync(LockShardRecord record)
-    {
-        _state.State = new StoredLockShard { Json = JsonSerializer.Serialize(record) };
-        await storage.WriteStateAsync(StateName, shard, _state);
-    }
+    public async Task WriteAsync(LockShardRecord record) => _eTag = await _row.WriteAsync(JsonSerializer.Serialize(record), _eTag);
 
-    private static LockShardRecord? Parse(GrainState<StoredLockShard> state) =>
-        state.State?.Json is { } json ? JsonSerializer.Deserialize<LockShardRecord>(json) : null;
+    private static LockShardRecord? Parse(string? json) => json is null ? null : JsonSerializer.Deserialize<LockShardRecord>(json);
 }

@@ -1,8 +1,10 @@
+using Cluster.Silo.Storage;
+
 namespace Cluster.Silo.Locks;
 
-/// <summary>A shard's record in grain storage, as JSON, so that it reads the same whichever serializer the storage uses.</summary>
+/// <summary>A lock shard is stored under this name.</summary>
 [GenerateSerializer, Alias("Cluster.Silo.Locks.StoredLockShard")]
-internal sealed class StoredLockShard
+internal sealed class StoredLockShard : IStoredJson
 {
     [Id(0)]
     public string? Json { get; set; }

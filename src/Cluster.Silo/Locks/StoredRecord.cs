@@ -1,8 +1,10 @@
+using Cluster.Silo.Storage;
+
 namespace Cluster.Silo.Locks;
 
-/// <summary>A record in grain storage, as JSON, so that it reads the same whichever serializer the storage uses.</summary>
+/// <summary>Latches and barriers are stored under this name.</summary>
 [GenerateSerializer, Alias("Cluster.Silo.Locks.StoredRecord")]
-internal sealed class StoredRecord
+internal sealed class StoredRecord : IStoredJson
 {
     [Id(0)]
     public string? Json { get; set; }

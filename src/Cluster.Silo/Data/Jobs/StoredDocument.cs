@@ -1,8 +1,10 @@
+using Cluster.Silo.Storage;
+
 namespace Cluster.Silo.Data.Jobs;
 
-/// <summary>A document in grain storage, as JSON, so that it reads the same whichever serializer the storage uses.</summary>
+/// <summary>Jobs and streams are stored under this name.</summary>
 [GenerateSerializer, Alias("Cluster.Data.StoredDocument")]
-internal sealed class StoredDocument
+internal sealed class StoredDocument : IStoredJson
 {
     [Id(0)]
     public string? Json { get; set; }

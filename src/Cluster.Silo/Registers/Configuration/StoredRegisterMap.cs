@@ -1,8 +1,10 @@
+using Cluster.Silo.Storage;
+
 namespace Cluster.Silo.Registers.Configuration;
 
-/// <summary>The record in grain storage, as JSON, so that it reads the same whichever serializer the storage uses.</summary>
+/// <summary>The map of registers is stored under this name.</summary>
 [GenerateSerializer, Alias("Cluster.Silo.Registers.StoredRegisterMap")]
-internal sealed class StoredRegisterMap
+internal sealed class StoredRegisterMap : IStoredJson
 {
     [Id(0)]
     public string? Json { get; set; }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cluster.Silo.Data.Jobs;
+using Cluster.Silo.Storage;
 using Cluster.Streams.Protocol;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;
@@ -17,12 +18,13 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
     private const string StateName = "stream";
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
-    private readonly GrainState<StoredDocument> _state = new(new StoredDocument());
+    private readonly JsonRow<StoredDocument> _row = new(storage, StateName, stream);
+    private (string? Json, string? ETag) _state;
 
     public async Task<StoredStream?> ReadAsync()
     {
-        await storage.ReadStateAsync(StateName, stream, _state);
-        return _state.State?.Json is { } json ? JsonSerializer.Deserialize<StoredStream>(json) : null;
+        _state = await _row.ReadAsync();
+        return _state.Json is { } json ? JsonSerializer.Deserialize<StoredStream>(json) : null;
     }
 
     /// <summary>
@@ -37,18 +39,17 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
         {
             try
             {
-                _state.State = new StoredDocument { Json = wanted };
-                await storage.WriteStateAsync(StateName, stream, _state);
+                _state = (wanted, await _row.WriteAsync(wanted, _state.ETag));
                 return true;
             }
             catch (InconsistentStateException)
             {
                 if (hasFailed)
                 {
-                    await storage.ReadStateAsync(StateName, stream, _state);
+                    _state = await _row.ReadAsync();
                 }
 
-                return hasFailed && _state.State?.Json == wanted;
+                return hasFailed && _state.Json == wanted;
             }
             catch (Exception e) when (!cancellationToken.IsCancellationRequested)
             {
@@ -60,5 +61,5 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
         }
     }
 
-    public Task ClearAsync() => storage.ClearStateAsync(StateName, stream, _state);
+    public async Task ClearAsync() => _state = (null, await _row.ClearAsync(_state.ETag));
 }

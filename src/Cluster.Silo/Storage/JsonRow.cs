@@ -1,0 +1,44 @@
+using Orleans.Storage;
+
+namespace Cluster.Silo.Storage;
+
+/// <summary>A grain state that holds JSON.</summary>
+/// <remarks>
+/// The classes that implement it differ only in their names. Orleans' JSON serializer stores the name and refuses another, so they can be neither merged nor renamed. A base class would change their binary form.
+/// </remarks>
+internal interface IStoredJson
+{
+    string? Json { get; set; }
+}
+
+/// <summary>A JSON document in grain storage, written by ETag.</summary>
+/// <typeparam name="TStored">The class that it is stored as.</typeparam>
+internal sealed class JsonRow<TStored>(IGrainStorage storage, string stateName, GrainId grain) where TStored : IStoredJson, new()
+{
+    /// <summary>The document, null before the first write, and the ETag to write over it.</summary>
+    public async Task<(string? Json, string? ETag)> ReadAsync()
+    {
+        var state = new GrainState<TStored>(new TStored());
+        await storage.ReadStateAsync(stateName, grain, state);
+        return (state.State?.Json, state.ETag);
+    }
+
+    /// <summary>Replaces the document that has the ETag, and returns the new ETag.</summary>
+    /// <exception cref="InconsistentStateException">There is another document by now.</exception>
+    public async Task<string?> WriteAsync(string json, string? eTag)
+    {
+        var state = State(json, eTag);
+        await storage.WriteStateAsync(stateName, grain, state);
+        return state.ETag;
+    }
+
+    /// <summary>Deletes the document that has the ETag, and returns the ETag for the next write.</summary>
+    public async Task<string?> ClearAsync(string? eTag)
+    {
+        var state = State(null, eTag);
+        await storage.ClearStateAsync(stateName, grain, state);
+        return state.ETag;
+    }
+
+    private static GrainState<TStored> State(string? json, string? eTag) => new(new TStored { Json = json }, eTag) { RecordExists = eTag is not null };
+}
