@@ -10,7 +10,7 @@ public sealed class SharedLockModelTests
     private const int Processes = 3;
     private const int Rounds = 3;
 
-    [Fact]
+    [LongFact]
     public void SharedLock_InterleavedAndKilledAtAnyStep_ExcludesAndTokensRise() =>
         Schedule.Any.Sample(choices => Run(choices, killsPerHundred: 3, isAtomic: true), iter: Schedule.Times(250));
 

@@ -23,7 +23,7 @@ public sealed class TokenTurnModelTests
     public void TokenTurn_BesideReleasedPrograms_ExcludesAndTokensRise(int released) =>
         Schedule.Any.Sample(choices => Run(choices, new ModelBroker(), released), iter: Schedule.Times(300));
 
-    [Fact]
+    [LongFact]
     public void TokenTurn_AtABrokerThatServesTheNextWithoutAWord_TokensRise() =>
         Schedule.Any.Sample(choices => Run(choices, new ModelBroker(), isDivided: true), iter: Schedule.Times(300));
 

@@ -23,7 +23,7 @@ public sealed class LockFaultTests(ThreeSilos silos, ITestOutputHelper output) :
 
     public ValueTask DisposeAsync() => silos.LeaveAsync();
 
-    [Fact]
+    [LongFact]
     public async Task KillsAndPausesOfSilosAndClients_OverTheEmbeddedDatabase_BreakNoPromise()
     {
         await RunAsync(await silos.StandAsync(), "locks", StrikeAtRandomAsync);

@@ -8,7 +8,7 @@ public sealed class DeadlockSimulationTests(ITestOutputHelper output)
     private const int UsualSeeds = 100;
     private const int SeedsUntilFound = 2_000;
 
-    [Fact]
+    [LongFact]
     public void Deadlocks_AreFoundWithinASecond_AndNobodyElseIsRefused()
     {
         var summary = Seeds.Run(UsualSeeds, world => DeadlockWorld.Run(world, new DeadlockScenario()));

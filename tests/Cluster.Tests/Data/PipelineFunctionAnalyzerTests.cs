@@ -25,7 +25,7 @@ public sealed class PipelineFunctionAnalyzerTests
         }
         """;
 
-    [Theory]
+    [LongTheory]
     [InlineData("lines.Where(line => line.Length > _least)", "'this' cannot be sent to the silos")]
     [InlineData("lines.Where(IsLong)", "'this' cannot be sent to the silos")]
     [InlineData("lines.Select(line => service.Next())", "The variable 'service' cannot be sent to the silos, where this function runs: Service has a field '_calls' of its own")]

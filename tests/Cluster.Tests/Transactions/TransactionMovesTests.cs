@@ -12,7 +12,7 @@ public sealed class TransactionMovesTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task Transfers_WhileGrainsMoveAndASiloLeaves_ConserveTheTotal()
     {
         var cluster = new RegisterCluster();
