@@ -102,7 +102,7 @@ internal static class LocksCommand
 
     /// <summary>Locks that callers of this process do not pass on among themselves: what processes that compete for a lock see.</summary>
     private static ClusterLocks Strict(ClusterClient cluster) =>
-        new(new LockSession(cluster.Grains, TimeProvider.System, NullLogger<LockSession>.Instance, new ClusterLocksClientOptions { PassedOnLocally = 0 }));
+        new(new LockSession(cluster.Grains, TimeProvider.System, NullLogger<LockSession>.Instance, new ClusterLocksClientOptions { PassedOnLocally = 0 }, cluster.Locks.Session.Links));
 
     private static async Task StartAsync(LockPeers others, string[] peers, int callers, CancellationToken cancellationToken)
     {

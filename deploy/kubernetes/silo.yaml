@@ -47,6 +47,7 @@ spec:
             - { name: http, containerPort: 8080 }
             - { name: silo, containerPort: 11111 }
             - { name: gateway, containerPort: 30000 }
+            - { name: links, containerPort: 30001 }
           # An update takes the next silo when this one has started, which it has when registers have all their replicas again. Later it serves while they catch up.
           startupProbe: { httpGet: { path: /settled, port: http }, periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 300 }
           readinessProbe: { httpGet: { path: /health, port: http }, periodSeconds: 5, timeoutSeconds: 4 }

@@ -1,5 +1,6 @@
 using Cluster;
 using Cluster.Locks.Session;
+using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Cluster.Security;
 using Cluster.Silo;
@@ -144,8 +145,9 @@ public static class ClusterSiloBuilderExtensions
 
     private static void AddLinks(this ISiloBuilder builder)
     {
-        builder.Services.AddSingleton<SiloLinks>();
-        builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<SiloLinks>());
+        builder.Services.TryAddSingleton<Links>();
+        builder.Services.AddSingleton<LinkListener>();
+        builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<LinkListener>());
     }
 
     private static void AddHealth(this ISiloBuilder builder)

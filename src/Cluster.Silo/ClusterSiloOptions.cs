@@ -39,9 +39,9 @@ public sealed class ClusterSiloOptions
     public TimeSpan MembershipStoreCheckPeriod { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Whether the silo exchanges frequent messages with others that do so over connections of their own, which cost less than grain calls. Without effect where Orleans' connections between silos are protected, as by TLS. False by default.
+    /// Whether the messages of locks, registers and transactions go over connections of their own, which cost less than grain calls. Without effect where Orleans' connections have middleware other than <c>Cluster:Tls</c>. True by default.
     /// </summary>
-    public bool Links { get; set; }
+    public bool Links { get; set; } = true;
 
     /// <summary>The port on which the silo takes <see cref="Links"/>. 0, the default, takes any free one; where others cannot reach it they use grain calls.</summary>
     [Range(0, 65535, ErrorMessage = OutOfRange)]

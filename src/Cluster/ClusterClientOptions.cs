@@ -33,4 +33,7 @@ public sealed class ClusterClientOptions
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:00.1", "00:01:00", ErrorMessage = OutOfRange)]
     public TimeSpan GatewayRefreshPeriod { get; set; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Whether the messages of locks, registers and transactions go over connections of their own to silos that offer them. They cost less than grain calls. True by default.</summary>
+    public bool Links { get; set; } = true;
 }

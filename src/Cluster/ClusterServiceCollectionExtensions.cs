@@ -2,6 +2,7 @@ using Cluster;
 using Cluster.Client;
 using Cluster.Locks;
 using Cluster.Locks.Session;
+using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Cluster.Security;
 using Cluster.Storage;
@@ -14,6 +15,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Orleans.Serialization;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -81,6 +83,11 @@ public static class ClusterServiceCollectionExtensions
             client.Services.AddSingleton<GatewayConnections>();
             client.Services.AddSingleton<IClusterConnectionStatusObserver>(provider => provider.GetRequiredService<GatewayConnections>());
             client.Services.Replace(ServiceDescriptor.Singleton<IClientConnectionRetryFilter, ConnectWithinTimeout>());
+        });
+        services.AddSingleton(provider => new Links(
+            provider.GetRequiredService<Serializer>(), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<Links>>(), provider.GetService<TlsConnections>())
+        {
+            IsEnabled = provider.GetRequiredService<IOptions<ClusterClientOptions>>().Value.Links,
         });
         services.AddClusterLocks(configuration);
         services.AddClusterRegisters(configuration);

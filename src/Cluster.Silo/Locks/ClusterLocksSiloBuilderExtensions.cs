@@ -1,4 +1,5 @@
 using Cluster.Locks.Session;
+using Cluster.Messaging.Hosting;
 using Cluster.Silo;
 using Cluster.Silo.Locks;
 using Microsoft.Extensions.DependencyInjection;
@@ -27,11 +28,12 @@ public static class ClusterLocksSiloBuilderExtensions
         services.AddOptions<ClusterLocksOptions>().Bind(builder.Configuration.GetSection(ClusterLocksOptions.SectionName)).ValidateOnStart();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<ClusterLocksOptions>, ClusterLocksOptionsValidator>());
         services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton<Links>();
         services.AddSingleton<LockHost>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, LocksEnd>();
 
         // The silo's own session, for grains that take locks or have to know who lives.
-        services.TryAddSingleton(provider => LockSession.WithDefaults(provider.GetRequiredService<IGrainFactory>()));
+        services.TryAddSingleton(provider => LockSession.WithDefaults(provider.GetRequiredService<IGrainFactory>(), provider.GetRequiredService<Links>()));
         services.AddSingleton<LifeWatch>();
         return builder;
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
+using Cluster.Messaging.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -16,7 +17,7 @@ internal sealed class LockHost : IDisposable
     private readonly Guid _id = Guid.NewGuid();
     private LockStatistics _past = LockStatistics.None;
 
-    public LockHost(IOptions<ClusterLocksOptions> options, TimeProvider time, IGrainFactory grains, IMeterFactory meters, ILogger<LockHost> logger)
+    public LockHost(IOptions<ClusterLocksOptions> options, TimeProvider time, IGrainFactory grains, Links links, IMeterFactory meters, ILogger<LockHost> logger)
     {
         Times = new LockTimes { Lease = options.Value.Lease, Authority = options.Value.Authority };
         Time = LeaseClock.For(time);
@@ -24,6 +25,7 @@ internal sealed class LockHost : IDisposable
         Logger = logger;
         _began = Time.GetTimestamp();
         _metrics = new LockMetrics(meters, this);
+        links.Handle<LockBatch, LockBatchReply>(LinkKind.LockRequests, (_, batch) => Task.FromResult(Exchange(batch)));
     }
 
     public LockTimes Times { get; }

@@ -1,5 +1,6 @@
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
+using Cluster.Messaging.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Concurrency;
 using Orleans.Configuration;
@@ -13,7 +14,7 @@ namespace Cluster.Silo.Locks;
 /// messages for it may arrive through a neighbour, which Orleans does not see.
 /// </summary>
 [HashBasedPlacement, Reentrant, CollectionAgeLimit(AlwaysActive = true)]
-internal sealed class LockShardGrain(LockHost host, [FromKeyedServices("Default")] IGrainStorage storage) : Grain, ILockShardGrain
+internal sealed class LockShardGrain(LockHost host, Links links, [FromKeyedServices("Default")] IGrainStorage storage) : Grain, ILockShardGrain
 {
     private HostedShard? _shard;
 
@@ -37,6 +38,8 @@ internal sealed class LockShardGrain(LockHost host, [FromKeyedServices("Default"
     }
 
     public Task<LockBatchReply> ExchangeAsync(LockBatch batch) => Task.FromResult(host.Exchange(batch));
+
+    public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult(links.Offer);
 
     public Task<LockStatus[]> ListAsync(string prefix, int limit) => Task.FromResult(_shard!.Describe(prefix, limit));
 

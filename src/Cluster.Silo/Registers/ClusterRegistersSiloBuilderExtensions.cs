@@ -1,4 +1,5 @@
 using Cluster;
+using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Cluster.Registers.Calling;
 using Cluster.Silo;
@@ -29,6 +30,7 @@ public static class ClusterRegistersSiloBuilderExtensions
         services.AddOptions<ClusterRegistersOptions>().Bind(builder.Configuration.GetSection(ClusterRegistersOptions.SectionName)).ValidateAnnotationsOnStart();
         services.AddClusterRegisters(builder.Configuration);
         services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton<Links>();
         services.AddSingleton<ReplicaStorage>();
         services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, ReplicaStorage>();
         services.AddSingleton<RegisterHandOver>();

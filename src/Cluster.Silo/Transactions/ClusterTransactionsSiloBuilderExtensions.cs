@@ -48,9 +48,10 @@ public static class ClusterTransactionsSiloBuilderExtensions
         services.AddClusterTransactions();
         services.AddSingleton(provider => new Lazy<TransactionRunner>(provider.GetRequiredService<TransactionRunner>));
         services.AddSingleton<ParticipantStore>();
-        services.AddSingleton<AnswerLanes>();
-        services.AddSingleton<TellLanes>();
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<TellLanes>());
+        services.AddSingleton<PeerSender>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<PeerSender>());
+        services.AddSingleton<ParticipantNotices>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<ParticipantNotices>());
         services.AddSingleton<RecordOwners>();
         services.AddSingleton<Wakeups>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<Wakeups>());

@@ -1,4 +1,5 @@
 using Cluster.Locks.Session;
+using Cluster.Messaging.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -18,7 +19,8 @@ internal static class ClusterLocksServiceCollectionExtensions
             provider.GetRequiredService<IClusterClient>(),
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<ILogger<LockSession>>(),
-            provider.GetRequiredService<IOptions<ClusterLocksClientOptions>>().Value));
+            provider.GetRequiredService<IOptions<ClusterLocksClientOptions>>().Value,
+            provider.GetService<Links>()));
 
         // After the client itself, and so stopped before it.
         services.AddHostedService<LockSessionEnd>();

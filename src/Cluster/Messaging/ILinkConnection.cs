@@ -13,6 +13,9 @@ internal interface ILinkConnection
     /// <exception cref="IOException">The connection was lost.</exception>
     int Send(ReadOnlySpan<byte> bytes);
 
+    /// <summary>Calls back once, later, when <see cref="Send"/> may take more or the connection has ended.</summary>
+    void WhenWritable(Action send);
+
     /// <summary>Ends it, and a <see cref="Receive"/> that waits.</summary>
     void Close();
 }

@@ -13,12 +13,13 @@ internal delegate void LinkHandler(Link link, int number, byte[] question);
 /// Questions of one process arrive in their order while the connection lasts. When it ends nobody knows which of those without an answer were heard. Nobody ever waits for the other end to read: what it does not take waits here, up to a limit.
 /// </remarks>
 /// <param name="connection">Carries the bytes.</param>
-/// <param name="handlers">Who handles questions, by their kind; <see cref="AnswerKind"/> and <see cref="RefusalKind"/> are taken.</param>
+/// <param name="handlers">Who handles questions, by their kind; the kinds below 16 are taken.</param>
 /// <param name="time">Tells how long things take.</param>
 internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte, LinkHandler> handlers, TimeProvider time)
 {
-    public const byte AnswerKind = 0;
-    public const byte RefusalKind = 1;
+    private const byte AnswerKind = 0;
+    private const byte RefusalKind = 1;
+    private const byte FailureKind = 2;
 
     /// <summary>The largest frame. Whoever announces a larger one speaks another language.</summary>
     public const int MaxFrameBytes = 64 << 20;
@@ -42,18 +43,22 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
     private int _left;
     private bool _isSending;
     private bool _isClosed;
-    private int _asked;
+    private int _asked = 1;
     private byte[] _read = new byte[UsualBytes];
     private int _readBytes;
     private long _handledSince;
     private long _reportedSince;
     private long _heardAt = time.GetTimestamp();
+    private long _unansweredAt = long.MinValue;
+
+    /// <summary>Whether the other end has shown a certificate that is no silo's.</summary>
+    public bool IsFromProgram { get; init; }
 
     /// <summary>Whether anything can still be said.</summary>
     public bool IsOpen => !Volatile.Read(ref _isClosed);
 
-    /// <summary>How many questions the other end has answered.</summary>
-    public long Answered { get; private set; }
+    /// <summary>Whether the link is open, and the other end has not been silent for as long as a question waited.</summary>
+    public bool IsUsable => IsOpen && Volatile.Read(ref _heardAt) > Volatile.Read(ref _unansweredAt);
 
     /// <summary>Where <see cref="Receive(int)"/> expects the next bytes.</summary>
     public Span<byte> Room
@@ -67,22 +72,24 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
     }
 
     /// <summary>Asks the other end. The answer completes the task on the thread that reads it, within its pass: what follows is bound by the rules for handlers.</summary>
-    /// <exception cref="IOException">In the task: the connection has ended, or has more to send than it may keep. The question may have been heard.</exception>
-    /// <exception cref="TimeoutException">In the task: there was no answer in time. The question may have been heard.</exception>
-    /// <exception cref="NotSupportedException">In the task: the other end cannot handle the question, and has not.</exception>
-    public Task<byte[]> AskAsync(byte kind, ReadOnlySpan<byte> question)
+    /// <returns>The answer; null when the question surely had no effect, because it was refused, the link had ended or too much waits.</returns>
+    /// <exception cref="IOException">In the task: the connection has ended, or the handler failed. The question may have had an effect.</exception>
+    /// <exception cref="TimeoutException">In the task: there was no answer in time. The question may have had an effect.</exception>
+    public Task<byte[]?> AskAsync(byte kind, ReadOnlySpan<byte> question, TimeSpan patience)
     {
-        var asked = new Question(time.GetTimestamp());
+        var asked = new Question(time.GetTimestamp(), patience);
         int number;
         lock (_gate)
         {
-            number = ++_asked;
+            // Odd, since messages without an answer have the number 0.
+            number = _asked += 2;
             _questions.Add(number, asked);
         }
 
-        if (!TrySay(kind, number, question) && TryTake(number) is not null)
-            asked.SetException(new IOException("The link has ended, or the other end does not read."));
-        return asked.Task;
+        if (TrySay(kind, number, question))
+            return asked.Task;
+        TryTake(number);
+        return Task.FromResult<byte[]?>(null);
     }
 
     /// <summary>Answers a question. An answer that cannot be sent is dropped: whoever asked counts on nothing.</summary>
@@ -90,6 +97,12 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
 
     /// <summary>Says that a question was not handled and will not be.</summary>
     public void Refuse(int number) => TrySay(RefusalKind, number, []);
+
+    /// <summary>Says that a question failed, perhaps after it had an effect.</summary>
+    public void Fail(int number) => TrySay(FailureKind, number, []);
+
+    /// <summary>Sends a message that gets no answer; false when it was not sent.</summary>
+    public bool TryTell(byte kind, ReadOnlySpan<byte> message) => TrySay(kind, 0, message);
 
     /// <summary>Reads until the connection ends. Takes a thread of its own.</summary>
     public void Read()
@@ -136,14 +149,18 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
             _isSending = true;
         }
 
+        SendWaiting();
+    }
+
+    private void SendWaiting()
+    {
         try
         {
             while (TakeNext())
             {
                 if (connection.Send(_leaving.AsSpan(_left, _leavingBytes - _left)) is not (var sent and > 0))
                 {
-                    lock (_gate)
-                        _isSending = false;
+                    connection.WhenWritable(SendWaiting);
                     return;
                 }
 
@@ -156,30 +173,29 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
         }
     }
 
-    /// <summary>To be called from time to time: sends what the other end has made room for, and gives up questions without an answer.</summary>
-    /// <param name="patience">How long an answer may take.</param>
-    public void Tick(TimeSpan patience)
+    /// <summary>To be called from time to time: gives up questions without an answer.</summary>
+    /// <param name="idle">The link ends when nothing has come for so long and no question waits.</param>
+    public void Tick(TimeSpan idle)
     {
-        Send();
         List<Question>? late = null;
         lock (_gate)
         {
             foreach (var (number, question) in _questions)
             {
-                if (time.GetElapsedTime(question.At) < patience)
+                if (time.GetElapsedTime(question.At) < question.Patience)
                     continue;
                 (late ??= []).Add(question);
                 _questions.Remove(number);
+
+                // The link stays open: a silo that has only stalled will still carry the question out.
+                Volatile.Write(ref _unansweredAt, Math.Max(_unansweredAt, question.At));
             }
+
+            _isClosed |= _questions.Count == 0 && time.GetElapsedTime(Volatile.Read(ref _heardAt)) > idle;
         }
 
-        if (late is null)
-            return;
-        foreach (var question in late)
-            question.SetException(new TimeoutException("The other end of the link did not answer in time."));
-
-        // Where nothing comes at all, the way may be closed, though other ways are open.
-        if (time.GetElapsedTime(Volatile.Read(ref _heardAt)) > patience)
+        late?.ForEach(question => question.SetException(new TimeoutException("The other end of the link did not answer in time.")));
+        if (!IsOpen)
             Close();
     }
 
@@ -198,8 +214,6 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
         Question[] unanswered;
         lock (_gate)
         {
-            if (_isClosed)
-                return;
             _isClosed = true;
             unanswered = [.. _questions.Values];
             _questions.Clear();
@@ -277,15 +291,14 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
 
     private void Handle(byte kind, int number, ReadOnlySpan<byte> body)
     {
-        if (kind is AnswerKind or RefusalKind)
+        if (kind is AnswerKind or RefusalKind or FailureKind)
         {
             if (TryTake(number) is not { } question)
                 return;
-            Answered++;
-            if (kind == AnswerKind)
-                question.SetResult(body.ToArray());
+            if (kind == FailureKind)
+                question.SetException(new IOException("The other end of the link failed to handle the question. Its log says why."));
             else
-                question.SetException(new NotSupportedException("The other end of the link does not handle this question."));
+                question.SetResult(kind == AnswerKind ? body.ToArray() : null);
         }
         else if (handlers.TryGetValue(kind, out var handler))
         {
@@ -304,8 +317,10 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
     }
 
     /// <summary>Whoever waits goes on at once, where the answer is read.</summary>
-    private sealed class Question(long at) : TaskCompletionSource<byte[]>
+    private sealed class Question(long at, TimeSpan patience) : TaskCompletionSource<byte[]?>
     {
         public long At => at;
+
+        public TimeSpan Patience => patience;
     }
 }

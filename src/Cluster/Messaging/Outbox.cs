@@ -4,23 +4,51 @@ namespace Cluster.Messaging;
 /// <param name="UnderWay">How many messages may be under way at once.</param>
 /// <param name="ItemsPerMessage">The most items of a message.</param>
 /// <param name="BytesPerMessage">A message is full with so many; a larger item closes it.</param>
-/// <param name="Kept">How many items may wait. Who does not answer is not worth the memory of more.</param>
-internal readonly record struct OutboxLimits(int UnderWay, int ItemsPerMessage, int BytesPerMessage, int Kept);
+/// <param name="Kept">How many items may wait. Further ones are dropped, and their owner sends them again.</param>
+internal readonly record struct OutboxLimits(int UnderWay, int ItemsPerMessage = int.MaxValue, int BytesPerMessage = int.MaxValue, int Kept = int.MaxValue);
+
+/// <summary>When, and on which thread, an outbox makes a message that may leave.</summary>
+internal enum Departure
+{
+    /// <summary>On the thread that adds. The caller holds no lock.</summary>
+    AtOnce,
+
+    /// <summary>At once if no work waits for the pool, else behind that work: callers that were answered together call again together. The caller holds no lock.</summary>
+    BehindCallers,
+
+    /// <summary>See <see cref="Pass.Defer"/>.</summary>
+    AfterPass,
+
+    /// <summary>See <see cref="Pass.Begin"/>.</summary>
+    OnPool,
+}
 
 /// <summary>
-/// Gathers what is said to one destination into messages. What comes while messages are under way goes together in the next; another one goes only when it carries no less than all that are under way: few large messages cost the processors far
-/// less than many small ones. One outbox is for one class of messages, which waits for no other one. Safe for use by many threads at once.
+/// The batcher: gathers items into messages. Items that come while messages are under way go together in the next one. A further message leaves only when it carries no less than all that are under way,
+/// because few large messages cost far less than many small ones. Safe for use by many threads at once.
 /// </summary>
 /// <param name="limits">The sizes.</param>
-/// <param name="carry">Sends a message and sees to its answers. It ends when the message is no longer under way, and never fails.</param>
-internal sealed class Outbox<T>(OutboxLimits limits, Func<T[], Task> carry) : IThreadPoolWorkItem
+/// <param name="departure">When messages leave.</param>
+/// <param name="carry">Sends a message and handles its answer. The message is under way until the task ends.</param>
+/// <param name="lost">Called when <paramref name="carry"/> fails. The message may have arrived.</param>
+internal sealed class Outbox<T>(OutboxLimits limits, Departure departure, Func<T[], Task> carry, Action<T[], Exception> lost) : IThreadPoolWorkItem
 {
     private readonly Lock _gate = new();
     private readonly Queue<T> _queue = new();
     private int _urgent;
     private int _messages;
     private int _underWay;
-    private bool _isWaking;
+    private bool _isDue;
+
+    /// <summary>An outbox for messages that get no answer.</summary>
+    public Outbox(Departure departure, Action<T[]> deliver, Action<T[], Exception> lost)
+        : this(new OutboxLimits(UnderWay: 1), departure, items =>
+        {
+            deliver(items);
+            return Task.CompletedTask;
+        }, lost)
+    {
+    }
 
     /// <summary>About how many bytes an item takes; null where all are small.</summary>
     public Func<T, int>? SizeOf { get; init; }
@@ -28,129 +56,119 @@ internal sealed class Outbox<T>(OutboxLimits limits, Func<T[], Task> carry) : IT
     /// <summary>Whether an item may wait for others to go with, until <see cref="Flush"/>; null when none may.</summary>
     public Predicate<T>? CanWait { get; init; }
 
-    /// <summary>
-    /// Whether messages are made behind what the threads of the pool have yet to do: callers that were answered together call again together, and go together then. If not, a message leaves on the thread that speaks.
-    /// </summary>
-    public bool WaitsForThePool { get; init; }
-
-    /// <summary>Sends an item. Beyond what may wait it is dropped: whoever needs it sends it again.</summary>
-    public void Add(T item)
+    /// <summary>Sends items, in their order.</summary>
+    public void Add(params ReadOnlySpan<T> items)
     {
-        T[]? message;
         lock (_gate)
         {
-            Enqueue(item);
-            message = Next();
+            foreach (var item in items[..Math.Min(items.Length, limits.Kept - _queue.Count)])
+            {
+                _queue.Enqueue(item);
+                if (CanWait?.Invoke(item) != true)
+                    _urgent++;
+            }
+
+            if (!BecomesDue())
+                return;
         }
 
-        Carry(message);
+        Depart();
     }
 
-    /// <summary>Sends items, in their order; as <see cref="Add(T)"/>.</summary>
-    public void Add(IEnumerable<T> items)
-    {
-        T[]? message;
-        lock (_gate)
-        {
-            foreach (var item in items)
-                Enqueue(item);
-            message = Next();
-        }
-
-        Carry(message);
-    }
-
-    /// <summary>Sends what could wait, if nothing came that it could go with.</summary>
+    /// <summary>Sends the items that could wait.</summary>
     public void Flush()
     {
-        T[]? message;
         lock (_gate)
         {
-            if (_queue.Count == 0)
+            if (_queue.Count > 0)
+                _urgent = Math.Max(_urgent, 1);
+            if (!BecomesDue())
                 return;
-            _urgent = Math.Max(_urgent, 1);
-            message = Next();
         }
 
-        Carry(message);
+        Depart();
     }
 
-    /// <summary>The pool has come to it.</summary>
-    public void Execute()
+    /// <summary>Sends the next message. One thread at a time does, so a message that ends at once does not deepen the stack.</summary>
+    public void Execute() => Pass.Together(this, static outbox => outbox.SendDue(), isFree: departure is Departure.AfterPass or Departure.OnPool);
+
+    private bool MayLeave => _urgent > 0 && _messages < limits.UnderWay && _queue.Count >= Math.Min(_underWay, limits.ItemsPerMessage);
+
+    private bool BecomesDue() => !_isDue && (_isDue = MayLeave);
+
+    private void Depart()
     {
-        T[]? message;
-        lock (_gate)
+        if (departure == Departure.AfterPass)
+            Pass.Defer(this);
+        else if (departure == Departure.OnPool)
+            Pass.Begin(this);
+        else if (Pass.IsThreadPlain && (departure == Departure.AtOnce || ThreadPool.PendingWorkItemCount == 0))
+            Pass.RunDetached(this);
+        else
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    }
+
+    private void SendDue()
+    {
+        do
         {
-            _isWaking = false;
-            message = MayGo ? TakeMessage() : null;
-
-            // What did not fit.
-            Next();
+            _ = CarryAsync(Take());
+            lock (_gate)
+            {
+                if (!(_isDue = MayLeave))
+                    return;
+            }
         }
+        while (departure == Departure.AtOnce);
 
-        Carry(message);
-    }
-
-    private bool MayGo => _urgent > 0 && _messages < limits.UnderWay && _queue.Count >= Math.Min(_underWay, limits.ItemsPerMessage);
-
-    private void Enqueue(T item)
-    {
-        if (_queue.Count >= limits.Kept)
-            return;
-        _queue.Enqueue(item);
-        if (CanWait?.Invoke(item) != true)
-            _urgent++;
-    }
-
-    private void Carry(T[]? message)
-    {
-        if (message is not null)
-            _ = CarryAsync(message);
+        // Threads that keep adding must not keep this pass from ending.
+        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
     private async Task CarryAsync(T[] message)
     {
-        for (var next = message; next is not null; next = TakeNext(next.Length))
-            await carry(next).ConfigureAwait(false);
+        try
+        {
+            await carry(message).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            lost(message, failure);
+        }
+        finally
+        {
+            bool isDue;
+            lock (_gate)
+            {
+                _messages--;
+                _underWay -= message.Length;
+                isDue = BecomesDue();
+            }
+
+            if (isDue)
+                Depart();
+        }
     }
 
-    private T[]? TakeNext(int ended)
+    private T[] Take()
     {
         lock (_gate)
         {
-            _messages--;
-            _underWay -= ended;
-            return Next();
+            var (message, count) = (new T[Math.Min(_queue.Count, limits.ItemsPerMessage)], 0);
+            for (var bytes = 0; count < message.Length && bytes < limits.BytesPerMessage; count++)
+            {
+                var item = message[count] = _queue.Dequeue();
+                bytes += SizeOf?.Invoke(item) ?? 0;
+                if (_urgent > 0 && CanWait?.Invoke(item) != true)
+                    _urgent--;
+            }
+
+            // A flush is over when the queue is empty.
+            if (_queue.Count == 0)
+                _urgent = 0;
+            _messages++;
+            _underWay += count;
+            return count == message.Length ? message : message[..count];
         }
-    }
-
-    /// <summary>The next message, if one is to go now and on this thread.</summary>
-    private T[]? Next()
-    {
-        if (!MayGo || _isWaking)
-            return null;
-        if (!WaitsForThePool)
-            return TakeMessage();
-        _isWaking = true;
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-        return null;
-    }
-
-    private T[] TakeMessage()
-    {
-        var message = new List<T>(Math.Min(_queue.Count, limits.ItemsPerMessage));
-        for (var bytes = 0; message.Count < limits.ItemsPerMessage && bytes < limits.BytesPerMessage && _queue.TryDequeue(out var item); bytes += SizeOf?.Invoke(item) ?? 0)
-        {
-            message.Add(item);
-            if (_urgent > 0 && CanWait?.Invoke(item) != true)
-                _urgent--;
-        }
-
-        // What was flushed has gone, whatever of it could wait.
-        if (_queue.Count == 0)
-            _urgent = 0;
-        _messages++;
-        _underWay += message.Count;
-        return [.. message];
     }
 }

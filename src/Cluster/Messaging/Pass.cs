@@ -1,73 +1,92 @@
 namespace Cluster.Messaging;
 
 /// <summary>
-/// What one thread does in one go, such as handling all that one read of a connection brought. What is said within a pass leaves when it ends, in one piece to each process; work that sends what was gathered begins then, too: it would
-/// begin at once on another thread, and send many small messages. Each thread has its own.
+/// The work that one thread does in one go, such as handling all frames of one read. Messages of a pass leave when it ends, in one piece for each process.
+/// A pass begins and ends outside of all locks.
 /// </summary>
-internal static class Pass
+internal sealed class Pass
 {
-    [ThreadStatic]
-    private static List<IThreadPoolWorkItem>? _held;
+    private static readonly ExecutionContext NoContext = CaptureNoContext();
 
     [ThreadStatic]
-    private static List<Link>? _links;
+    private static Pass? _ofThread;
 
-    /// <summary>Begins work on a thread of the pool; within <see cref="Together"/>, when that ends.</summary>
+    private readonly Queue<IThreadPoolWorkItem> _deferred = new();
+    private readonly Queue<IThreadPoolWorkItem> _begun = new();
+    private readonly Queue<Link> _links = new();
+    private bool _isOpen;
+
+    /// <summary>Whether the thread belongs to no grain and no user interface, which could be blocked or gone when an answer comes.</summary>
+    public static bool IsThreadPlain => SynchronizationContext.Current is null && TaskScheduler.Current == TaskScheduler.Default;
+
+    /// <summary>Runs work on the thread pool, after the current pass. The work may run users' code.</summary>
     public static void Begin(IThreadPoolWorkItem work)
     {
-        if (_held is { } held)
-            held.Add(work);
+        if (_ofThread is { _isOpen: true } pass)
+            pass._begun.Enqueue(work);
         else
             ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
     }
 
-    /// <summary>Lets a link send when the pass ends; false when there is none.</summary>
+    /// <summary>Runs work on this thread at the end of the current pass, or on the pool when there is no pass. The work never blocks or throws, and runs no users' code.</summary>
+    public static void Defer(IThreadPoolWorkItem work)
+    {
+        if (_ofThread is { _isOpen: true } pass && IsThreadPlain)
+            pass._deferred.Enqueue(work);
+        else
+            Begin(work);
+    }
+
+    /// <summary>Runs work on this thread without the caller's context, which may hold a transaction or a trace.</summary>
+    public static void RunDetached(IThreadPoolWorkItem work) => ExecutionContext.Run(NoContext, static work => ((IThreadPoolWorkItem)work!).Execute(), work);
+
+    /// <summary>Lets a link send when the pass ends; false when there is no pass.</summary>
     public static bool TryHold(Link link)
     {
-        if (_held is null)
+        if (_ofThread is not { _isOpen: true } pass)
             return false;
-        var links = _links ??= [];
-        if (!links.Contains(link))
-            links.Add(link);
+        if (!pass._links.Contains(link))
+            pass._links.Enqueue(link);
         return true;
     }
 
-    /// <summary>Does something; what it begins and says is begun and sent afterwards.</summary>
-    /// <param name="state">Given to it.</param>
-    /// <param name="say">What is done. It waits for nothing.</param>
-    /// <param name="isFree">Whether the thread is one of the pool, with nobody's context and nothing else to do: then it does what was begun, too, and what that begins.</param>
-    public static void Together<T>(T state, Action<T> say, bool isFree)
+    /// <summary>Runs an action as a pass, or as part of the current one.</summary>
+    /// <param name="state">The action's argument.</param>
+    /// <param name="action">It waits for nothing.</param>
+    /// <param name="isFree">Whether this is a pool thread with nothing else to do. Then it also runs the work of <see cref="Begin"/>.</param>
+    public static void Together<T>(T state, Action<T> action, bool isFree)
     {
-        if (_held is not null)
+        var pass = _ofThread ??= new Pass();
+        if (pass._isOpen)
         {
-            say(state);
+            action(state);
             return;
         }
 
-        var (held, next) = (_held = [], 0);
+        pass._isOpen = true;
         try
         {
-            say(state);
-            while (isFree && next < held.Count)
-                held[next++].Execute();
+            action(state);
+            while (pass._deferred.TryDequeue(out var work) || (isFree && pass._begun.TryDequeue(out work)))
+                RunDetached(work);
         }
         finally
         {
-            _held = null;
-            SendHeld();
-            for (; next < held.Count; next++)
-                ThreadPool.UnsafeQueueUserWorkItem(held[next], preferLocal: false);
+            pass._isOpen = false;
+            while (pass._deferred.TryDequeue(out var work) || pass._begun.TryDequeue(out work))
+                ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
+            while (pass._links.TryDequeue(out var link))
+                link.Send();
         }
     }
 
-    private static void SendHeld()
+    // .NET has no public name for the empty context.
+    private static ExecutionContext CaptureNoContext()
     {
-        if (_links is not { Count: > 0 } links)
-            return;
-        _links = null;
-        foreach (var link in links)
-            link.Send();
-        links.Clear();
-        _links = links;
+        ExecutionContext? context = null;
+        var thread = new Thread(() => context = ExecutionContext.Capture());
+        thread.UnsafeStart();
+        thread.Join();
+        return context!;
     }
 }

@@ -17,7 +17,6 @@ internal sealed class SocketLinkConnection : ILinkConnection
         _socket = socket;
         socket.NoDelay = true;
         socket.SendBufferSize = BufferBytes;
-        socket.ReceiveTimeout = 0;
     }
 
     public int Receive(Span<byte> buffer)
@@ -43,6 +42,21 @@ internal sealed class SocketLinkConnection : ILinkConnection
             throw new IOException("The connection was lost.", end);
         }
     }
+
+    public void WhenWritable(Action send) => new Thread(() =>
+    {
+        try
+        {
+            _socket.Poll(TimeSpan.FromSeconds(1), SelectMode.SelectWrite);
+        }
+        catch (Exception end) when (end is SocketException or ObjectDisposedException)
+        {
+            // Send reports it.
+        }
+
+        send();
+    })
+    { IsBackground = true, Name = "full link" }.UnsafeStart();
 
     public void Close() => _socket.Dispose();
 }

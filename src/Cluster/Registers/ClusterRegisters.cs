@@ -1,3 +1,4 @@
+using Cluster.Messaging.Hosting;
 using Cluster.Registers.Calling;
 using Cluster.Registers.Protocol;
 using Cluster.Registers.Typing;
@@ -21,10 +22,10 @@ public sealed partial class ClusterRegisters
     private readonly Lazy<RegisterClient> _client;
     private readonly Lazy<Serializer> _serializer;
 
-    internal ClusterRegisters(IGrainFactory grains, TimeProvider time, RegistersClientOptions options, Serializer? serializer, Func<INearRegisters?>? near = null)
+    internal ClusterRegisters(IGrainFactory grains, TimeProvider time, RegistersClientOptions options, Serializer? serializer, Func<INearRegisters?>? near = null, Links? links = null)
     {
         _grains = grains;
-        _client = new Lazy<RegisterClient>(() => new RegisterClient(way => grains.GetGrain<IRegisterGateway>(way), time, options, near?.Invoke()));
+        _client = new Lazy<RegisterClient>(() => new RegisterClient(way => grains.GetGrain<IRegisterGateway>(way), time, options, near?.Invoke(), links));
         _serializer = serializer is null ? Fallback : new Lazy<Serializer>(serializer);
     }
 

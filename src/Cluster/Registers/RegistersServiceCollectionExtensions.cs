@@ -1,3 +1,4 @@
+using Cluster.Messaging.Hosting;
 using Cluster.Registers.Calling;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -17,6 +18,7 @@ internal static class RegistersServiceCollectionExtensions
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<IOptions<RegistersClientOptions>>().Value,
             provider.GetRequiredService<Serializer>(),
-            provider.GetService<INearRegisters>));
+            provider.GetService<INearRegisters>,
+            provider.GetService<Links>()));
     }
 }

@@ -121,6 +121,44 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
     /// <summary>For connections that a silo takes from clients.</summary>
     public void TakeFromClients(IConnectionBuilder connection) => Take(connection, mustBeSilo: false);
 
+    /// <summary>Whether all connections are encrypted. While a cluster moves to TLS, some are not.</summary>
+    public bool IsRequired => credentials.Settings.Mode == TlsMode.Require;
+
+    /// <summary>Shakes hands on a link that this process opens to a silo.</summary>
+    /// <exception cref="AuthenticationException">The silo's certificate is not accepted.</exception>
+    public void OpenLink(SslStream link)
+    {
+        var current = credentials.Current;
+        link.AuthenticateAsClient(new SslClientAuthenticationOptions
+        {
+            EnabledSslProtocols = Protocols,
+            TargetHost = credentials.Settings.SiloName,
+            ClientCertificateContext = current.Context,
+            CertificateChainPolicy = current.Policy(),
+            RemoteCertificateValidationCallback = Accepts(mustBeSilo: true),
+        });
+    }
+
+    /// <summary>Shakes hands on a link that a silo takes, and returns whether the other side is a silo.</summary>
+    /// <exception cref="AuthenticationException">Its certificate is not accepted.</exception>
+    public bool TakeLink(SslStream link)
+    {
+        var current = credentials.Current;
+        link.AuthenticateAsServer(new SslServerAuthenticationOptions
+        {
+            EnabledSslProtocols = Protocols,
+            ServerCertificateContext = current.Context,
+            CertificateChainPolicy = current.Policy(),
+            ClientCertificateRequired = true,
+            RemoteCertificateValidationCallback = Accepts(mustBeSilo: false),
+            AllowTlsResume = false,
+        });
+        return TlsCertificate.IsForSilo((X509Certificate2)link.RemoteCertificate!, credentials.Settings.SiloName);
+    }
+
+    private RemoteCertificateValidationCallback Accepts(bool mustBeSilo) =>
+        (_, certificate, chain, errors) => certificate is X509Certificate2 shown && Judge(shown, chain, errors, mustBeSilo) is null;
+
     private void Take(IConnectionBuilder connection, bool mustBeSilo) => connection.Use(next =>
     {
         var branch = new ConnectionBuilder(connection.ApplicationServices);

@@ -1,4 +1,5 @@
 using Cluster.Locks.Session;
+using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Cluster.Transactions.Calling;
 using Cluster.Transactions.Running;
@@ -18,5 +19,6 @@ internal static class TransactionsServiceCollectionExtensions
         provider.GetRequiredService<TimeProvider>(),
         provider.GetRequiredService<ILogger<TransactionRunner>>(),
         provider.GetService<LockSession>()?.Id ?? Guid.Empty,
-        provider.GetService<TransactionJournal>()));
+        provider.GetService<TransactionJournal>(),
+        provider.GetService<Links>()));
 }

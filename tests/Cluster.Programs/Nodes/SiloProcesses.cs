@@ -70,10 +70,10 @@ internal sealed class SiloProcesses : IAsyncDisposable
     }
 
     /// <summary>Starts more silos and returns once they are ready.</summary>
-    public async Task AddAsync(int count, CancellationToken cancellationToken)
+    public async Task AddAsync(int count, CancellationToken cancellationToken, string? nodeAssembly = null)
     {
         _environment["Orleans__ClusterId"] = _clusterId;
-        var added = Enumerable.Range(0, count).Select(_ => SiloProcess.Start(_nodeAssembly, $"silo-{++_started}", _environment)).ToList();
+        var added = Enumerable.Range(0, count).Select(_ => SiloProcess.Start(nodeAssembly ?? _nodeAssembly, $"silo-{++_started}", _environment)).ToList();
         _silos.AddRange(added);
         await Task.WhenAll(added.Select(silo => silo.WaitUntilHealthyAsync(_http, cancellationToken)));
     }

@@ -39,6 +39,33 @@ public sealed class ReleasedProgramTests
     }
 
     [Fact]
+    public async Task SilosAndClients_OfTheFirstRelease_WorkBesideNewOnes()
+    {
+        var (release, token) = (Environment.GetEnvironmentVariable("CLUSTER_FIRST_RELEASE"), TestContext.Current.CancellationToken);
+        Assert.SkipWhen(release is null, "It needs a build of the first release in CLUSTER_FIRST_RELEASE, as .ci/full makes it.");
+        var program = Path.Combine(release, "tests/Cluster.Released/bin/Debug/net10.0");
+        await using var silos = await SiloProcesses.StartAsync(
+            Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll"),
+            1,
+            token,
+            new Dictionary<string, string> { ["Cluster__Sagas__Assemblies__0"] = Path.Combine(program, "Trips.dll") });
+        await silos.AddAsync(2, token, NodeAssembly.Path);
+
+        await RunAsync(silos, "fill", Path.Combine(program, "Cluster.Released.dll"));
+        await RunAsync(silos, "check");
+
+        // Often enough to ask every silo for a link.
+        var cluster = await silos.ConnectAsync(token);
+        for (var number = 0; number < 1000; number++)
+        {
+            await using var held = await cluster.Locks.AcquireAsync($"beside/{number % 50}", token);
+            var register = cluster.Registers.Get<int>(held.Name);
+            Assert.Equal(number / 50, (await register.ReadAsync(cancellationToken: token)).Value);
+            await register.WriteAsync((number / 50) + 1, cancellationToken: token);
+        }
+    }
+
+    [Fact]
     public async Task Silo_OverAFolderThatALaterVersionWrote_EndsAndSaysWhatToDo()
     {
         var ended = await Assert.ThrowsAsync<InvalidOperationException>(() => SiloProcesses.StartAsync(
@@ -72,9 +99,9 @@ public sealed class ReleasedProgramTests
         TarFile.ExtractToDirectory(archive, folder, overwriteFiles: false);
     }
 
-    private static async Task RunAsync(SiloProcesses silos, string command)
+    private static async Task RunAsync(SiloProcesses silos, string command, string? assembly = null)
     {
-        var start = new ProcessStartInfo("dotnet", [Program, command])
+        var start = new ProcessStartInfo("dotnet", [assembly ?? Program, command])
         {
             WorkingDirectory = silos.Folder,
             RedirectStandardOutput = true,

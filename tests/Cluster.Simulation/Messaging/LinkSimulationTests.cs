@@ -7,6 +7,7 @@ namespace Cluster.Simulation.Messaging;
 public sealed class LinkSimulationTests(ITestOutputHelper output)
 {
     private const byte Kind = 16;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     [Fact]
     public void Links_ThatAreCutStalledAndFlooded_KeepTheOrder_AndCarryAllInTheEnd()
@@ -17,19 +18,19 @@ public sealed class LinkSimulationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task AskAsync_WhenTheOtherEndNeverReads_FailsOnceTooMuchWaits_AndHoldsNobodyUp()
+    public async Task AskAsync_WhenTheOtherEndNeverReads_IsRefusedOnceTooMuchWaits_AndHoldsNobodyUp()
     {
         var world = new World(1);
         var (one, _, _, toOther) = SimulatedConnection.Connect(world, new WorldTime(world), Handlers(), Handlers((link, number, question) => link.Answer(number, question)));
         toOther.IsStalled = true;
-        var (megabyte, asked) = (new byte[1 << 20], new List<Task>());
-        while (!asked.Exists(question => question.IsFaulted))
+        var (megabyte, asked) = (new byte[1 << 20], new List<Task<byte[]?>>());
+        while (!asked.Exists(question => question.IsCompleted))
         {
-            asked.Add(one.AskAsync(Kind, megabyte));
+            asked.Add(one.AskAsync(Kind, megabyte, Patience));
             Assert.True(asked.Count < 40, "There is no limit to what waits.");
         }
 
-        await Assert.ThrowsAsync<IOException>(() => asked[^1]);
+        Assert.Null(await asked[^1]);
         Assert.True(one.IsOpen);
         Assert.Equal(1, asked.Count(question => question.IsCompleted));
     }
@@ -39,10 +40,47 @@ public sealed class LinkSimulationTests(ITestOutputHelper output)
     {
         var world = new World(1);
         var (one, _, _, _) = SimulatedConnection.Connect(world, new WorldTime(world), Handlers(), Handlers());
-        var asked = one.AskAsync(Kind, [1]);
+        var asked = one.AskAsync(Kind, [1], Patience);
         world.RunUntil(TimeSpan.FromSeconds(1));
 
-        await Assert.ThrowsAsync<NotSupportedException>(() => asked);
+        Assert.Null(await asked);
+    }
+
+    /// <summary>A refused question is sent again as a grain call. One that may have had an effect must never look refused.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task AskAsync_WhenTheHandlerFailsOrTheLinkEnds_IsNotRefused(bool ends)
+    {
+        var world = new World(1);
+        var (one, _, _, _) = SimulatedConnection.Connect(world, new WorldTime(world), Handlers(), Handlers(ends ? (link, _, _) => link.Close() : (link, number, _) => link.Fail(number)));
+
+        var asked = one.AskAsync(Kind, [1], Patience);
+        world.RunUntil(Patience);
+
+        await Assert.ThrowsAsync<IOException>(() => asked);
+    }
+
+    [Fact]
+    public async Task Link_ThatStalls_IsPassedOverUntilItAnswers_AndEndsWhenIdle()
+    {
+        var (world, idle) = (new World(1), Patience * 10);
+        var (one, _, _, toOther) = SimulatedConnection.Connect(world, new WorldTime(world), Handlers(), Handlers((link, number, question) => link.Answer(number, question)));
+        toOther.IsStalled = true;
+
+        var asked = one.AskAsync(Kind, [1], Patience);
+        world.RunUntil(Patience * 2);
+        one.Tick(idle);
+        await Assert.ThrowsAsync<TimeoutException>(() => asked);
+        Assert.Equal((true, false), (one.IsOpen, one.IsUsable));
+
+        toOther.IsStalled = false;
+        world.RunUntil(Patience * 3);
+        Assert.True(one.IsUsable);
+
+        world.RunUntil(idle * 2);
+        one.Tick(idle);
+        Assert.Null(await one.AskAsync(Kind, [1], Patience));
     }
 
     [Theory]
@@ -69,7 +107,7 @@ public sealed class LinkSimulationTests(ITestOutputHelper output)
             reports.Add(link.TakeBlockedFor(TimeSpan.FromSeconds(1)));
             reports.Add(link.TakeBlockedFor(TimeSpan.FromSeconds(1)));
         }));
-        _ = one.AskAsync(Kind, [1]);
+        _ = one.AskAsync(Kind, [1], Patience);
         world.RunUntil(TimeSpan.FromSeconds(1));
 
         Assert.Equal([null, TimeSpan.FromSeconds(3), null], reports);

@@ -34,7 +34,7 @@ internal sealed class LinkWorld
     private LinkWorld(World world)
     {
         (_world, _time) = (world, new WorldTime(world));
-        _outboxes = new byte[] { Write, Read }.ToDictionary(kind => kind, kind => new Outbox<int>(Limits, items => CarryAsync(kind, items)) { SizeOf = _ => sizeof(int), CanWait = item => item % 10 == 0 });
+        _outboxes = new byte[] { Write, Read }.ToDictionary(kind => kind, kind => new Outbox<int>(Limits, Departure.AtOnce, items => CarryAsync(kind, items), (_, failure) => _failure = $"{failure}") { SizeOf = _ => sizeof(int), CanWait = item => item % 10 == 0 });
     }
 
     public static SeedSummary Run(World world)
@@ -82,7 +82,7 @@ internal sealed class LinkWorld
     {
         try
         {
-            var answer = await _link.One.AskAsync(kind, MemoryMarshal.AsBytes<int>(items)).ConfigureAwait(false);
+            var answer = await _link.One.AskAsync(kind, MemoryMarshal.AsBytes<int>(items), Patience).ConfigureAwait(false) ?? throw new IOException("It was not sent.");
             if (!MemoryMarshal.Cast<byte, int>(answer).SequenceEqual(items))
                 _failure = $"{items.Length} items got the answer to others.";
             _unanswered.ExceptWith(items);

@@ -45,6 +45,8 @@ internal sealed class SimulatedConnection(World world) : ILinkConnection
         return piece.Length;
     }
 
+    public void WhenWritable(Action send) => world.Schedule(world.Random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5)), send);
+
     public void Close()
     {
         if (IsClosed)

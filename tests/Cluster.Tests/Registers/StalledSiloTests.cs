@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Cluster.Registers.Calling;
 using Cluster.Registers.Protocol;
@@ -164,6 +165,8 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
 
         public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops, TimeSpan left) => throw new NotSupportedException();
 
+        public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult<LinkOffer?>(null);
+
         public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) => Task.FromResult(new RegisterBatchReply("forgetful", [_questions++ == 0 ? RegisterReply.NotKnown : Written], []));
 
         public void Heard(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
@@ -181,6 +184,8 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         public const string Reason = "Start silo-1.";
 
         public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops) => CollectAsync([]);
+
+        public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult<LinkOffer?>(null);
 
         public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops)
         {
@@ -203,6 +208,8 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
             await over;
             return Reply(ops.Length, known);
         }
+
+        public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult<LinkOffer?>(null);
 
         public async Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops)
         {

@@ -103,12 +103,14 @@ internal sealed class DurableReplicas : IAsyncDisposable
         }
 
         Task? hurried = null;
+        var synced = Task.CompletedTask;
         foreach (var (_, _, durable) in unsynced ?? [])
         {
-            if (durable != hurried)
-                _log.Hurry(hurried = durable);
+            if (durable != hurried && _log.HurryAsync(hurried = durable) is { IsCompleted: false } later)
+                synced = later;
         }
 
+        await synced;
         foreach (var (index, shard, durable) in unsynced ?? [])
         {
             try

@@ -114,7 +114,7 @@ internal sealed class ConvergentReplicas : SiloLoop
 
     /// <summary>Sends messages to the convergent replicas of another silo. Those that get lost are found again by comparison.</summary>
     public void Send(string silo, IEnumerable<ConvergentItem> items) =>
-        _outboxes.GetOrAdd(silo, name => new Outbox<ConvergentItem>(Limits, sent => CarryAsync(name, sent)) { SizeOf = item => item.Message.Length }).Add(items);
+        _outboxes.GetOrAdd(silo, NewOutbox).Add([.. items]);
 
     public Task AppendAsync(int shard, byte[] record) => _storage.Replicas.AppendConvergentAsync(shard, record);
 
@@ -199,20 +199,11 @@ internal sealed class ConvergentReplicas : SiloLoop
         }
     }
 
-    private async Task CarryAsync(string silo, ConvergentItem[] items)
-    {
-        // Whoever speaks may hold a gate.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        try
+    private Outbox<ConvergentItem> NewOutbox(string silo) =>
+        new(Limits, Departure.OnPool, items => _hosts.Find(silo)?.ConvergeAsync(_hosts.Local, items) ?? Task.CompletedTask, (items, failure) => _logger.CallsLost(failure, items.Length, silo))
         {
-            if (_hosts.Find(silo) is { } host)
-                await host.ConvergeAsync(_hosts.Local, items);
-        }
-        catch (Exception failure)
-        {
-            _logger.CallsLost(failure, items.Length, silo);
-        }
-    }
+            SizeOf = item => item.Message.Length,
+        };
 
     private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
 

@@ -1,3 +1,4 @@
+using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Messages;
@@ -29,7 +30,7 @@ internal sealed class LostReplicaHost(string silo, TimeProvider time) : IReplica
 
     public Task JoinAsync(ShardConfiguration[] configurations) => LoseAsync<bool>();
 
-    public Task<int> LinkPortAsync() => LoseAsync<int>();
+    public Task<LinkOffer?> OfferLinkAsync() => LoseAsync<LinkOffer?>();
 
     public Task<ReplicaHostStatus> DescribeAsync() => LoseAsync<ReplicaHostStatus>();
 

@@ -1,9 +1,11 @@
+using Cluster.Messaging;
+
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>Operations that are answered together: one wake-up when all have ended, where a continuation for each would be one each.</summary>
-internal sealed class OpBatch
+internal sealed class OpBatch : IThreadPoolWorkItem
 {
-    private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _done = new();
     private int _left = 1;
 
     /// <summary>Ends when all operations have ended; only after <see cref="Close"/>.</summary>
@@ -26,14 +28,20 @@ internal sealed class OpBatch
     }
 
     /// <summary>No more will be added.</summary>
-    public void Close() => Signal();
+    public void Close()
+    {
+        if (Interlocked.Decrement(ref _left) == 0)
+            Execute();
+    }
 
-    /// <summary>One has ended.</summary>
+    /// <summary>One has ended. The caller may hold a lock, so the answer is made after its pass.</summary>
     public void Signal()
     {
         if (Interlocked.Decrement(ref _left) == 0)
-            _done.SetResult();
+            Pass.Defer(this);
     }
+
+    public void Execute() => _done.SetResult();
 
     private void Expect() => Interlocked.Increment(ref _left);
 }

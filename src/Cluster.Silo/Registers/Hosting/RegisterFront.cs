@@ -231,7 +231,7 @@ internal sealed partial class RegisterFront(
         _ops.Add(ops, replies);
         Send(begun.Select(op => op.Register));
         foreach (var (home, calls) in forwards)
-            RouteTo(home).Sender.Send(calls);
+            RouteTo(home).Sender.Send([.. calls]);
         var eachWaits = others.Count == 0 && begun.TrueForAll(op => op.Op.IsWaiting);
         foreach (var (op, _) in begun)
         {

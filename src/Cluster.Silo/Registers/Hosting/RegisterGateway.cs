@@ -1,3 +1,4 @@
+using Cluster.Messaging.Hosting;
 using Cluster.Registers.Protocol;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
@@ -7,7 +8,7 @@ namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>Takes clients' messages on the silo that they are connected to.</summary>
 [StatelessWorker(1), Reentrant]
-internal sealed class RegisterGateway(RegisterFront front, ILogger<RegisterGateway> logger) : Grain, IRegisterGateway, IIncomingGrainCallFilter
+internal sealed class RegisterGateway(RegisterFront front, Links links, ILogger<RegisterGateway> logger) : Grain, IRegisterGateway, IIncomingGrainCallFilter
 {
     /// <summary>How Orleans names the client that a silo has in its own process.</summary>
     private const string OfASilo = "hosted-";
@@ -16,6 +17,8 @@ internal sealed class RegisterGateway(RegisterFront front, ILogger<RegisterGatew
     public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops) => Task.Run(() => front.ExecuteAsync(ops, isHome: false));
 
     public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops) => Task.Run(() => front.CollectAsync(ops, isHome: false));
+
+    public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult(links.Offer);
 
     /// <summary>
     /// Refuses changes of registers that only silos change. Today's clients refuse them by themselves; those of earlier versions are told that there was no effect, in an answer that they know.
@@ -36,7 +39,7 @@ internal sealed class RegisterGateway(RegisterFront front, ILogger<RegisterGatew
         context.Result = reply with { Replies = Array.ConvertAll(ops, op => IsRefused(op) ? RegisterReply.NoQuorum : others.Dequeue()) };
     }
 
-    private static bool IsRefused(RegisterOp op) => !op.IsRead && ReservedNames.IsOfSilos(op.Name);
+    public static bool IsRefused(RegisterOp op) => !op.IsRead && ReservedNames.IsOfSilos(op.Name);
 
     private static bool IsFromOutside(GrainId? caller) =>
         caller is { } id && id.IsClient() && !id.Key.ToString()!.StartsWith(OfASilo, StringComparison.Ordinal);

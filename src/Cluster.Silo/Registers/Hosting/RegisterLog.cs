@@ -58,9 +58,6 @@ internal static partial class RegisterLog
     [LoggerMessage(18, LogLevel.Warning, "It is settled which silos hold registers, after their record was lost or disputed: {Silos}.")]
     public static partial void MapSettled(this ILogger logger, string silos);
 
-    [LoggerMessage(20, LogLevel.Error, "Requests of another silo to the replicas here cannot be answered.")]
-    public static partial void NotAnswered(this ILogger logger, Exception exception);
-
     [LoggerMessage(19, LogLevel.Warning, "{Silos} came with registers of another map than the cluster's. Registers are not served until it is settled which map holds.")]
     public static partial void MapDisputed(this ILogger logger, string silos);
 }

@@ -1,3 +1,4 @@
+using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Configuration;
@@ -40,7 +41,7 @@ internal sealed class ReplicaHost(GrainId id, Orleans.Runtime.Silo silo, ILogger
         return Task.CompletedTask;
     }
 
-    public Task<int> LinkPortAsync() => Task.FromResult(services.SiloLinks.Port);
+    public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult(services.Offer);
 
     public Task<ReplicaHostStatus> DescribeAsync() => Task.Run(services.DescribeAsync);
 

@@ -1,5 +1,5 @@
+using Cluster.Messaging.Hosting;
 using Cluster.Silo.Membership;
-using Cluster.Silo.Messaging;
 using Cluster.Silo.Registers.Messages;
 using Orleans.Runtime.Services;
 
@@ -8,13 +8,15 @@ namespace Cluster.Silo.Registers.Hosting;
 /// <summary>Finds the replica hosts of silos by their stable names.</summary>
 internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
     private readonly SiloWatch _silos;
     private readonly RegisterLinks _links;
-    private readonly SiloLinks _siloLinks;
+    private readonly Links _siloLinks;
     private volatile Found? _found;
     private int _changes;
 
-    public ReplicaHosts(IServiceProvider services, SiloWatch silos, RegisterLinks links, SiloLinks siloLinks, ILocalSiloDetails local) : base(services)
+    public ReplicaHosts(IServiceProvider services, SiloWatch silos, RegisterLinks links, Links siloLinks, ILocalSiloDetails local) : base(services)
     {
         (_silos, _links, _siloLinks, Local) = (silos, links, siloLinks, local.Name);
         silos.Changed += _ => Interlocked.Increment(ref _changes);
@@ -51,9 +53,7 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
         if (!Present.TryGetValue(name, out var found))
             return null;
         var host = _links.Over(name, found.Host);
-        return host == found.Host && _siloLinks.Find(found.Silo, host, static host => host.LinkPortAsync()) is { } link
-            ? link.AskAsync(LinkKinds.ReplicaRequests, requests)
-            : host.HandleAsync(requests);
+        return host == found.Host ? found.Route.AskAsync(LinkKind.ReplicaRequests, requests, Patience, host.HandleAsync) : host.HandleAsync(requests);
     }
 
     private SortedList<string, FoundHost> Look()
@@ -63,7 +63,8 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
         foreach (var name in _silos.Active.GroupBy(member => member.Name, StringComparer.Ordinal))
         {
             var silo = name.MaxBy(member => member.SiloAddress.Generation)!.SiloAddress;
-            present.Add(name.Key, new FoundHost(silo, GetGrainService(silo)));
+            var host = GetGrainService(silo);
+            present.Add(name.Key, new FoundHost(host, new LinkRoute(_siloLinks, host.OfferLinkAsync)));
         }
 
         return present;
@@ -71,5 +72,5 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
 
     private sealed record Found(int Changes, SortedList<string, FoundHost> Present);
 
-    private sealed record FoundHost(SiloAddress Silo, IReplicaHost Host);
+    private sealed record FoundHost(IReplicaHost Host, LinkRoute Route);
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.InteropServices;
 using Cluster.Messaging;
 using Cluster.Silo.Registers.Messages;
 using Cluster.Silo.Registers.Protocol;
@@ -32,7 +33,7 @@ internal sealed class ReplicaRouter(ReplicaHosts hosts, ReplicaStorage storage, 
         foreach (var (key, lane) in lanes)
         {
             if (key.Silo != hosts.Local)
-                OutboxTo(key).Add(lane);
+                OutboxTo(key).Add(CollectionsMarshal.AsSpan(lane));
         }
 
         foreach (var (key, lane) in lanes)
@@ -49,25 +50,19 @@ internal sealed class ReplicaRouter(ReplicaHosts hosts, ReplicaStorage storage, 
             outbox.Flush();
     }
 
-    private Outbox<OutgoingCall> OutboxTo((string Silo, bool Reads) key) => _outboxes.TryGetValue(key, out var outbox)
-        ? outbox
-        : _outboxes.GetOrAdd(key, added => new Outbox<OutgoingCall>(Limits, calls => CarryAsync(added.Silo, calls)) { SizeOf = call => call.Bytes, CanWait = call => call.CanWait });
+    private Outbox<OutgoingCall> OutboxTo((string Silo, bool Reads) key) => _outboxes.GetOrAdd(key, static (added, router) => router.NewOutbox(added.Silo), this);
+
+    private Outbox<OutgoingCall> NewOutbox(string silo) => new(Limits, Departure.AtOnce, calls => CarryAsync(silo, calls), (calls, failure) => logger.CallsLost(failure, calls.Length, silo))
+    {
+        SizeOf = call => call.Bytes,
+        CanWait = call => call.CanWait,
+    };
 
     /// <summary>Sends requests to another silo in one message. What gets lost is asked again by the proposers.</summary>
     private async Task CarryAsync(string silo, OutgoingCall[] calls)
     {
-        // A grain's scheduler is no place for what the answers lead to.
-        if (TaskScheduler.Current != TaskScheduler.Default)
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        try
-        {
-            if (hosts.TryHandle(silo, ReplicaMessages.Encode(Array.ConvertAll(calls, call => call.ToReplica))) is { } answers)
-                Deliver(silo, calls, ReplicaMessages.DecodeResponses(await answers.ConfigureAwait(false)));
-        }
-        catch (Exception failure)
-        {
-            logger.CallsLost(failure, calls.Length, silo);
-        }
+        if (hosts.TryHandle(silo, ReplicaMessages.Encode(Array.ConvertAll(calls, call => call.ToReplica))) is { } answers)
+            Deliver(silo, calls, ReplicaMessages.DecodeResponses(await answers.ConfigureAwait(false)));
     }
 
     private void Deliver(string silo, IReadOnlyList<OutgoingCall> calls, ReplicaResponse?[] responses)

@@ -1,6 +1,5 @@
-using Cluster.Messaging;
+using Cluster.Messaging.Hosting;
 using Cluster.Registers.Protocol;
-using Cluster.Silo.Messaging;
 using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Registers.Messages;
 using Cluster.Silo.Registers.Protocol;
@@ -23,7 +22,7 @@ internal sealed class ReplicaServices(
     RegisterCensus census,
     RegisterMeasures measures,
     RegisterLinks links,
-    SiloLinks siloLinks,
+    Links siloLinks,
     ILogger<ReplicaHost> logger)
     : ILifecycleParticipant<ISiloLifecycle>
 {
@@ -45,28 +44,21 @@ internal sealed class ReplicaServices(
 
     public RegisterLinks Links => links;
 
-    public SiloLinks SiloLinks => siloLinks;
+    public LinkOffer? Offer => siloLinks.Offer;
 
-    /// <summary>Other silos ask over links what they else ask by <see cref="ReplicaHost.HandleAsync"/>.</summary>
-    public void Participate(ISiloLifecycle lifecycle) => siloLinks.Handle(LinkKinds.ReplicaRequests, (link, number, question) => _ = AnswerAsync(link, number, question));
+    /// <summary>Handles over links what else comes to <see cref="ReplicaHost"/> and <see cref="RegisterGateway"/>. Only the gateway knows who may change the platform's own registers.</summary>
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        siloLinks.Handle<byte[], byte[]>(LinkKind.ReplicaRequests, (link, requests) => link.IsFromProgram ? null : HandleAsync(requests));
+        siloLinks.Handle<RegisterOp[], RegisterBatchReply>(
+            LinkKind.RegisterOperations, (_, ops) => Offer is null || Array.Exists(ops, RegisterGateway.IsRefused) ? null : front.ExecuteAsync(ops, isHome: false));
+        siloLinks.Handle<RegisterOpKey[], RegisterBatchReply>(LinkKind.RegisterOutcomes, (_, ops) => front.CollectAsync(ops, isHome: false));
+    }
 
     public async Task<byte[]> HandleAsync(byte[] message)
     {
         var requests = ReplicaMessages.DecodeRequests(message);
         return ReplicaMessages.Encode(requests, await storage.Replicas.HandleAsync(requests, (shard, failure) => logger.ReplicaFailed(failure, shard)));
-    }
-
-    private async Task AnswerAsync(Link link, int number, byte[] question)
-    {
-        try
-        {
-            link.Answer(number, await HandleAsync(question));
-        }
-        catch (Exception failure)
-        {
-            logger.NotAnswered(failure);
-            link.Refuse(number);
-        }
     }
 
     /// <summary>

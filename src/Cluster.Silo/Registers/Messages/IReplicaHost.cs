@@ -1,3 +1,4 @@
+using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Configuration;
@@ -51,9 +52,9 @@ internal interface IReplicaHost : IGrainService
     [Alias("Join"), ResponseTimeout("00:00:02")]
     Task JoinAsync(ShardConfiguration[] configurations);
 
-    /// <summary>Where this silo takes links, see <see cref="Silo.Messaging.SiloLinks.Port"/>.</summary>
-    [Alias("LinkPort"), ResponseTimeout("00:00:02")]
-    Task<int> LinkPortAsync();
+    /// <summary>Where the silo takes links; null when it takes none.</summary>
+    [Alias("OfferLink"), ResponseTimeout("00:00:02")]
+    Task<LinkOffer?> OfferLinkAsync();
 
     /// <summary>Tells where the silo stands.</summary>
     [Alias("Describe"), ResponseTimeout("00:00:01")]

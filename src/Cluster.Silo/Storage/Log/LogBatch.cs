@@ -21,6 +21,9 @@ internal sealed class LogBatch
     /// <summary>Completes when the batch is durable, with the sequence of its last record.</summary>
     public TaskCompletionSource<long> Durable { get; private set; } = NewCompletion();
 
+    /// <summary>Completed on the log's thread, after <see cref="Durable"/>.</summary>
+    public List<TaskCompletionSource>? Waiters { get; set; }
+
     /// <summary>Set when a snapshot begins behind this batch: completes with the last sequence before the snapshot's boundary.</summary>
     public TaskCompletionSource<long>? Boundary { get; set; }
 
@@ -58,6 +61,7 @@ internal sealed class LogBatch
         Count = 0;
         IsUrgent = false;
         Boundary = null;
+        Waiters = null;
         Durable = NewCompletion();
     }
 

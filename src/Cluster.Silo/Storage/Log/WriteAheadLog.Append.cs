@@ -38,6 +38,23 @@ internal sealed partial class WriteAheadLog
         }
     }
 
+    /// <summary>
+    /// Hurries an append, and may end on the log's own thread after it: that saves waking another thread for each sync. The caller must not block there, and still awaits the append for its outcome.
+    /// </summary>
+    /// <param name="durable">The task of the append.</param>
+    public Task HurryAsync(Task durable)
+    {
+        lock (_gate)
+        {
+            if (_filling.Durable.Task != durable)
+                return Task.CompletedTask;
+            var waiter = new TaskCompletionSource();
+            (_filling.Waiters ??= []).Add(waiter);
+            Hurry();
+            return waiter.Task;
+        }
+    }
+
     private Task<long> AppendAsync(byte stream, ReadOnlySpan<byte> payload, bool canWait, CancellationToken cancellationToken)
     {
         WaitingAppend waiting;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cluster.Messaging;
 
 namespace Cluster.Silo.Storage.Log;
 
@@ -77,7 +78,7 @@ internal sealed partial class WriteAheadLog
         var refusal = Attempt(batch, Write);
         // A batch that is durable stays so, even if the segment for the snapshot's boundary can't be made.
         var boundaryRefusal = batch.Boundary is null ? null : refusal ?? Attempt(batch, _ => BeginSegment());
-        var (durable, boundary) = (batch.Durable, batch.Boundary);
+        var (durable, boundary, waiters) = (batch.Durable, batch.Boundary, batch.Waiters);
         lock (_gate)
         {
             _pendingBytes -= batch.BodyBytes;
@@ -90,6 +91,8 @@ internal sealed partial class WriteAheadLog
         Complete(durable, refusal);
         if (boundary is not null)
             Complete(boundary, boundaryRefusal);
+        if (waiters is not null)
+            Pass.Together(waiters, static all => all.ForEach(waiter => waiter.SetResult()), isFree: false);
     }
 
     private void Complete(TaskCompletionSource<long> completion, Exception? refusal)

@@ -12,8 +12,8 @@ internal sealed class ParticipantServices(
     ILocalSiloDetails silo,
     IGrainFactory grains,
     ParticipantStore store,
-    AnswerLanes answers,
-    TellLanes tells,
+    PeerSender answers,
+    ParticipantNotices tells,
     RecordOwners owners,
     Wakeups wakeups,
     Lazy<TransactionRunner> runner,
@@ -28,10 +28,10 @@ internal sealed class ParticipantServices(
 
     public ParticipantStore Store => store;
 
-    public AnswerLanes Answers => answers;
+    public PeerSender Answers => answers;
 
     /// <summary>The way of what is told to other participants and may wait.</summary>
-    public TellLanes Tells => tells;
+    public ParticipantNotices Tells => tells;
 
     public RecordOwners Owners => owners;
 

@@ -1,8 +1,10 @@
+using Cluster.Messaging;
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Transactions.Durability;
 using Cluster.Silo.Transactions.Protocol;
+using Cluster.Transactions.Calling;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Transactions.Hosting;
@@ -19,19 +21,17 @@ internal sealed class ParticipantStore
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private readonly Guid _id = Guid.NewGuid();
-    private readonly GatheredWork<(RegisterOp Op, Action<RegisterReply> Ended)> _asked;
-    private readonly GatheredWork<(Action<RegisterReply> Ended, RegisterReply Reply)> _ended;
+    private readonly Outbox<(RegisterOp Op, Action<RegisterReply> Ended)> _asked;
+    private readonly Outbox<(Action<RegisterReply> Ended, RegisterReply Reply)> _ended;
     private long _ops;
 
     public ParticipantStore(RegisterFront front, ILogger<ParticipantStore> logger)
     {
-        _ended = new GatheredWork<(Action<RegisterReply> Ended, RegisterReply Reply)>(ended =>
-        {
-            foreach (var (tell, reply) in ended)
-                Tell(tell, reply, logger);
-        }, logger);
-        _asked = new GatheredWork<(RegisterOp Op, Action<RegisterReply> Ended)>(asked =>
-            front.ExecuteHere(asked.ConvertAll(ask => (ask.Op, new Action<RegisterReply>(reply => _ended.Add((ask.Ended, reply)))))), logger);
+        _ended = new(Departure.AfterPass, ended => Array.ForEach(ended, end => Tell(end.Ended, end.Reply, logger)), (ended, failure) => logger.WorkFailed(failure, ended.Length));
+        _asked = new(
+            Departure.AfterPass,
+            asked => front.ExecuteHere(Array.ConvertAll(asked, ask => (ask.Op, new Action<RegisterReply>(reply => _ended.Add((ask.Ended, reply)))))),
+            (asked, failure) => logger.WorkFailed(failure, asked.Length));
     }
 
     /// <summary>Reads what the register holds, by a quorum.</summary>

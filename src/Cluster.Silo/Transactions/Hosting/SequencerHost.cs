@@ -174,7 +174,7 @@ internal sealed class SequencerHost : IDisposable
         Pass.Together(calls, said =>
         {
             foreach (var (route, call) in said)
-                _services.Lanes.Send(route, call);
+                _services.Peers.Send(route, call);
         }, isFree: false);
         foreach (var group in answers.GroupBy(answer => answer.Route))
             _services.Answer(group.Key, [.. group.Select(answer => answer.Answer)]);

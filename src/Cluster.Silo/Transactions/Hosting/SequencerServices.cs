@@ -13,7 +13,6 @@ internal sealed class SequencerServices
 {
     private readonly IGrainFactory _grains;
     private readonly Lazy<TransactionRunner> _runner;
-    private readonly ParticipantHosts _hosts;
     private readonly DateTimeOffset _startedAt;
     private readonly long _began;
 
@@ -21,12 +20,11 @@ internal sealed class SequencerServices
     private volatile SequencerHost[] _sequencers = [];
 
     public SequencerServices(
-        ILocalSiloDetails silo, IGrainFactory grains, ParticipantHosts hosts, Lazy<TransactionRunner> runner, Serializer serializer, TimeProvider time, TransactionJournal journal,
+        ILocalSiloDetails silo, IGrainFactory grains, PeerSender peers, Lazy<TransactionRunner> runner, Serializer serializer, TimeProvider time, TransactionJournal journal,
         IOptions<ClusterTransactionsOptions> options)
     {
-        (Silo, _grains, _hosts, _runner, Serializer, Time) = (silo.Name, grains, hosts, runner, serializer, time);
+        (Silo, _grains, Peers, _runner, Serializer, Time) = (silo.Name, grains, peers, runner, serializer, time);
         (_startedAt, _began) = (time.GetUtcNow(), time.GetTimestamp());
-        Lanes = new CallLanes(grains, new Lazy<string>(() => runner.Value.Messenger.Route), Deliver);
         RememberFor = options.Value.RememberDeclaredFor;
         Watch = options.Value.Journal > 0 ? new Watching.BatchWatch(journal, time) : null;
     }
@@ -37,7 +35,7 @@ internal sealed class SequencerServices
 
     public TimeProvider Time { get; }
 
-    public CallLanes Lanes { get; }
+    public PeerSender Peers { get; }
 
     public TimeSpan RememberFor { get; }
 
@@ -91,14 +89,4 @@ internal sealed class SequencerServices
     }
 
     private static bool IsTo(SequencerHost sequencer, ParticipantAnswer answer) => answer.Asker is null && answer.Transaction.Coordinator == sequencer.Id;
-
-    private void Deliver(ParticipantCall[] calls)
-    {
-        var route = _runner.Value.Messenger.Route;
-        foreach (var call in calls)
-        {
-            if (!_hosts.TryDeliver(route, call))
-                _runner.Value.Messenger.SendToGrain(route, call);
-        }
-    }
 }

@@ -1,4 +1,5 @@
 using Cluster.Messaging;
+using Cluster.Messaging.Hosting;
 using Cluster.Transactions;
 using Cluster.Transactions.Calling;
 using Cluster.Transactions.Running;
@@ -8,24 +9,19 @@ namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>Takes clients' messages on the silo that they are connected to.</summary>
 [StatelessWorker(1), Reentrant]
-internal sealed class TransactionGateway(ILocalSiloDetails silo, ParticipantHosts hosts, TransactionRunner runner, UndecidedTransactions undecided, SiloDeaths deaths)
+internal sealed class TransactionGateway(ILocalSiloDetails silo, TransactionRunner runner, Links links, UndecidedTransactions undecided, SiloDeaths deaths)
     : Grain, ITransactionGateway
 {
     // Off the grain's scheduler: participants are safe for many threads.
     public Task<string> DeliverAsync(string route, ParticipantCall[] calls) => Task.Run(() =>
     {
-        Pass.Together(calls, _ =>
-        {
-            foreach (var call in calls)
-            {
-                if (!hosts.TryDeliver(route, call))
-                    runner.Messenger.SendToGrain(route, call);
-            }
-        }, isFree: true);
+        Pass.Together(calls, said => runner.Messenger.Deliver(route, said), isFree: true);
         return silo.Name;
     });
 
     public Task<UndecidedTransaction[]> UndecidedAsync(TimeSpan age) => Task.Run(() => undecided.OlderThanAsync(age));
 
     public Task<TimeSpan?> SinceDeathAsync() => Task.FromResult(deaths.SinceLast);
+
+    public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult(links.Offer);
 }

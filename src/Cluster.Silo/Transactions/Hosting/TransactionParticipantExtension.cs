@@ -3,7 +3,7 @@ using Cluster.Transactions.Calling;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>Takes requests to a grain that is a participant.</summary>
-internal sealed class TransactionParticipantExtension(IGrainContext grain, AnswerLanes answers) : ITransactionParticipantExtension
+internal sealed class TransactionParticipantExtension(IGrainContext grain, PeerSender answers) : ITransactionParticipantExtension
 {
     public Task WakeAsync()
     {

@@ -19,7 +19,7 @@ internal sealed class TransactionWatch(
 {
     // Not before they are needed: they call other silos' services themselves.
     private readonly Lazy<UndecidedTransactions> _undecided = new(services.GetRequiredService<UndecidedTransactions>);
-    private readonly Lazy<TellLanes> _tells = new(services.GetRequiredService<TellLanes>);
+    private readonly Lazy<ParticipantNotices> _tells = new(services.GetRequiredService<ParticipantNotices>);
 
     public override Task Stop()
     {

@@ -1,3 +1,4 @@
+using Cluster.Messaging.Hosting;
 using Orleans.Concurrency;
 
 namespace Cluster.Locks.Protocol;
@@ -47,4 +48,8 @@ internal interface ILockShardGrain : IGrainWithIntegerKey
     /// <summary>The breaks that the shard remembers, oldest first.</summary>
     [Alias("Breaks"), ReadOnly, Idempotent]
     Task<LockBreakRecord[]> BreaksAsync();
+
+    /// <summary>Where the silo takes links; null when it takes none.</summary>
+    [Alias("OfferLink"), ResponseTimeout("00:00:02")]
+    Task<LinkOffer?> OfferLinkAsync();
 }

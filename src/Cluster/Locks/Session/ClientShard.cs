@@ -9,6 +9,10 @@ internal sealed class ClientShard
     private readonly Queue<Action<TimeSpan>> _later = new();
     private readonly LockSession _session;
 
+    // Whether the shard is in its sender's outbox: with a request that is due, and with one that can wait.
+    private bool _isReady;
+    private bool _isNoted;
+
     public ClientShard(LockSession session, LockLink link)
     {
         _session = session;
@@ -28,12 +32,6 @@ internal sealed class ClientShard
     /// <summary>Whoever sends for this shard just now: one sender for all shards on one silo, as far as is known.</summary>
     public LockSender Sender { get; private set; }
 
-    /// <summary>Is among those that its sender is to ask for a message now.</summary>
-    public bool IsReady { get; set; }
-
-    /// <summary>Is among those that its sender is to ask when it sends for another.</summary>
-    public bool IsNoted { get; set; }
-
     public LockSession Session => _session;
 
     /// <summary>Begins a piece of work; everything here but <see cref="Enter"/> is for use within one. Its end sends what is to be sent.</summary>
@@ -52,46 +50,56 @@ internal sealed class ClientShard
         if (Sender == sender || sender.IsAbandoned)
             return;
         Sender = sender;
-        IsReady = false;
-        IsNoted = false;
+        _isReady = _isNoted = false;
     }
 
-    private LockSender? Settle()
+    /// <summary>The shard's part of a message that leaves now. Called from outside the shard.</summary>
+    public LockRequest? TakeRequest()
+    {
+        using (Enter())
+        {
+            _isReady = _isNoted = false;
+            return Link.Take(_session.Now, inCompany: true);
+        }
+    }
+
+    private (LockSender? Sender, bool CanWait) Settle()
     {
         var now = _session.Now;
         while (_later.TryDequeue(out var action))
             action(now);
         var due = Link.SendDue;
-        LockSender? toRun = null;
+        (LockSender?, bool) toAdd = default;
         if (due <= now)
         {
-            toRun = Sender.Signal(this, now) ? Sender : null;
+            (toAdd, _isReady) = ((_isReady ? null : Sender, false), true);
+            Sender.DetourIfStuck(now);
             due = now + _session.Settings.RetransmitAfter; // to see whether the sender is stuck
         }
-        else if (Link.HasLazyWords)
+        else if (Link.HasLazyWords && !_isNoted)
         {
-            Sender.Note(this);
+            (toAdd, _isNoted) = ((Sender, true), true);
         }
 
         _session.WakeAt(due < Link.TickDue ? due : Link.TickDue);
-        return toRun;
+        return toAdd;
     }
 
     internal readonly ref struct Work(ClientShard shard)
     {
         public void Dispose()
         {
-            LockSender? toRun;
+            (LockSender? Sender, bool CanWait) toAdd;
             try
             {
-                toRun = shard.Settle();
+                toAdd = shard.Settle();
             }
             finally
             {
                 shard._gate.Exit();
             }
 
-            toRun?.Run();
+            toAdd.Sender?.Add(shard, toAdd.CanWait);
         }
     }
 }

@@ -70,6 +70,13 @@ internal sealed partial class LockSession
     {
         lock (_gate)
         {
+            // The sender's grain may have moved. Shards of its former silo would be sent to the wrong one again and again.
+            foreach (var (former, other) in _hosts)
+            {
+                if (other == sender && former != host)
+                    _hosts.Remove(former);
+            }
+
             if (_hosts.TryGetValue(host, out var known))
                 return known;
             if (sender.IsAbandoned)

@@ -1,4 +1,5 @@
 using Cluster.Locks.Protocol;
+using Cluster.Messaging.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Runtime;
@@ -21,9 +22,10 @@ internal sealed partial class LockSession : ILockClient, IDisposable
     private readonly Lazy<string> _route;
     private long _claims;
 
-    public LockSession(IGrainFactory grains, TimeProvider time, ILogger<LockSession> logger, ClusterLocksClientOptions options)
+    public LockSession(IGrainFactory grains, TimeProvider time, ILogger<LockSession> logger, ClusterLocksClientOptions options, Links? links = null)
     {
         Grains = grains;
+        Links = links;
         Logger = logger;
         Options = options;
         _time = LeaseClock.For(time);
@@ -39,13 +41,15 @@ internal sealed partial class LockSession : ILockClient, IDisposable
             TaskScheduler.Default).GetAwaiter().GetResult());
     }
 
-    public static LockSession WithDefaults(IGrainFactory grains) =>
-        new(grains, TimeProvider.System, NullLogger<LockSession>.Instance, new ClusterLocksClientOptions());
+    public static LockSession WithDefaults(IGrainFactory grains, Links? links = null) =>
+        new(grains, TimeProvider.System, NullLogger<LockSession>.Instance, new ClusterLocksClientOptions(), links);
 
     /// <summary>Names the process to shards.</summary>
     public Guid Id => _id;
 
     public IGrainFactory Grains { get; }
+
+    public Links? Links { get; }
 
     public ILogger Logger { get; }
 

@@ -1,3 +1,4 @@
+using Cluster.Messaging.Hosting;
 using Cluster.Registers.Protocol;
 
 namespace Cluster.Registers.Calling;
@@ -22,11 +23,12 @@ internal sealed class RegisterClient
     /// <param name="time">The clock.</param>
     /// <param name="options">How long an operation may take.</param>
     /// <param name="near">The replicas of this process, if it is a silo.</param>
-    public RegisterClient(Func<int, IRegisterGateway> gateways, TimeProvider time, RegistersClientOptions options, INearRegisters? near)
+    /// <param name="links">The links of this process, if it has any.</param>
+    public RegisterClient(Func<int, IRegisterGateway> gateways, TimeProvider time, RegistersClientOptions options, INearRegisters? near, Links? links = null)
     {
         _near = near;
         (_time, _silent, Timeout, _began) = (time, new SilentSilos(time), options.Timeout, time.GetTimestamp());
-        _routes = [.. Enumerable.Range(0, Ways).Select(way => new GatewayRoute(this, way, gateways(way)))];
+        _routes = [.. Enumerable.Range(0, Ways).Select(way => new GatewayRoute(this, way, gateways(way), links))];
     }
 
     /// <summary>How long an operation may take.</summary>
@@ -129,11 +131,13 @@ internal sealed class RegisterClient
 
         private readonly RegisterClient _client;
         private readonly IRegisterGateway _gateway;
+        private readonly LinkRoute _link;
         private readonly string _label;
 
-        public GatewayRoute(RegisterClient client, int way, IRegisterGateway gateway)
+        public GatewayRoute(RegisterClient client, int way, IRegisterGateway gateway, Links? links)
         {
             (_client, _gateway, _label, Way) = (client, gateway, $"way {way}", way);
+            _link = new LinkRoute(links, gateway.OfferLinkAsync);
             Sender = new RegisterSender(this);
         }
 
@@ -148,9 +152,11 @@ internal sealed class RegisterClient
 
         public object? Destination => Silo;
 
-        public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops, TimeSpan left) => _gateway.ExecuteAsync(ops).WaitAsync(_patience.Within(left), _client._time);
+        public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops, TimeSpan left) =>
+            _link.AskAsync(LinkKind.RegisterOperations, ops, _patience.Within(left), sent => _gateway.ExecuteAsync(sent).WaitAsync(_patience.Within(left), _client._time));
 
-        public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) => _gateway.CollectAsync(ops).WaitAsync(_patience.Within(left), _client._time);
+        public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) =>
+            _link.AskAsync(LinkKind.RegisterOutcomes, ops, _patience.Within(left), sent => _gateway.CollectAsync(sent).WaitAsync(_patience.Within(left), _client._time));
 
         public void Heard(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
         {

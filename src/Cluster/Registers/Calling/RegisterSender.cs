@@ -11,7 +11,7 @@ internal sealed class RegisterSender
 {
     private const int OpsPerMessage = 512;
 
-    private static readonly OutboxLimits Limits = new(UnderWay: 4, OpsPerMessage, BytesPerMessage: 1 << 20, Kept: int.MaxValue);
+    private static readonly OutboxLimits Limits = new(UnderWay: 4, OpsPerMessage, BytesPerMessage: 1 << 20);
 
     /// <summary>Who carries an operation out ends it at its deadline; the news may take so long.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
@@ -25,21 +25,18 @@ internal sealed class RegisterSender
     public RegisterSender(IRegisterRoute route)
     {
         _route = route;
-        _outbox = new Outbox<RegisterCall>(Limits, SendAsync) { SizeOf = call => call.Op.Value?.Length ?? 0, WaitsForThePool = true };
-    }
-
-    /// <summary>Sends an operation.</summary>
-    public void Send(RegisterCall call)
-    {
-        Mark(call);
-        _outbox.Add(call);
+        _outbox = new Outbox<RegisterCall>(Limits, Departure.BehindCallers, SendAsync, Lost) { SizeOf = call => call.Op.Value?.Length ?? 0 };
     }
 
     /// <summary>Sends operations.</summary>
-    public void Send(IReadOnlyCollection<RegisterCall> calls)
+    public void Send(params ReadOnlySpan<RegisterCall> calls)
     {
         foreach (var call in calls)
-            Mark(call);
+        {
+            call.Attempts++;
+            (call.SentBy, call.SentTo) = (this, _route.Destination);
+        }
+
         _outbox.Add(calls);
     }
 
@@ -58,26 +55,18 @@ internal sealed class RegisterSender
         _ = Task.Run(CollectAsync);
     }
 
-    private void Mark(RegisterCall call)
-    {
-        call.Attempts++;
-        (call.SentBy, call.SentTo) = (this, _route.Destination);
-    }
-
     private async Task SendAsync(RegisterCall[] batch)
     {
-        try
-        {
-            RegisterOp[] ops = [.. batch.Select(call => call.Op)];
-            var reply = await _route.ExecuteAsync(ops, LeftOf(batch)).ConfigureAwait(false);
-            _route.Heard(ops, reply);
-            Collect(End(batch, reply.Replies));
-        }
-        catch (Exception failure)
-        {
-            foreach (var call in batch)
-                _route.Lost(call, failure);
-        }
+        var ops = Array.ConvertAll(batch, call => call.Op);
+        var reply = await _route.ExecuteAsync(ops, LeftOf(batch)).ConfigureAwait(false);
+        _route.Heard(ops, reply);
+        Collect(End(batch, reply.Replies));
+    }
+
+    private void Lost(RegisterCall[] calls, Exception failure)
+    {
+        foreach (var call in calls)
+            _route.Lost(call, failure);
     }
 
     private TimeSpan LeftOf(RegisterCall[] calls) => calls.Min(call => call.Deadline) - _route.Now;
@@ -98,8 +87,7 @@ internal sealed class RegisterSender
             catch (Exception failure)
             {
                 Remove(pending);
-                foreach (var call in pending)
-                    _route.Lost(call, failure);
+                Lost(pending, failure);
             }
         }
     }

@@ -1,3 +1,5 @@
+using Cluster.Messaging.Hosting;
+
 namespace Cluster.Registers.Protocol;
 
 /// <summary>
@@ -17,4 +19,8 @@ internal interface IRegisterGateway : IGrainWithIntegerKey
     /// <summary>Waits a moment for any of the operations to end and tells the state of all.</summary>
     [Alias("Collect"), ResponseTimeout("00:00:10")]
     Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops);
+
+    /// <summary>Where the silo takes links; null when it takes none.</summary>
+    [Alias("OfferLink"), ResponseTimeout("00:00:02")]
+    Task<LinkOffer?> OfferLinkAsync();
 }

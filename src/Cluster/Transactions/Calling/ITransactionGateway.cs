@@ -1,3 +1,5 @@
+using Cluster.Messaging.Hosting;
+
 namespace Cluster.Transactions.Calling;
 
 /// <summary>
@@ -19,4 +21,8 @@ internal interface ITransactionGateway : IGrainWithIntegerKey
     /// <summary>How long ago this silo learned that another had died; null if none has within the last minute.</summary>
     [Alias("SinceDeath"), ResponseTimeout("00:00:01")]
     Task<TimeSpan?> SinceDeathAsync();
+
+    /// <summary>Where the silo takes links; null when it takes none.</summary>
+    [Alias("OfferLink"), ResponseTimeout("00:00:02")]
+    Task<LinkOffer?> OfferLinkAsync();
 }

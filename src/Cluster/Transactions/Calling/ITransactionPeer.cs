@@ -1,3 +1,4 @@
+using Cluster.Messaging.Hosting;
 using Cluster.Transactions.Declared;
 using Cluster.Transactions.Protocol;
 using Orleans.Concurrency;
@@ -25,4 +26,8 @@ internal interface ITransactionPeer : IGrainObserver
     /// <param name="calls">The requests.</param>
     [Alias("Deliver"), OneWay]
     Task DeliverAsync(string route, ParticipantCall[] calls);
+
+    /// <summary>Where the silo takes links; null when it takes none.</summary>
+    [Alias("OfferLink"), ResponseTimeout("00:00:02")]
+    Task<LinkOffer?> OfferLinkAsync();
 }

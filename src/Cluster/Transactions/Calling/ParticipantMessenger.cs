@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Cluster.Messaging;
+using Cluster.Messaging.Hosting;
 using Cluster.Transactions.Declared;
 using Cluster.Transactions.Protocol;
 using Microsoft.Extensions.Logging;
@@ -18,15 +19,21 @@ internal sealed class ParticipantMessenger : ITransactionPeer
 
     private readonly IGrainFactory _grains;
     private readonly ILocalParticipants? _local;
+    private readonly Links? _links;
+    private readonly Outbox<ParticipantAnswer> _heard;
     private readonly Lazy<string> _route;
     private readonly Lazy<ITransactionGateway[]> _gateways;
-    private readonly Lazy<GatewayLane[]> _lanes;
+    private readonly Lazy<GatewaySender[]> _senders;
     private readonly Task?[] _askedForDeaths = new Task?[Ways];
     private int _next;
 
-    public ParticipantMessenger(IGrainFactory grains, ILocalParticipants? local, ILogger logger)
+    public ParticipantMessenger(IGrainFactory grains, ILocalParticipants? local, Links? links, ILogger logger)
     {
-        (_grains, _local) = (grains, local);
+        (_grains, _local, _links) = (grains, local, links);
+
+        // In a silo, answers lead to the users' code of declared transactions.
+        _heard = new Outbox<ParticipantAnswer>(local is null ? Departure.AfterPass : Departure.OnPool, Deliver, (answers, failure) => logger.WorkFailed(failure, answers.Length));
+        links?.Handle<ParticipantAnswer[]>(LinkKind.ParticipantAnswers, (_, answers) => Hear(answers));
 
         // The runtime makes no observer on a thread that is a grain's just then; see the session of locks.
         _route = new Lazy<string>(() => Task.Factory.StartNew(
@@ -39,7 +46,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
         // Nor does one that has lost its silos: what was once given out is kept.
         _gateways = new Lazy<ITransactionGateway[]>(
             () => [.. Enumerable.Range(0, Ways).Select(way => grains.GetGrain<ITransactionGateway>(way))], LazyThreadSafetyMode.PublicationOnly);
-        _lanes = new Lazy<GatewayLane[]>(() => [.. _gateways.Value.Select(gateway => new GatewayLane(gateway, _route, logger))], LazyThreadSafetyMode.PublicationOnly);
+        _senders = new Lazy<GatewaySender[]>(() => [.. _gateways.Value.Select(gateway => new GatewaySender(gateway, _route, links, logger))], LazyThreadSafetyMode.PublicationOnly);
     }
 
     /// <summary>Told of answers to this process's coordinators.</summary>
@@ -76,7 +83,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
     public void Send(string? silo, ParticipantCall call)
     {
         if (_local is null)
-            LaneTo(silo).Send(call);
+            SenderTo(silo).Send(call);
         else if (!_local.TryDeliver(Route, call))
             SendToGrain(Route, call);
     }
@@ -140,7 +147,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
 
     public Task HearAsync(ParticipantAnswer[] answers)
     {
-        Pass.Together(answers, Hear, isFree: false);
+        Pass.Together(answers, Deliver, isFree: false);
         return Task.CompletedTask;
     }
 
@@ -154,19 +161,26 @@ internal sealed class ParticipantMessenger : ITransactionPeer
 
     public Task DeliverAsync(string route, ParticipantCall[] calls)
     {
-        Pass.Together(calls, said =>
-        {
-            foreach (var call in said)
-            {
-                if (_local?.TryDeliver(route, call) != true)
-                    SendToGrain(route, call);
-            }
-        }, isFree: false);
+        Pass.Together(calls, said => Deliver(route, said), isFree: false);
         return Task.CompletedTask;
     }
 
-    /// <summary>Takes answers that came together.</summary>
-    public void Hear(IReadOnlyList<ParticipantAnswer> answers)
+    /// <summary>Hands requests to the participants of this process, and passes the others on to their grains.</summary>
+    public void Deliver(string route, ParticipantCall[] calls)
+    {
+        foreach (var call in calls)
+        {
+            if (_local?.TryDeliver(route, call) != true)
+                SendToGrain(route, call);
+        }
+    }
+
+    public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult(_links?.Offer);
+
+    /// <summary>Takes answers, and delivers them after the pass.</summary>
+    public void Hear(params ReadOnlySpan<ParticipantAnswer> answers) => _heard.Add(answers);
+
+    private void Deliver(ParticipantAnswer[] answers)
     {
         foreach (var answer in HeardBySequencer?.Invoke(answers) ?? answers)
         {
@@ -180,23 +194,23 @@ internal sealed class ParticipantMessenger : ITransactionPeer
     /// <summary>The way led to a silo that is gone. Calls that are lost on their way are cancelled by the runtime, too.</summary>
     private static bool IsUnanswered(Exception failure) => failure is ClusterException or OrleansException or TimeoutException or OperationCanceledException;
 
-    private GatewayLane LaneTo(string? silo)
+    private GatewaySender SenderTo(string? silo)
     {
         if (silo is not null)
         {
-            GatewayLane? unknown = null;
-            foreach (var lane in _lanes.Value)
+            GatewaySender? unknown = null;
+            foreach (var sender in _senders.Value)
             {
-                if (lane.Silo == silo)
-                    return lane;
-                if (lane.Silo is null)
-                    unknown ??= lane;
+                if (sender.Silo == silo)
+                    return sender;
+                if (sender.Silo is null)
+                    unknown ??= sender;
             }
 
             if (unknown is not null)
                 return unknown;
         }
 
-        return _lanes.Value[(uint)Interlocked.Increment(ref _next) % Ways];
+        return _senders.Value[(uint)Interlocked.Increment(ref _next) % Ways];
     }
 }

@@ -12,4 +12,7 @@ internal static partial class TransactionCallLog
 
     [LoggerMessage(3, LogLevel.Debug, "A message with {Calls} declared transactions got lost on its way.")]
     public static partial void SubmissionLost(this ILogger logger, Exception exception, int calls);
+
+    [LoggerMessage(4, LogLevel.Error, "A batch of {Count} messages for participants of transactions failed.")]
+    public static partial void WorkFailed(this ILogger logger, Exception exception, int count);
 }

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Cluster.Messaging;
 using Cluster.Transactions.Calling;
 using Cluster.Transactions.Protocol;
 using Microsoft.Extensions.Logging;
@@ -8,12 +9,9 @@ namespace Cluster.Transactions.Declared;
 /// <summary>
 /// A process's session with the sequencer: sends declared transactions, many in a message, and again those that got no answer. Safe for use by many threads at once.
 /// </summary>
-internal sealed class DeclaredCaller : IThreadPoolWorkItem, IDisposable
+internal sealed class DeclaredCaller : IDisposable
 {
-    private const int MessagesUnderWay = 2;
-    private const int CallsPerMessage = 512;
-    private const int BytesPerMessage = 1 << 20;
-
+    private static readonly OutboxLimits Limits = new(UnderWay: 2, ItemsPerMessage: 512, BytesPerMessage: 1 << 20);
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan AgainAfter = TimeSpan.FromMilliseconds(500);
 
@@ -30,16 +28,18 @@ internal sealed class DeclaredCaller : IThreadPoolWorkItem, IDisposable
     private readonly Lock _gate = new();
     private readonly Dictionary<(long Session, long Number), DeclaredWait> _open = [];
     private readonly Queue<DeclaredWait> _unsent = new();
+    private readonly Outbox<DeclaredWait> _outbox;
     private long _session;
     private long _number;
     private TimeSpan _sessionAskedAt = -AgainAfter;
     private TimeSpan _heardAt;
-    private int _underWay;
+    private int _leaving;
     private bool _isTicking;
 
     public DeclaredCaller(IGrainFactory grains, Lazy<string> route, TimeProvider time, ILogger logger)
     {
         (_grains, _route, _time, _logger, _began) = (grains, route, time, logger, time.GetTimestamp());
+        _outbox = new(Limits, Departure.OnPool, SendAsync, (waits, failure) => logger.SubmissionLost(failure, waits.Length)) { SizeOf = wait => wait.Code.Length };
         _timer = time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -89,8 +89,6 @@ internal sealed class DeclaredCaller : IThreadPoolWorkItem, IDisposable
         }
     }
 
-    public void Execute() => _ = SendAsync();
-
     public void Dispose() => _timer.Dispose();
 
     private void Hear(DeclaredAnswer answer)
@@ -129,20 +127,14 @@ internal sealed class DeclaredCaller : IThreadPoolWorkItem, IDisposable
             _sessionAskedAt = Now;
             ThreadPool.UnsafeQueueUserWorkItem(static caller => _ = caller.SubmitAsync(new DeclaredSubmission(0, caller._token, 0, [], [])), this, preferLocal: false);
         }
-        else if (_underWay < MessagesUnderWay)
+        else
         {
-            _underWay++;
-
-            // Without the sender's context, which may be a transaction's. What comes before the pool comes to it goes together.
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            for (; _unsent.TryDequeue(out var wait); _leaving++)
+                _outbox.Add(wait);
         }
     }
 
-    private async Task SendAsync()
-    {
-        while (Take() is { } submission)
-            await SubmitAsync(submission).ConfigureAwait(false);
-    }
+    private Task SendAsync(DeclaredWait[] waits) => Number(waits) is { } submission ? SubmitAsync(submission) : Task.CompletedTask;
 
     private async Task SubmitAsync(DeclaredSubmission submission)
     {
@@ -158,12 +150,20 @@ internal sealed class DeclaredCaller : IThreadPoolWorkItem, IDisposable
         }
     }
 
-    private DeclaredSubmission? Take()
+    private DeclaredSubmission? Number(DeclaredWait[] waits)
     {
         lock (_gate)
         {
+            _leaving -= waits.Length;
+            if (_session == 0)
+            {
+                // The session has ended meanwhile. The next tick asks for another.
+                Array.ForEach(waits, _unsent.Enqueue);
+                return null;
+            }
+
             var calls = new List<DeclaredCall>();
-            for (var bytes = 0; _session != 0 && calls.Count < CallsPerMessage && bytes < BytesPerMessage && _unsent.TryDequeue(out var wait);)
+            foreach (var wait in waits)
             {
                 if (wait.IsGivenUp || wait.Answer.IsCompleted)
                     continue;
@@ -175,15 +175,10 @@ internal sealed class DeclaredCaller : IThreadPoolWorkItem, IDisposable
 
                 wait.SentAt = Now;
                 calls.Add(new DeclaredCall(wait.Number, wait.Code));
-                bytes += wait.Code.Length;
             }
 
             if (calls.Count == 0)
-            {
-                _underWay--;
                 return null;
-            }
-
             return new DeclaredSubmission(_session, 0, _number, [.. _open.Keys.Where(open => open.Session == _session).Select(open => open.Number)], [.. calls]);
         }
     }
@@ -192,7 +187,7 @@ internal sealed class DeclaredCaller : IThreadPoolWorkItem, IDisposable
     {
         lock (_gate)
         {
-            if (_open.Count == 0 && _unsent.Count == 0)
+            if (_open.Count == 0 && _unsent.Count == 0 && _leaving == 0)
             {
                 _isTicking = false;
                 _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

@@ -151,7 +151,7 @@ internal sealed class TransactionAttempt
                     _record.Ended(outcome, [.. _silos.Keys, .. Outer.Names]);
                     _outcome.TrySetResult(outcome);
                     if (!Outer.IsEmpty)
-                        _ = EndOuterAsync(outcome.Outcome);
+                        _ = Task.Run(() => EndOuterAsync(outcome.Outcome)); // users' code, which may block
                     break;
             }
         }

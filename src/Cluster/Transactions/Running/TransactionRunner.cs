@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
 using Cluster.Locks.Session;
+using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Cluster.Registers.Calling;
 using Cluster.Transactions.Calling;
@@ -28,14 +29,14 @@ internal sealed class TransactionRunner : IDisposable
     private int _isTicking;
 
     public TransactionRunner(
-        IGrainFactory grains, ClusterRegisters registers, ILocalParticipants? local, TimeProvider time, ILogger logger, Guid lockSession, TransactionJournal? journal = null)
+        IGrainFactory grains, ClusterRegisters registers, ILocalParticipants? local, TimeProvider time, ILogger logger, Guid lockSession, TransactionJournal? journal = null, Links? links = null)
     {
         _lockSession = lockSession;
         (_time, _began, Logger) = (time, time.GetTimestamp(), logger);
         (Registers, Identity) = (registers, new ClusterIdentity(registers));
         Decisions = new TransactionDecisions(registers);
         Watch = new CoordinatorWatch(grains, journal, time, logger);
-        Messenger = new ParticipantMessenger(grains, local, logger) { Heard = Receive, IsRunning = IsRunning };
+        Messenger = new ParticipantMessenger(grains, local, links, logger) { Heard = Receive, IsRunning = IsRunning };
         _lostCalls = local is null ? new LostCalls(Messenger) : null;
         Declared = new DeclaredCaller(grains, Messenger.LazyRoute, time, logger);
         Messenger.HeardDeclared = Declared.Hear;

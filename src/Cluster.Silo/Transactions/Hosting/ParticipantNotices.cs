@@ -4,13 +4,15 @@ using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Transactions.Watching;
 using Cluster.Transactions.Calling;
 using Cluster.Transactions.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>
 /// Takes what participants tell each other and nobody waits for to the silos that they were on last, many in a message, a while after it was said. Safe for use by many threads at once.
 /// </summary>
-internal sealed class TellLanes(ParticipantHosts hosts, ITransactionWatchClient watches, IClusterMembershipService membership, ILocalSiloDetails local, TimeProvider time, IFatalErrorHandler fatal)
+internal sealed class ParticipantNotices(
+    ParticipantHosts hosts, ITransactionWatchClient watches, IClusterMembershipService membership, ILocalSiloDetails local, TimeProvider time, IFatalErrorHandler fatal, ILogger<ParticipantNotices> logger)
     : SiloLoop(fatal)
 {
     /// <summary>So many participants' places are known; the rest is found by the runtime.</summary>
@@ -22,9 +24,11 @@ internal sealed class TellLanes(ParticipantHosts hosts, ITransactionWatchClient 
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, string> _places = new(StringComparer.Ordinal);
-    private readonly Lock _gate = new();
     private readonly LoopPause _pause = new(Pace, time);
-    private List<ParticipantCall> _said = [];
+    private Outbox<ParticipantCall>? _outbox;
+
+    private Outbox<ParticipantCall> Outbox => _outbox ?? LazyInitializer.EnsureInitialized(
+        ref _outbox, () => new(Departure.AtOnce, Carry, (calls, failure) => logger.WorkFailed(failure, calls.Length)) { CanWait = _ => true });
 
     /// <summary>Whoever asked participants to prepare tells where they were.</summary>
     public void Learn(ParticipantSession[] participants, string?[] silos)
@@ -42,8 +46,7 @@ internal sealed class TellLanes(ParticipantHosts hosts, ITransactionWatchClient 
     /// <summary>Tells a participant something; it may get lost.</summary>
     public void Send(ParticipantCall call)
     {
-        lock (_gate)
-            _said.Add(call);
+        Outbox.Add(call);
         _pause.Tell();
     }
 
@@ -62,36 +65,19 @@ internal sealed class TellLanes(ParticipantHosts hosts, ITransactionWatchClient 
         while (true)
         {
             await _pause.WaitAsync(LongestPause, stopping);
-            Pass.Together(this, static lanes => lanes.Flush(), isFree: false);
+            Outbox.Flush();
         }
     }
 
-    private void Flush()
+    private void Carry(ParticipantCall[] said)
     {
-        List<ParticipantCall> said;
-        lock (_gate)
-        {
-            if (_said.Count == 0)
-                return;
-            (said, _said) = (_said, []);
-        }
-
         var silos = new Dictionary<string, SiloAddress>(StringComparer.Ordinal);
         foreach (var member in membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active))
             silos[member.Name] = member.SiloAddress;
-        var elsewhere = new Dictionary<string, List<ParticipantCall>>(StringComparer.Ordinal);
-        foreach (var call in said)
+        var elsewhere = said.Where(call => !hosts.TryDeliver(string.Empty, call)).ToLookup(call => _places.GetValueOrDefault(call.Participant, local.Name));
+        foreach (var calls in elsewhere)
         {
-            if (hosts.TryDeliver(string.Empty, call) || !_places.TryGetValue(call.Participant, out var silo) || silo == local.Name)
-                continue;
-            if (!elsewhere.TryGetValue(silo, out var calls))
-                elsewhere.Add(silo, calls = []);
-            calls.Add(call);
-        }
-
-        foreach (var (silo, calls) in elsewhere)
-        {
-            if (!silos.TryGetValue(silo, out var address))
+            if (calls.Key == local.Name || !silos.TryGetValue(calls.Key, out var address))
                 continue;
             foreach (var some in calls.Chunk(CallsPerMessage))
                 watches.On(address).TellAsync(some).Ignore();

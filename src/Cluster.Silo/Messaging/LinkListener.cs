@@ -1,0 +1,142 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using Cluster.Messaging.Hosting;
+using Cluster.Security;
+using Cluster.Silo.Security;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+
+namespace Cluster.Silo.Messaging;
+
+/// <summary>Takes the links that clients and other silos open to this silo.</summary>
+internal sealed partial class LinkListener(
+    Links links,
+    ILocalSiloDetails silo,
+    IOptions<ClusterSiloOptions> options,
+    IOptions<EndpointOptions> endpoints,
+    IOptions<SiloConnectionOptions> connections,
+    IServiceProvider services,
+    ILogger<LinkListener> logger,
+    TlsConnections? tls = null,
+    AccessRules? rules = null)
+    : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+{
+    /// <summary>Each link has a thread. Further processes use grain calls.</summary>
+    private const int MostTaken = 256;
+
+    private readonly string _key = RandomNumberGenerator.GetHexString(32);
+    private Socket? _listener;
+    private int _taken;
+
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        lifecycle.Subscribe(nameof(LinkListener), ServiceLifecycleStage.RuntimeInitialize, _ => Task.CompletedTask, _ => Do(Dispose));
+
+        // Clients leave as soon as the silo begins to stop. Other silos keep their links while it hands its replicas over.
+        lifecycle.Subscribe(nameof(LinkListener), ServiceLifecycleStage.Active, _ => Do(Start), _ => Do(() => links.Offer = null));
+
+        static Task Do(Action step)
+        {
+            step();
+            return Task.CompletedTask;
+        }
+    }
+
+    public void Dispose()
+    {
+        _listener?.Dispose();
+        links.Dispose();
+    }
+
+    /// <summary>Takes and opens links from now on, where that is asked for and can be done.</summary>
+    internal void Start()
+    {
+        if (!options.Value.Links || !CanProtectLinks())
+            return;
+        links.IsEnabled = true;
+        var address = endpoints.Value.SiloListeningEndpoint?.Address ?? silo.SiloAddress.Endpoint.Address;
+        _listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            _listener.Bind(new IPEndPoint(address, options.Value.LinkPort));
+            _listener.Listen();
+        }
+        catch (SocketException failure)
+        {
+            LogNoPort(logger, options.Value.LinkPort, failure.Message);
+            return;
+        }
+
+        links.Offer = new LinkOffer(new IPEndPoint(silo.SiloAddress.Endpoint.Address, ((IPEndPoint)_listener.LocalEndPoint!).Port).ToString(), _key, tls is not null);
+        new Thread(Accept) { IsBackground = true, Name = "link listener" }.UnsafeStart();
+    }
+
+    /// <summary>Whether links would be as protected as Orleans' connections. They have the cluster's own TLS, and no other middleware.</summary>
+    private bool CanProtectLinks()
+    {
+        var (own, builder) = ((SiloConnectionOptions.ISiloConnectionBuilderOptions)connections.Value, new ProtectionFinder(services));
+        own.ConfigureSiloInboundBuilder(builder);
+        own.ConfigureSiloOutboundBuilder(builder);
+        own.ConfigureGatewayInboundBuilder(builder);
+
+        var known = new ProtectionFinder(services);
+        tls?.TakeFromSilos(known);
+        tls?.Open(known);
+        tls?.TakeFromClients(known);
+        return builder.Found == known.Found && tls?.IsRequired != false;
+    }
+
+    private void Accept()
+    {
+        try
+        {
+            while (true)
+            {
+                var socket = _listener!.Accept();
+                if (Volatile.Read(ref _taken) >= MostTaken)
+                {
+                    socket.Dispose();
+                    continue;
+                }
+
+                Interlocked.Increment(ref _taken);
+                new Thread(() => Serve(socket)) { IsBackground = true, Name = "link" }.UnsafeStart();
+            }
+        }
+        catch (Exception end) when (end is SocketException or ObjectDisposedException)
+        {
+            // The silo stops. Should the network fail for another reason, others go on with grain calls.
+            links.Offer = null;
+        }
+    }
+
+    private void Serve(Socket socket)
+    {
+        // Rules for programs are checked on grain calls.
+        using (socket)
+            links.Serve(socket, _key, onlySilos: rules is not null);
+        Interlocked.Decrement(ref _taken);
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "This silo takes no links, since it cannot listen on port {Port} (Cluster:Silo:LinkPort): {Reason}")]
+    private static partial void LogNoPort(ILogger logger, int port, string reason);
+
+    /// <summary>Counts the middleware that a connection is given.</summary>
+    private sealed class ProtectionFinder(IServiceProvider services) : IConnectionBuilder
+    {
+        public IServiceProvider ApplicationServices => services;
+
+        public int Found { get; private set; }
+
+        public IConnectionBuilder Use(Func<ConnectionDelegate, ConnectionDelegate> middleware)
+        {
+            Found++;
+            return this;
+        }
+
+        public ConnectionDelegate Build() => throw new NotSupportedException("Nothing connects through it.");
+    }
+}

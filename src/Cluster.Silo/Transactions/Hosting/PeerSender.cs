@@ -1,0 +1,109 @@
+using System.Collections.Concurrent;
+using Cluster.Messaging;
+using Cluster.Messaging.Hosting;
+using Cluster.Transactions.Calling;
+using Cluster.Transactions.Running;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Silo.Transactions.Hosting;
+
+/// <summary>
+/// Sends this silo's requests and answers of transactions to other processes. Messages may get lost, and the process that asked repeats them.
+/// Safe for use by many threads at once.
+/// </summary>
+internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
+{
+    /// <summary>Processes come and go; with so many, all are forgotten and found again.</summary>
+    private const int MostPeers = 1024;
+
+    private readonly ConcurrentDictionary<string, Peer> _peers = new(StringComparer.Ordinal);
+    private readonly Outbox<(string Route, ParticipantAnswer Answer)> _answers;
+    private readonly Outbox<(string Route, ParticipantCall Call)> _calls;
+    private readonly IGrainFactory _grains;
+    private readonly Lazy<TransactionRunner> _runner;
+    private readonly Links _links;
+    private readonly string _silo;
+
+    public PeerSender(IGrainFactory grains, Lazy<TransactionRunner> runner, Links links, ILocalSiloDetails silo, ILogger<PeerSender> logger)
+    {
+        (_grains, _runner, _links, _silo) = (grains, runner, links, silo.Name);
+        _answers = new(Departure.AfterPass, SendAnswers, (answers, failure) => logger.WorkFailed(failure, answers.Length));
+        _calls = new(Departure.AfterPass, SendCalls, (calls, failure) => logger.WorkFailed(failure, calls.Length));
+    }
+
+    private ParticipantMessenger Here => _runner.Value.Messenger;
+
+    public void Participate(ISiloLifecycle lifecycle) => _links.Handle<RoutedCalls, string>(LinkKind.ParticipantRequests, (link, calls) =>
+    {
+        if (_links.Offer is null)
+            return null;
+        PeerAt(calls.Route).Back = link;
+        Here.Deliver(calls.Route, calls.Calls);
+        return Task.FromResult(_silo);
+    });
+
+    public void Send(Address to, ParticipantAnswer answer)
+    {
+        if (to.Route == Here.Route)
+            Here.Hear(answer);
+        else
+            _answers.Add((to.Route, answer));
+    }
+
+    /// <summary>Sends a request to the process that its participant was in last; null when that is not known.</summary>
+    public void Send(string? to, ParticipantCall call) => _calls.Add((to ?? Here.Route, call));
+
+    private void SendAnswers((string Route, ParticipantAnswer Answer)[] all)
+    {
+        foreach (var group in all.GroupBy(item => item.Route, item => item.Answer))
+        {
+            var (peer, answers) = (PeerAt(group.Key), group.ToArray());
+            if (!_links.TryTell(peer.Back, LinkKind.ParticipantAnswers, answers))
+                peer.Observer.HearAsync(answers).Ignore();
+        }
+    }
+
+    private void SendCalls((string Route, ParticipantCall Call)[] all)
+    {
+        foreach (var group in all.GroupBy(item => item.Route, item => item.Call))
+        {
+            if (group.Key == Here.Route)
+                Here.Deliver(Here.Route, [.. group]);
+            else
+                PeerAt(group.Key).Send(new RoutedCalls(Here.Route, [.. group]));
+        }
+    }
+
+    private Peer PeerAt(string route)
+    {
+        if (_peers.TryGetValue(route, out var peer))
+            return peer;
+        if (_peers.Count >= MostPeers)
+            _peers.Clear();
+        return _peers.GetOrAdd(route, new Peer(_grains.GetGrain<ITransactionPeer>(GrainId.Parse(route)), _links));
+    }
+
+    private sealed class Peer(ITransactionPeer observer, Links links)
+    {
+        /// <summary>A link that carries no more requests may have stalled.</summary>
+        private static readonly TimeSpan TrustedFor = TimeSpan.FromMilliseconds(250);
+
+        private readonly LinkRoute _route = new(links, observer.OfferLinkAsync);
+        private long _heardAt;
+
+        public ITransactionPeer Observer => observer;
+
+        /// <summary>The link over which the process has just asked.</summary>
+        public Link? Back
+        {
+            get => links.Time.GetElapsedTime(_heardAt) < TrustedFor ? field : null;
+            set => (field, _heardAt) = (value, links.Time.GetTimestamp());
+        }
+
+        public void Send(RoutedCalls calls) => _route.AskAsync(LinkKind.ParticipantRequests, calls, RoutedCalls.Patience, async sent =>
+        {
+            await observer.DeliverAsync(sent.Route, sent.Calls);
+            return string.Empty;
+        }).Ignore();
+    }
+}

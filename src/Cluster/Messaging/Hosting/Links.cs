@@ -1,0 +1,231 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Text;
+using Cluster.Security;
+using Microsoft.Extensions.Logging;
+using Orleans.Serialization;
+
+namespace Cluster.Messaging.Hosting;
+
+/// <summary>The links of this process, and the handlers of their messages. Messages are encoded by Orleans' serializer, as in grain calls. Safe for use by many threads at once.</summary>
+internal sealed partial class Links(Serializer serializer, TimeProvider time, ILogger<Links> logger, TlsConnections? tls = null) : IDisposable
+{
+    /// <summary>How long either side waits for the other one's first bytes.</summary>
+    private const int HelloMilliseconds = 5000;
+
+    private const int KeptBytes = 128 << 10;
+
+    /// <summary>No handler waits for anything, but a thread can be without a processor for a while.</summary>
+    private static readonly TimeSpan LongestPass = TimeSpan.FromSeconds(1);
+
+    /// <summary>An idle link ends before a firewall forgets it.</summary>
+    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(100);
+
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? _encoded;
+
+    private readonly ConcurrentDictionary<byte, LinkHandler> _handlers = new();
+    private readonly ConcurrentDictionary<LinkOffer, Task<Link?>> _opened = new();
+    private readonly ConcurrentDictionary<Link, (string Other, TimeSpan Idle)> _links = new();
+    private readonly long[] _received = new long[byte.MaxValue + 1];
+    private readonly Lock _gate = new();
+    private ITimer? _timer;
+    private bool _isDisposed;
+
+    public TimeProvider Time => time;
+
+    /// <summary>Whether this process opens links.</summary>
+    public bool IsEnabled { get; set; }
+
+    /// <summary>Where this process takes links; null in a client, and in a silo that takes none or is stopping.</summary>
+    public LinkOffer? Offer { get; set; }
+
+    public ICollection<Link> Open => _links.Keys;
+
+    /// <summary>How many messages of a kind have come over links.</summary>
+    public long Received(LinkKind kind) => Interlocked.Read(ref _received[(int)kind]);
+
+    /// <summary>Answers questions of a kind, by the rules of <see cref="LinkHandler"/>. A handler that returns null has done nothing, and the question comes again as a grain call.</summary>
+    public void Handle<TQuestion, TAnswer>(LinkKind kind, Func<Link, TQuestion, Task<TAnswer>?> handler) => Add(kind, async (link, number, question) =>
+    {
+        if (handler(link, Decode<TQuestion>(question)) is { } answer)
+            link.Answer(number, Encode(await answer.ConfigureAwait(false)));
+        else
+            link.Refuse(number);
+    });
+
+    /// <summary>Handles messages of a kind that get no answer, by the rules of <see cref="LinkHandler"/>.</summary>
+    public void Handle<TMessage>(LinkKind kind, Action<Link, TMessage> handler) => Add(kind, (link, _, message) =>
+    {
+        handler(link, Decode<TMessage>(message));
+        return Task.CompletedTask;
+    });
+
+    /// <summary>Sends a message that gets no answer; false when the caller has to make a grain call.</summary>
+    public bool TryTell<TMessage>(Link? link, LinkKind kind, TMessage message) => link is { IsUsable: true } && link.TryTell((byte)kind, Encode(message));
+
+    /// <summary>The bytes are valid until this thread encodes again.</summary>
+    public ReadOnlySpan<byte> Encode<T>(T message)
+    {
+        var buffer = _encoded ?? new ArrayBufferWriter<byte>();
+        buffer.ResetWrittenCount();
+        serializer.Serialize(message, buffer);
+        _encoded = buffer.Capacity <= KeptBytes ? buffer : null;
+        return buffer.WrittenSpan;
+    }
+
+    public T Decode<T>(byte[] message) => serializer.Deserialize<T>(message)!;
+
+    /// <summary>Asks a silo for its offer, and gives this process's one link to it; null when there can be none now.</summary>
+    public async Task<Link?> OpenAsync(Func<Task<LinkOffer?>> askOffer)
+    {
+        try
+        {
+            if (await askOffer().ConfigureAwait(false) is not { } offer || offer == Offer || offer.IsEncrypted != (tls is not null))
+                return null;
+            var (at, opening) = (IPEndPoint.Parse(offer.Endpoint), new TaskCompletionSource<Link?>(TaskCreationOptions.RunContinuationsAsynchronously));
+            var opened = _opened.GetOrAdd(offer, opening.Task);
+            if (opened == opening.Task)
+                new Thread(() => Connect(offer, at, opening)) { IsBackground = true, Name = "link" }.UnsafeStart();
+            return await opened.ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            // A silo of an earlier version does not know the question.
+            LogNotOpened(logger, failure.Message);
+            return null;
+        }
+    }
+
+    /// <summary>Reads a link that another process has opened, until it ends.</summary>
+    /// <param name="socket">The connection.</param>
+    /// <param name="key">The key of this silo's offer.</param>
+    /// <param name="onlySilos">Whether the other side needs a silo's certificate.</param>
+    public void Serve(Socket socket, string key, bool onlySilos)
+    {
+        try
+        {
+            socket.ReceiveTimeout = HelloMilliseconds;
+            using var encrypted = tls is null ? null : new TlsLinkConnection(socket);
+            using var stream = (Stream?)encrypted?.Stream ?? new NetworkStream(socket);
+            var (isFromProgram, shown) = (tls?.TakeLink(encrypted!.Stream) == false, new byte[key.Length]);
+            stream.ReadExactly(shown);
+            if (!CryptographicOperations.FixedTimeEquals(shown, Encoding.ASCII.GetBytes(key)) || (isFromProgram && onlySilos))
+                return;
+            stream.WriteByte(1);
+
+            // The opener ends an idle link first: only it knows that no question is on its way.
+            Read(socket, encrypted, isFromProgram, Idle * 4, opening: null);
+        }
+        catch (Exception failure)
+        {
+            // Whatever a stranger sends must not end the silo.
+            LogNotOpened(logger, failure.Message);
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+            (_isDisposed, IsEnabled, Offer) = (true, false, null);
+        foreach (var link in Open)
+            link.Close();
+    }
+
+    private void Add(LinkKind kind, Func<Link, int, byte[], Task> handler)
+    {
+        _handlers[(byte)kind] = (link, number, message) => _ = HandleAsync(link, number, message);
+
+        async Task HandleAsync(Link link, int number, byte[] message)
+        {
+            Interlocked.Increment(ref _received[(int)kind]);
+            try
+            {
+                await handler(link, number, message).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                LogFailed(logger, failure, kind);
+                link.Fail(number);
+            }
+        }
+    }
+
+    private void Connect(LinkOffer offer, IPEndPoint at, TaskCompletionSource<Link?> opening)
+    {
+        try
+        {
+            using var socket = new Socket(at.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { ReceiveTimeout = HelloMilliseconds };
+            socket.Connect(at);
+            using var encrypted = tls is null ? null : new TlsLinkConnection(socket);
+            using var stream = (Stream?)encrypted?.Stream ?? new NetworkStream(socket);
+            tls?.OpenLink(encrypted!.Stream);
+            stream.Write(Encoding.ASCII.GetBytes(offer.Key));
+            if (stream.ReadByte() == 1)
+                Read(socket, encrypted, isFromProgram: false, Idle, opening);
+        }
+        catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException)
+        {
+            LogNotOpened(logger, failure.Message);
+        }
+        finally
+        {
+            _opened.TryRemove(offer, out _);
+            opening.TrySetResult(null);
+        }
+    }
+
+    private void Read(Socket socket, TlsLinkConnection? encrypted, bool isFromProgram, TimeSpan idle, TaskCompletionSource<Link?>? opening)
+    {
+        socket.ReceiveTimeout = 0;
+        var link = new Link((ILinkConnection?)encrypted ?? new SocketLinkConnection(socket), _handlers, time) { IsFromProgram = isFromProgram };
+        var other = $"{socket.RemoteEndPoint}";
+        lock (_gate)
+        {
+            if (_isDisposed)
+                return;
+            _links[link] = (other, idle);
+            _timer ??= time.CreateTimer(_ => Tick(), null, Pace, Pace);
+        }
+
+        LogOpened(logger, other);
+        opening?.SetResult(link);
+        link.Read();
+        lock (_gate)
+        {
+            _links.TryRemove(link, out _);
+            if (!_links.IsEmpty)
+                return;
+            _timer?.Dispose();
+            _timer = null;
+        }
+    }
+
+    private void Tick()
+    {
+        foreach (var (link, (other, idle)) in _links)
+        {
+            link.Tick(idle);
+            if (link.TakeBlockedFor(LongestPass) is { } blocked)
+                LogBlocked(logger, other, blocked);
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Debug, "A link with {Endpoint} is open")]
+    private static partial void LogOpened(ILogger logger, string endpoint);
+
+    [LoggerMessage(2, LogLevel.Debug, "A link could not be opened, and grain calls are used: {Reason}")]
+    private static partial void LogNotOpened(ILogger logger, string reason);
+
+    [LoggerMessage(3, LogLevel.Warning, "A message of kind {Kind} came over a link, and its handler failed")]
+    private static partial void LogFailed(ILogger logger, Exception failure, LinkKind kind);
+
+    [LoggerMessage(4, LogLevel.Warning, "A message from {Endpoint} has been handled for {Duration}, and later ones wait: a handler blocks, or the process has stalled")]
+    private static partial void LogBlocked(ILogger logger, string endpoint, TimeSpan duration);
+}

@@ -1,0 +1,39 @@
+using Cluster.Messaging;
+using Cluster.Messaging.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Transactions.Calling;
+
+/// <summary>Requests to participants, and the process that their answers go to.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Transactions.RoutedCalls")]
+internal sealed record RoutedCalls([property: Id(0)] string Route, [property: Id(1)] ParticipantCall[] Calls)
+{
+    /// <summary>How long a silo may take to confirm them over a link.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+}
+
+/// <summary>Sends a client's requests into the cluster through one gateway. Coordinators repeat what gets lost.</summary>
+internal sealed class GatewaySender
+{
+    private static readonly OutboxLimits Limits = new(UnderWay: 2, ItemsPerMessage: 512, Kept: 64 * 512);
+
+    private readonly Outbox<ParticipantCall> _outbox;
+
+    public GatewaySender(ITransactionGateway gateway, Lazy<string> route, Links? links, ILogger logger)
+    {
+        var link = new LinkRoute(links, gateway.OfferLinkAsync);
+        _outbox = new Outbox<ParticipantCall>(Limits, Departure.AfterPass, SendAsync, (calls, failure) =>
+        {
+            Silo = null;
+            logger.CallsLost(failure, calls.Length);
+        });
+
+        async Task SendAsync(ParticipantCall[] calls) => Silo = await link
+            .AskAsync(LinkKind.ParticipantRequests, new RoutedCalls(route.Value, calls), RoutedCalls.Patience, sent => gateway.DeliverAsync(sent.Route, sent.Calls)).ConfigureAwait(false);
+    }
+
+    /// <summary>The silo that answered last.</summary>
+    public string? Silo { get; private set; }
+
+    public void Send(ParticipantCall call) => _outbox.Add(call);
+}
