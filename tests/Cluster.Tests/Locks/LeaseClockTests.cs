@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Cluster.Locks;
 using Cluster.Locks.FileSystem;
+using Cluster.Locks.Session;
 using Cluster.Silo.Locks;
 using Cluster.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -37,11 +38,13 @@ public sealed class LeaseClockTests(LockCluster cluster) : IClassFixture<LockClu
     public void Leases_AreJudgedByThisClock_ByClientsAndSilos()
     {
         using var folder = new TemporaryFolder();
+        using var session = LockSession.WithDefaults(cluster.Cluster.Client);
+        using var host = ActivatorUtilities.CreateInstance<LockHost>(cluster.Cluster.Silos[0].ServiceProvider);
         var clock = LeaseClock.For(TimeProvider.System);
 
         Assert.Equal(OperatingSystem.IsLinux() || OperatingSystem.IsMacOS(), clock != TimeProvider.System);
-        Assert.Same(clock, cluster.NewClient().Session.Time);
-        Assert.Same(clock, cluster.Cluster.Silos[0].ServiceProvider.GetRequiredService<LockHost>().Time);
+        Assert.Same(clock, session.Time);
+        Assert.Same(clock, host.Time);
         Assert.Same(clock, new FileSystemLocks(folder.File("locks")).Time);
     }
 

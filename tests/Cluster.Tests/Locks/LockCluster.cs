@@ -1,6 +1,7 @@
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
 using Cluster.Locks.Session;
+using Cluster.Silo.Locks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Hosting;
@@ -18,6 +19,7 @@ public sealed class LockCluster : IAsyncLifetime
     internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly List<LockSession> _sessions = [];
+    private readonly RunningClock _clock = new();
     private InProcessTestCluster _cluster = null!;
 
     internal InProcessTestCluster Cluster => _cluster;
@@ -45,9 +47,18 @@ public sealed class LockCluster : IAsyncLifetime
                 options.Lease = Lease;
                 options.Authority = TimeSpan.FromSeconds(1);
             });
+            silo.Services.AddSingleton(provider => ActivatorUtilities.CreateInstance<LockHost>(provider, _clock));
+            silo.Services.AddSingleton(provider => new LockSession(provider.GetRequiredService<IGrainFactory>(), _clock, NullLogger<LockSession>.Instance, new ClusterLocksClientOptions()));
         });
         _cluster = builder.Build();
         await _cluster.DeployAsync();
+    }
+
+    /// <summary>Waits by the clock of leases.</summary>
+    internal async Task PassAsync(TimeSpan time)
+    {
+        for (var began = _clock.GetTimestamp(); _clock.GetElapsedTime(began) < time;)
+            await Task.Delay(50);
     }
 
     /// <summary>Locks as another process would have them.</summary>
@@ -55,7 +66,7 @@ public sealed class LockCluster : IAsyncLifetime
     {
         var options = new ClusterLocksClientOptions();
         configure?.Invoke(options);
-        var session = new LockSession(grains ?? _cluster.Client, TimeProvider.System, NullLogger<LockSession>.Instance, options);
+        var session = new LockSession(grains ?? _cluster.Client, _clock, NullLogger<LockSession>.Instance, options);
         _sessions.Add(session);
         return new ClusterLocks(session);
     }
@@ -65,5 +76,6 @@ public sealed class LockCluster : IAsyncLifetime
         foreach (var session in _sessions)
             await session.CloseAsync(TimeSpan.FromSeconds(1), CancellationToken.None);
         await _cluster.DisposeAsync();
+        _clock.Dispose();
     }
 }

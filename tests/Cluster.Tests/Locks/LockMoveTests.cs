@@ -70,7 +70,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         await (await holder.AcquireAsync("warm", Token)).DisposeAsync();
         await (await other.AcquireAsync("warm", Token)).DisposeAsync();
         _cluster.Storage.IsDown = true;
-        await Task.Delay(TimeSpan.FromSeconds(1.2), Token);
+        await _cluster.PassAsync(TimeSpan.FromSeconds(1.2));
         var asked = holder.AcquireAsync("warm", Token).AsTask();
         var granted = await Task.WhenAny(asked, Task.Delay(TimeSpan.FromMilliseconds(500), Token)) == asked;
         _cluster.Storage.IsDown = false;
