@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cluster.Benchmarks.Learning;
 using Cluster.Benchmarks.Locks;
+using Cluster.Benchmarks.Measuring;
 using Cluster.Benchmarks.Pipelines;
 using Cluster.Benchmarks.Registers;
 using Cluster.Benchmarks.Registers.Akka;
@@ -17,6 +18,7 @@ return await new RootCommand("Measures Cluster beside its peers, in the same run
     CoreCommand.Create(),
     PipelinesCommand.Create(),
     RegistersCommand.Create(),
+    IdleCommand.Create(),
     AkkaNodeCommand.Create(),
     LocksCommand.Create(),
     TransactionsCommand.Create(),

@@ -31,8 +31,16 @@ internal static class RegistersCommand
         var callers = new Option<int>("--callers") { Description = "Callers of the workloads with many.", DefaultValueFactory = _ => 64 };
         var peers = new Option<string>("--peers") { Description = "Which of etcd, redis, akka; none for Cluster alone.", DefaultValueFactory = _ => string.Join(',', AllPeers) };
         var only = new Option<string>("--only") { Description = "Only workloads whose titles have this text.", DefaultValueFactory = _ => "" };
+        var beside = new Option<string?>("--beside") { Description = "Also measure strong operations of silos with this variable, such as Cluster__Silo__Links=false." };
+        beside.Validators.Add(given =>
+        {
+            if (given.GetValueOrDefault<string>()?.Contains('=') == false)
+            {
+                given.AddError("Write --beside NAME=VALUE.");
+            }
+        });
         var json = new Option<FileInfo?>("--json") { Description = "Write the figures to this file." };
-        var command = new Command("registers", "Reads and writes of registers, at several levels, beside etcd, Redis and Akka.NET.") { runs, seconds, warmUp, settle, callers, peers, only, json };
+        var command = new Command("registers", "Reads and writes of registers, at several levels, beside etcd, Redis and Akka.NET.") { runs, seconds, warmUp, settle, callers, peers, only, beside, json };
         command.SetAction((arguments, cancellationToken) => RunAsync(
             arguments.GetValue(runs),
             TimeSpan.FromSeconds(arguments.GetValue(seconds)),
@@ -41,13 +49,14 @@ internal static class RegistersCommand
             arguments.GetValue(callers),
             arguments.GetRequiredValue(peers).Split(','),
             arguments.GetRequiredValue(only),
+            arguments.GetValue(beside),
             arguments.GetValue(json)?.FullName,
             cancellationToken));
         return command;
     }
 
     private static async Task RunAsync(
-        int runs, TimeSpan duration, TimeSpan warmUp, TimeSpan settle, int callers, string[] peers, string only, string? json, CancellationToken cancellationToken)
+        int runs, TimeSpan duration, TimeSpan warmUp, TimeSpan settle, int callers, string[] peers, string only, string? beside, string? json, CancellationToken cancellationToken)
     {
         var folder = Directory.CreateTempSubdirectory("cluster-benchmark-");
         var figures = new List<object>();
@@ -62,7 +71,11 @@ internal static class RegistersCommand
             {
                 await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, cancellationToken);
                 var cluster = await silos.ConnectAsync(cancellationToken);
-                figures.AddRange(await CompareAsync(FromAClient(cluster.Registers, keys, redis, akka?.Here, callers), only, runs, duration, warmUp, settle));
+                await using var others = beside?.Split('=', 2) is [var name, var value]
+                    ? await SiloProcesses.StartAsync(NodeAssembly.Path, 3, cancellationToken, new Dictionary<string, string> { [name] = value })
+                    : null;
+                var other = others is null ? null : await others.ConnectAsync(cancellationToken);
+                figures.AddRange(await CompareAsync(FromAClient(cluster.Registers, other?.Registers, keys, redis, akka?.Here, callers), only, runs, duration, warmUp, settle));
             }
 
             if (only.Length == 0 || only.Contains("silo", StringComparison.Ordinal))
@@ -82,7 +95,7 @@ internal static class RegistersCommand
         }
     }
 
-    private static IEnumerable<RegisterWorkload> FromAClient(ClusterRegisters registers, EtcdKeys? etcd, RedisReplicas? redis, AkkaNode? akka, int callers)
+    private static IEnumerable<RegisterWorkload> FromAClient(ClusterRegisters registers, ClusterRegisters? beside, EtcdKeys? etcd, RedisReplicas? redis, AkkaNode? akka, int callers)
     {
         var (value, text) = (new byte[ValueBytes], new string('x', ValueBytes));
         RegisterContender Write(string name, ConsistencyLevel level) => new(name, async (_, register) => await registers.Get<byte[]>(register).WriteAsync(value, level));
@@ -92,11 +105,13 @@ internal static class RegistersCommand
             var who = count == 1 ? "1 caller" : $"{count} callers";
             yield return Workload($"strong writes of {ValueBytes} bytes, from a client, {who}", count,
                 Write("Cluster, strong: on a majority's disks", ConsistencyLevel.Strong),
+                beside is null ? null : new("Cluster, --beside", async (_, name) => await beside.Get<byte[]>(name).WriteAsync(value)),
                 etcd is null ? null : new("etcd, put", (caller, name) => etcd.PutAsync(caller, name, value)),
                 redis is null ? null : new("Redis, SET and WAIT 1: in memory", (caller, name) => redis.SetAsync(caller, name, value)),
                 akka is null ? null : new("Akka, majority: in memory", (_, name) => akka.WriteAsync(name, text, ofMajority: true)));
             yield return Workload($"strong reads, from a client, {who}", count,
                 Read("Cluster, strong", ConsistencyLevel.Strong),
+                beside is null ? null : new("Cluster, --beside", async (_, name) => await beside.Get<byte[]>(name).ReadAsync()),
                 etcd is null ? null : new("etcd, linearizable", (caller, name) => etcd.GetAsync(caller, name, isSerializable: false)),
                 akka is null ? null : new("Akka, majority", (_, name) => akka.ReadAsync(name, ofMajority: true)));
             yield return Workload($"eventual writes of {ValueBytes} bytes, from a client, {who}", count,
