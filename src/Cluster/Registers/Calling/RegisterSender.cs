@@ -21,6 +21,7 @@ internal sealed class RegisterSender
     private readonly IRegisterRoute _route;
     private readonly Outbox<RegisterCall> _outbox;
     private bool _collecting;
+    private volatile bool _isSilent;
 
     public RegisterSender(IRegisterRoute route)
     {
@@ -57,14 +58,27 @@ internal sealed class RegisterSender
 
     private async Task SendAsync(RegisterCall[] batch)
     {
+        if (_isSilent && (batch = EndOverdue(batch)).Length == 0)
+            return;
         var ops = Array.ConvertAll(batch, call => call.Op);
         var reply = await _route.ExecuteAsync(ops, LeftOf(batch)).ConfigureAwait(false);
+        _isSilent = false;
         _route.Heard(ops, reply);
         Collect(End(batch, reply.Replies));
     }
 
+    /// <summary>Operations whose time ran out in line for a silent silo end without effect. Returns the others.</summary>
+    private RegisterCall[] EndOverdue(RegisterCall[] batch)
+    {
+        var overdue = batch.ToLookup(call => call.Deadline <= _route.Now);
+        foreach (var call in overdue[true])
+            call.End(RegisterReply.NoQuorum with { Reason = call.Obstacle });
+        return [.. overdue[false]];
+    }
+
     private void Lost(RegisterCall[] calls, Exception failure)
     {
+        _isSilent = true;
         foreach (var call in calls)
             _route.Lost(call, failure);
     }
