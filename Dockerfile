@@ -45,6 +45,7 @@ ENTRYPOINT ["dotnet", "Cluster.Dashboard.dll"]
 FROM server AS silo
 # Jobs spill what does not fit into memory: onto the volume, since /tmp may be memory, too.
 ENV Cluster__Data__WorkFolder=/data/work
-EXPOSE 11111 30000
+ENV Cluster__Silo__LinkPort=30001
+EXPOSE 11111 30000 30001
 COPY --from=build /publish/Node .
 ENTRYPOINT ["dotnet", "Cluster.Node.dll"]
