@@ -1,5 +1,6 @@
 using Cluster;
 using Cluster.Node;
+using Orleans.Configuration;
 using Orleans.Dashboard;
 using Orleans.Runtime;
 
@@ -13,6 +14,9 @@ if (NodeConfiguration.Explain(args) is { } explanation)
 var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
 builder.AddServiceDefaults();
 builder.UseOrleans(silo => silo.AddCluster().AddOnnxModels().AddDashboard());
+
+// Orleans' dashboard counts this cache every second by walking through all its buckets: with the default of a million, that takes 1% of a processor.
+builder.Services.Configure<GrainDirectoryOptions>(directory => directory.CacheSize = 100_000);
 
 // A stopping silo hands its grains over first; whoever stops it waits half a minute before it kills.
 builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(25));

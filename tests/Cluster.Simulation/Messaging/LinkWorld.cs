@@ -128,7 +128,7 @@ internal sealed class LinkWorld
     private void Send(IEnumerable<int> items)
     {
         foreach (var kind in items.ToLookup(item => item % 3 == 0 ? Read : Write))
-            _outboxes[kind.Key].Add(kind);
+            _outboxes[kind.Key].Add([.. kind]);
     }
 
     private void Tick() => _world.Schedule(TimeSpan.FromMilliseconds(20), () =>

@@ -169,7 +169,7 @@ internal sealed class SiloProcess : ISimulatedProcess
 
     private void Send(RegisterProposer proposer)
     {
-        for (var calls = proposer.TakeCalls(); calls.Count > 0; calls = proposer.TakeCalls())
+        for (var calls = proposer.TakeCalls(); calls.Length > 0; calls = proposer.TakeCalls())
         {
             foreach (var call in calls)
             {

@@ -109,7 +109,7 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
 
     private (TResponse Response, Task? Durable) Respond<TResponse>(ReplicaResult<TResponse> result)
     {
-        if (result.Entries.Count > 0)
+        if (result.Entries.Length > 0)
         {
             Append(result.Entries);
             Tell(result.Entries);
@@ -134,7 +134,7 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
             : throw new IOException($"The replica of shard {shard} has stopped, because a change could not be written: {_failure.Message}", _failure);
     }
 
-    private void Tell(IReadOnlyList<JournalEntry> entries)
+    private void Tell(JournalEntry[] entries)
     {
         foreach (var entry in entries)
         {
@@ -152,11 +152,11 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
         }
     }
 
-    private void Append(IReadOnlyList<JournalEntry> entries)
+    private void Append(JournalEntry[] entries)
     {
         if (log is null)
         {
-            _durable = _appended += entries.Count;
+            _durable = _appended += entries.Length;
             return;
         }
 

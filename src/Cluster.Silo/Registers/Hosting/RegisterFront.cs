@@ -53,7 +53,7 @@ internal sealed partial class RegisterFront(
         var (homes, began) = (CurrentHomes(), Now);
         var (replies, prompt) = Begin(ops, isHome ? null : homes);
         await prompt.WaitAsync(AnswerAfter, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var elsewhere = isHome
+        var elsewhere = isHome || Array.TrueForAll(ops, op => homes[op.Shard] == hosts.Local)
             ? []
             : ops.Select(op => op.Shard).Distinct().Where(shard => homes[shard] != hosts.Local).Select(shard => KeyValuePair.Create(shard, homes[shard])).ToArray();
         var answers = Answer(replies);

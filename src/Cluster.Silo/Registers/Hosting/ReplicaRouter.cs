@@ -20,26 +20,27 @@ internal sealed class ReplicaRouter(ReplicaHosts hosts, ReplicaStorage storage, 
     {
         if (calls.Count == 0)
             return;
-        var lanes = new Dictionary<(string Silo, bool Reads), List<OutgoingCall>>();
+        var groups = new List<List<OutgoingCall>>();
         foreach (var call in calls)
         {
-            var key = (call.Call.Replica, call.IsRead);
-            if (!lanes.TryGetValue(key, out var lane))
-                lanes.Add(key, lane = new List<OutgoingCall>(calls.Count));
-            lane.Add(call);
+            var index = 0;
+            while (index < groups.Count && (groups[index][0].Call.Replica != call.Call.Replica || groups[index][0].IsRead != call.IsRead))
+                index++;
+            if (index == groups.Count)
+                groups.Add(new List<OutgoingCall>((calls.Count + 1) / 2));
+            groups[index].Add(call);
         }
 
-        // Those of others first: they work while this silo's own do.
-        foreach (var (key, lane) in lanes)
+        foreach (var group in groups)
         {
-            if (key.Silo != hosts.Local)
-                OutboxTo(key).Add(CollectionsMarshal.AsSpan(lane));
+            if (group[0].Call.Replica != hosts.Local)
+                OutboxTo((group[0].Call.Replica, group[0].IsRead)).Add(CollectionsMarshal.AsSpan(group));
         }
 
-        foreach (var (key, lane) in lanes)
+        foreach (var group in groups)
         {
-            if (key.Silo == hosts.Local)
-                _ = HandleHereAsync(lane);
+            if (group[0].Call.Replica == hosts.Local)
+                _ = HandleHereAsync(group);
         }
     }
 
@@ -84,7 +85,7 @@ internal sealed class ReplicaRouter(ReplicaHosts hosts, ReplicaStorage storage, 
     {
         try
         {
-            var responses = await storage.Replicas.HandleAsync([.. calls.Select(call => call.ToReplica)], (shard, failure) => logger.ReplicaFailed(failure, shard)).ConfigureAwait(false);
+            var responses = await storage.Replicas.HandleAsync(calls.ConvertAll(call => call.ToReplica), (shard, failure) => logger.ReplicaFailed(failure, shard)).ConfigureAwait(false);
             Deliver(hosts.Local, calls, responses);
         }
         catch (Exception failure)

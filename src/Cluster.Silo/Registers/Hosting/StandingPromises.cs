@@ -14,7 +14,7 @@ internal sealed class StandingPromises(TimeProvider time)
     {
         if (isPromise)
             _since.TryAdd(register, time.GetTimestamp());
-        else if (!_since.IsEmpty)
+        else if (_since.ContainsKey(register))
             _since.TryRemove(register, out _);
     }
 

@@ -3,8 +3,8 @@ namespace Cluster.Silo.Registers.Protocol;
 /// <summary>Asks all replicas something and waits for a quorum of answers; an operation is one such round or a few in a row.</summary>
 internal abstract class QuorumRound(RegisterProposer proposer)
 {
-    private readonly Dictionary<string, ReplicaResponse> _answers = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, ReplicaRequest> _unanswered = new(StringComparer.Ordinal);
+    private readonly List<(string Replica, ReplicaResponse Response)> _answers = [];
+    private readonly List<(string Replica, ReplicaRequest Request)> _unanswered = [];
     private readonly List<string> _spared = [];
     private ReplicaRequest? _question;
     private int _agreed;
@@ -20,13 +20,13 @@ internal abstract class QuorumRound(RegisterProposer proposer)
     /// <summary>Replicas that need not be asked because of what they said in the question before.</summary>
     protected int Holders { get; private set; }
 
-    protected IEnumerable<ReplicaResponse> Agreed => _answers.Values.Where(answer => answer.Answer == ReplicaAnswer.Done);
+    protected IEnumerable<ReplicaResponse> Agreed => Answers(agreed: true);
 
     protected bool HasQuorum => Holders + _agreed >= Quorum;
 
     protected bool IsRefusedBySome => _refused > 0;
 
-    protected IEnumerable<ReplicaResponse> Refusals => _answers.Values.Where(answer => answer.Answer != ReplicaAnswer.Done);
+    protected IEnumerable<ReplicaResponse> Refusals => Answers(agreed: false);
 
     /// <summary>Every replica has answered, and none agreed.</summary>
     protected bool IsRefusedByAll => _unanswered.Count == 0 && Holders == 0 && _agreed == 0;
@@ -39,7 +39,8 @@ internal abstract class QuorumRound(RegisterProposer proposer)
 
     public void Receive(string replica, ReplicaResponse response)
     {
-        if (!_unanswered.TryGetValue(replica, out var request))
+        var asked = IndexOf(replica);
+        if (asked < 0)
             return;
 
         switch (response.Answer)
@@ -49,12 +50,12 @@ internal abstract class QuorumRound(RegisterProposer proposer)
                 Widen();
                 return;
             case ReplicaAnswer.BaseMissing:
-                Send(replica, WithBase((ProposeRequest)request));
+                Send(replica, WithBase((ProposeRequest)_unanswered[asked].Request));
                 return;
             default:
                 proposer.NoticeBallot(response.State.Promised);
-                _unanswered.Remove(replica);
-                _answers[replica] = response;
+                _unanswered.RemoveAt(asked);
+                _answers.Add((replica, response));
                 if (response.Answer == ReplicaAnswer.Done)
                     _agreed++;
                 else
@@ -78,7 +79,7 @@ internal abstract class QuorumRound(RegisterProposer proposer)
     {
         if (_spared.Count == 0)
             return [];
-        string[] waitedFor = [.. _unanswered.Keys];
+        string[] waitedFor = [.. _unanswered.Select(asked => asked.Replica)];
         foreach (var replica in _spared)
             Send(replica, _question!);
         _spared.Clear();
@@ -93,7 +94,7 @@ internal abstract class QuorumRound(RegisterProposer proposer)
     {
         var holders = holds is null
             ? null
-            : _answers.Where(answer => answer.Value.Answer == ReplicaAnswer.Done && holds(answer.Value.State)).Select(answer => answer.Key).ToHashSet(StringComparer.Ordinal);
+            : _answers.Where(answer => answer.Response.Answer == ReplicaAnswer.Done && holds(answer.Response.State)).Select(answer => answer.Replica).ToHashSet(StringComparer.Ordinal);
         Holders = holders?.Count ?? 0;
         Attempt = proposer.NextAttempt(this);
         _answers.Clear();
@@ -101,20 +102,18 @@ internal abstract class QuorumRound(RegisterProposer proposer)
         _unanswered.Clear();
         _spared.Clear();
         _question = request;
-        if (!spares || proposer.Rank is not { } rank)
+        var members = proposer.Configuration.Members;
+        var rank = spares ? proposer.Rank : null;
+        Span<long> order = stackalloc long[members.Count];
+        for (var index = 0; index < order.Length; index++)
+            order[index] = ((long)(rank?.Invoke(members[index].Name) ?? 0) << 32) + index;
+        order.Sort();
+        foreach (var ranked in order)
         {
-            foreach (var member in proposer.Configuration.Members)
-            {
-                if (holders?.Contains(member.Name) != true)
-                    Send(member.Name, request);
-            }
-
-            return;
-        }
-
-        foreach (var name in proposer.Configuration.Members.Select(member => member.Name).Where(name => holders?.Contains(name) != true).OrderBy(rank))
-        {
-            if (_unanswered.Count + Holders < Quorum)
+            var name = members[(int)ranked].Name;
+            if (holders?.Contains(name) == true)
+                continue;
+            if (rank is null || _unanswered.Count + Holders < Quorum)
                 Send(name, request);
             else
                 _spared.Add(name);
@@ -129,7 +128,27 @@ internal abstract class QuorumRound(RegisterProposer proposer)
 
     private void Send(string replica, ReplicaRequest request)
     {
-        _unanswered[replica] = request;
+        if (IndexOf(replica) is var asked and >= 0)
+            _unanswered[asked] = (replica, request);
+        else
+            _unanswered.Add((replica, request));
         proposer.Send(new ReplicaCall(replica, Attempt, request));
+    }
+
+    private IEnumerable<ReplicaResponse> Answers(bool agreed)
+    {
+        foreach (var (_, response) in _answers)
+        {
+            if (response.Answer == ReplicaAnswer.Done == agreed)
+                yield return response;
+        }
+    }
+
+    private int IndexOf(string replica)
+    {
+        var index = _unanswered.Count - 1;
+        while (index >= 0 && _unanswered[index].Replica != replica)
+            index--;
+        return index;
     }
 }

@@ -126,7 +126,7 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
     public IReadOnlyList<string> Widen() => _rounds.Count == 0 ? [] : [.. _rounds.Values.SelectMany(round => round.Widen())];
 
     /// <summary>The requests to send, each once. Changes that have come since the last time begin now, together.</summary>
-    public IReadOnlyList<ReplicaCall> TakeCalls()
+    public ReplicaCall[] TakeCalls()
     {
         StartWaiting();
         if (_calls.Count == 0)

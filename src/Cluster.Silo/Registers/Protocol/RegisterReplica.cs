@@ -13,6 +13,7 @@ internal sealed partial class RegisterReplica
     private readonly Dictionary<string, RegisterCell> _cells = new(StringComparer.Ordinal);
     private readonly List<JournalEntry> _entries = [];
     private readonly RecentChanges _changes = new();
+    private (string? Register, RegisterCell? Cell) _found;
     private long _epochEntry;
 
     /// <param name="incarnation">The identity of the disk: another one after it was lost.</param>
@@ -43,7 +44,7 @@ internal sealed partial class RegisterReplica
         _cells.OrderBy(cell => cell.Key, StringComparer.Ordinal).Select(cell => KeyValuePair.Create(cell.Key, cell.Value.State));
 
     /// <summary>The state of a register, for watching and tests; it may not be durable yet.</summary>
-    public RegisterState Peek(string register) => _cells.TryGetValue(register, out var cell) ? cell.State : RegisterState.Initial;
+    public RegisterState Peek(string register) => Find(register)?.State ?? RegisterState.Initial;
 
     /// <summary>Whether a change was chosen, as far as this replica remembers, see <see cref="RecentChanges.Find"/>.</summary>
     public bool? Trace(string register, ProposedChange change) => _changes.Find(register, change);
@@ -65,7 +66,7 @@ internal sealed partial class RegisterReplica
             CommitRequest commit => Commit(commit, state),
             _ => throw new ArgumentException($"A replica does not know the request {request.GetType().Name}.", nameof(request)),
         };
-        return _cells.TryGetValue(request.Register, out var cell)
+        return Find(request.Register) is { } cell
             ? Respond(answer, cell.State, cell.DurableThrough)
             : Respond(answer, RegisterState.Initial, 0);
     }
@@ -165,9 +166,17 @@ internal sealed partial class RegisterReplica
         }
     }
 
+    /// <summary>A request looks its register up several times, and cells are never removed.</summary>
+    private RegisterCell? Find(string register)
+    {
+        if (_found.Cell is null || !ReferenceEquals(_found.Register, register))
+            _found = (register, _cells.TryGetValue(register, out var cell) ? cell : null);
+        return _found.Cell;
+    }
+
     private RegisterCell Cell(string register)
     {
-        if (!_cells.TryGetValue(register, out var cell))
+        if (Find(register) is not { } cell)
             _cells.Add(register, cell = new RegisterCell());
         return cell;
     }
@@ -177,7 +186,7 @@ internal sealed partial class RegisterReplica
 
     private ReplicaResult<TResponse> Respond<TResponse>(TResponse response, long durableThrough)
     {
-        IReadOnlyList<JournalEntry> entries = _entries.Count == 0 ? [] : [.. _entries];
+        JournalEntry[] entries = _entries.Count == 0 ? [] : [.. _entries];
         _entries.Clear();
         return new ReplicaResult<TResponse>(response, entries, Math.Max(durableThrough, _epochEntry));
     }

@@ -6,4 +6,4 @@ namespace Cluster.Silo.Registers.Protocol;
 /// <param name="DurableThrough">
 /// The answer must not leave before this many entries of the replica are durable: it tells of state that a crash could otherwise undo.
 /// </param>
-internal readonly record struct ReplicaResult<TResponse>(TResponse Response, IReadOnlyList<JournalEntry> Entries, long DurableThrough);
+internal readonly record struct ReplicaResult<TResponse>(TResponse Response, JournalEntry[] Entries, long DurableThrough);

@@ -33,8 +33,6 @@ internal sealed class ParticipantNotices(
     /// <summary>Whoever asked participants to prepare tells where they were.</summary>
     public void Learn(ParticipantSession[] participants, string?[] silos)
     {
-        if (_places.Count > MostPlaces)
-            _places.Clear();
         for (var index = 0; index < participants.Length && index < silos.Length; index++)
         {
             var (participant, silo) = (participants[index].Participant, silos[index]);
@@ -66,6 +64,8 @@ internal sealed class ParticipantNotices(
         {
             await _pause.WaitAsync(LongestPause, stopping);
             Outbox.Flush();
+            if (_places.Count > MostPlaces)
+                _places.Clear();
         }
     }
 

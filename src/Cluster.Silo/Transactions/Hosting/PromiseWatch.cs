@@ -63,7 +63,7 @@ internal sealed class PromiseWatch : SiloLoop
             var (now, silo) = (_time.GetTimestamp(), RecordOwners.SiloOf(StoredValue.Read(stored, ParticipantRecordCodec.OwnerOf)));
             _standing.GetOrAdd(participant, static (_, since) => new Standing(since), now).Change(now, silo);
         }
-        else if (!_standing.IsEmpty)
+        else
             _standing.TryRemove(participant, out _);
     }
 

@@ -29,7 +29,7 @@ internal sealed class SilentSilos(TimeProvider time)
 
     public void Heard(string silo)
     {
-        if (!_silences.IsEmpty)
+        if (_silences.ContainsKey(silo))
             _silences.TryRemove(silo, out _);
     }
 
