@@ -35,7 +35,7 @@ internal sealed partial class LinkListener(
     {
         lifecycle.Subscribe(nameof(LinkListener), ServiceLifecycleStage.RuntimeInitialize, _ => Task.CompletedTask, _ => Do(Dispose));
 
-        // Clients leave as soon as the silo begins to stop. Other silos keep their links while it hands its replicas over.
+        // A stopping silo withdraws its offer first, so that others have gone back to grain calls when its links end.
         lifecycle.Subscribe(nameof(LinkListener), ServiceLifecycleStage.Active, _ => Do(Start), _ => Do(() => links.Offer = null));
 
         static Task Do(Action step)

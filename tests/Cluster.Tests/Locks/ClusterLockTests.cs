@@ -26,6 +26,19 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
     }
 
     [Fact]
+    public void Sender_WhoseGrainHasMoved_NoLongerSendsForItsFormerSilo()
+    {
+        var (session, former) = (cluster.NewClient().Session, Guid.NewGuid());
+        var (moved, stayed) = (session.ShardOf("a").Sender, session.ShardOf("b").Sender);
+        session.SenderTo(former, moved);
+        Assert.NotSame(stayed, session.SenderTo(former, stayed));
+
+        session.SenderTo(Guid.NewGuid(), moved);
+
+        Assert.Same(stayed, session.SenderTo(former, stayed));
+    }
+
+    [Fact]
     public async Task FencingToken_OverManyGrantsOfTwoClients_Rises()
     {
         ClusterLocks[] clients = [cluster.NewClient(), cluster.NewClient()];

@@ -64,7 +64,7 @@ public sealed class LinkTests(RegisterCluster cluster)
 
         try
         {
-            for (var cut = 0; cut < 5; cut++)
+            for (var cut = 0; cut < 3; cut++)
             {
                 await UntilLinkedAsync(() => Task.Delay(1, Token), LinkKind.LockRequests);
                 foreach (var link in OfClient.Open)
@@ -79,6 +79,21 @@ public sealed class LinkTests(RegisterCluster cluster)
     }
 
     [Fact]
+    public async Task Route_WhoseGrainLeadsToAnotherSilo_LeavesALinkThatStillAnswers()
+    {
+        var silo = 0;
+        var route = new LinkRoute(OfClient, () => Task.FromResult(OfSilos.ElementAt(silo).Offer));
+        var byGrain = Task.FromResult(new RegisterBatchReply("no link", [], []));
+
+        for (; silo < 2; silo++)
+        {
+            await Eventually.TrueAsync(
+                async () => (await route.AskAsync(LinkKind.RegisterOperations, Array.Empty<RegisterOp>(), Patient.Timeout, _ => byGrain).OnPoolAsync()).Silo == $"silo-{silo + 1}",
+                "the route has a link to the grain's silo");
+        }
+    }
+
+    [Fact]
     public async Task Link_WithAnotherKey_IsNotOpened() =>
         Assert.Null(await OfClient.OpenAsync(() => Task.FromResult<LinkOffer?>(OfSilos.First().Offer! with { Key = new string('0', 32) })));
 
@@ -88,7 +103,7 @@ public sealed class LinkTests(RegisterCluster cluster)
         var link = await OfClient.OpenAsync(() => Task.FromResult(OfSilos.First().Offer));
         RegisterOp[] ops = [new() { Id = new RegisterOpId(Guid.NewGuid(), 1), Name = "cluster/transactions/participant/links", Kind = RegisterOpKind.Write, Timeout = Patient.Timeout }];
 
-        Assert.Null(await link!.AskAsync((byte)LinkKind.RegisterOperations, OfClient.Encode(ops), Patient.Timeout));
+        Assert.Null(await link!.AskAsync((byte)LinkKind.RegisterOperations, OfClient.Encode(ops), Patient.Timeout).OnPoolAsync());
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using Cluster.Messaging.Hosting;
 using Cluster.Security;
 using Cluster.Silo.Messaging;
 using Cluster.Tests.Hosting;
+using Cluster.Tests.Messaging;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -42,7 +43,7 @@ public sealed class TlsLinkTests : IAsyncDisposable
         var answers = Array.ConvertAll(messages, message => link!.AskAsync((byte)LinkKind.LockRequests, message, Patience));
         sent.Set();
 
-        Assert.All(await Task.WhenAll(answers), (answer, index) => Assert.True(messages[index].AsSpan().SequenceEqual(answer)));
+        Assert.All(await Task.WhenAll(answers).OnPoolAsync(), (answer, index) => Assert.True(messages[index].AsSpan().SequenceEqual(answer)));
         Assert.True(Assert.Single(silo.Open).IsFromProgram);
     }
 

@@ -66,7 +66,7 @@ internal sealed partial class LockSession
     }
 
     /// <summary>Who sends to a silo that has answered; null when nobody does, as the sender that it answered was given up before.</summary>
-    private LockSender? SenderTo(Guid host, LockSender sender)
+    internal LockSender? SenderTo(Guid host, LockSender sender)
     {
         lock (_gate)
         {

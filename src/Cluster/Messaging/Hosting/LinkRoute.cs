@@ -36,21 +36,23 @@ internal sealed class LinkRoute(Links? links, Func<Task<LinkOffer?>> askOffer)
         return await call(question).ConfigureAwait(false);
     }
 
+    /// <summary>
+    /// The grain is asked again from time to time, so the route follows Orleans. A silo that is cut off from its cluster would else keep its clients after it was declared dead.
+    /// </summary>
     private Link? Find()
     {
-        if (_link is { IsUsable: true } link)
-            return link;
         if (links is not { IsEnabled: true })
             return null;
+        var link = _link is { IsUsable: true } usable ? usable : null;
         lock (_gate)
         {
             if (_isOpening || ++_calls < CallsBeforeLink || links.Time.GetElapsedTime(_triedAt) < _pause)
-                return null;
+                return link;
             (_isOpening, _calls) = (true, 0);
         }
 
         ThreadPool.UnsafeQueueUserWorkItem(static route => _ = route.OpenAsync(), this, preferLocal: false);
-        return null;
+        return link;
     }
 
     private async Task OpenAsync()
@@ -58,7 +60,7 @@ internal sealed class LinkRoute(Links? links, Func<Task<LinkOffer?>> askOffer)
         var link = await links!.OpenAsync(askOffer).ConfigureAwait(false);
         lock (_gate)
         {
-            _pause = link is { IsUsable: true } ? TimeSpan.Zero : TimeSpan.FromTicks(Math.Clamp(_pause.Ticks * 4, FirstPause.Ticks, LongestPause.Ticks));
+            _pause = link is { IsUsable: true } ? FirstPause : TimeSpan.FromTicks(Math.Clamp(_pause.Ticks * 4, FirstPause.Ticks, LongestPause.Ticks));
             (_link, _triedAt, _isOpening) = (link, links.Time.GetTimestamp(), false);
         }
     }
