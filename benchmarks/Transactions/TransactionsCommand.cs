@@ -164,10 +164,10 @@ internal static class TransactionsCommand
         return silos.Contender(name);
     }
 
-    /// <summary>Orleans' packages bring no scripts along; the silo library has them.</summary>
+    /// <summary>Orleans' packages bring no scripts along; storage format 1 has its tables.</summary>
     private static async Task CreateTablesAsync(string database, CancellationToken cancellationToken)
     {
-        using var script = new StreamReader(typeof(Cluster.Silo.ClusterTransactionsOptions).Assembly.GetManifestResourceStream("Cluster.Silo.Storage.grains.postgres.sql")!);
+        using var script = new StreamReader(typeof(TransactionsCommand).Assembly.GetManifestResourceStream("orleans.postgres.sql")!);
         await using var source = NpgsqlDataSource.Create(database);
         await using var command = source.CreateCommand(await script.ReadToEndAsync(cancellationToken));
         await command.ExecuteNonQueryAsync(cancellationToken);
