@@ -9,6 +9,7 @@ namespace Cluster.Data.Pipelines;
 internal sealed class RowWriter
 {
     private const int LongestVarint = 5;
+    private const int ShortText = 16;
     private byte[] _buffer = new byte[256];
 
     /// <summary>The bytes written so far. Set it lower to take the last ones back.</summary>
@@ -78,6 +79,25 @@ internal sealed class RowWriter
     /// <summary>Writes text as UTF-8, without its length.</summary>
     public void WriteText(string text)
     {
+        if (text.Length <= ShortText)
+        {
+            // Most keys are short and ASCII, and the encoder takes longer to start than to copy them.
+            Reserve(ShortText);
+            var to = _buffer.AsSpan(Length, text.Length);
+            var all = 0;
+            for (var index = 0; index < text.Length; index++)
+            {
+                all |= text[index];
+                to[index] = (byte)text[index];
+            }
+
+            if (all < 0x80)
+            {
+                Length += text.Length;
+                return;
+            }
+        }
+
         Reserve(Encoding.UTF8.GetMaxByteCount(text.Length));
         Length += Encoding.UTF8.GetBytes(text, _buffer.AsSpan(Length));
     }

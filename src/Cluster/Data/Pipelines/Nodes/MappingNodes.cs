@@ -23,7 +23,19 @@ internal sealed class SelectManyNode<TSource, T>(NodeParts parts) : Node<T>(part
     {
         public override void Take(TSource item)
         {
-            foreach (var selected in selector(item))
+            var items = selector(item);
+            if (items is T[] array)
+            {
+                // Without an enumerator and its two calls for each item.
+                foreach (var selected in array)
+                {
+                    next.Take(selected);
+                }
+
+                return;
+            }
+
+            foreach (var selected in items)
             {
                 next.Take(selected);
             }
