@@ -165,8 +165,6 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
 
         public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops, TimeSpan left) => throw new NotSupportedException();
 
-        public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult<LinkOffer?>(null);
-
         public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) => Task.FromResult(new RegisterBatchReply("forgetful", [_questions++ == 0 ? RegisterReply.NotKnown : Written], []));
 
         public void Heard(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
