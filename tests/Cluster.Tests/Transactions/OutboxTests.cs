@@ -1,11 +1,13 @@
 using Cluster.Registers;
+using Cluster.Silo.Transactions.Outbox;
 using Cluster.Tests.Hosting;
 using Cluster.Tests.Sagas;
 using Cluster.Transactions;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>Messages that leave with the commit of a transaction, over three silos.</summary>
+/// <summary>Messages that leave with the commit of a transaction, over three silos. After a stall of two seconds all three hand a message over, so it may come more than once.</summary>
 public sealed class OutboxTests(SagaCluster cluster) : IClassFixture<SagaCluster>
 {
     private static readonly TransactionOptions Patient = new() { Timeout = TimeSpan.FromMinutes(1) };
@@ -13,7 +15,7 @@ public sealed class OutboxTests(SagaCluster cluster) : IClassFixture<SagaCluster
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Send_InATransactionThatCommits_IsTakenOnce()
+    public async Task Send_InATransactionThatCommits_IsTaken_AndThenForgotten()
     {
         var script = Script.Of("sent");
         await cluster.Client.Transactions.RunAsync(
@@ -26,8 +28,9 @@ public sealed class OutboxTests(SagaCluster cluster) : IClassFixture<SagaCluster
             Patient,
             Token);
 
-        await Eventually.TrueAsync(() => script.Events.Count == 2, "both messages are taken");
-        Assert.Equal(["letter one", "letter two"], script.Events.Order());
+        await Eventually.TrueAsync(() => script.Events.Distinct().Count() == 2, "both messages are taken");
+        await NothingIsLeftAsync();
+        Assert.Equal(["letter one", "letter two"], script.Events.Distinct().Order());
     }
 
     [Fact]
@@ -64,7 +67,7 @@ public sealed class OutboxTests(SagaCluster cluster) : IClassFixture<SagaCluster
 
         await Eventually.TrueAsync(() => Script.Of("again").Events.Count > 0, "the message is taken");
         await SendAsync("later", "k/later");
-        Assert.Equal(["letter attempt 2"], Script.Of("again").Events);
+        Assert.Equal(["letter attempt 2"], Script.Of("again").Events.Distinct());
     }
 
     [Fact]
@@ -85,9 +88,10 @@ public sealed class OutboxTests(SagaCluster cluster) : IClassFixture<SagaCluster
             Patient,
             Token);
 
-        await Eventually.TrueAsync(() => script.Count("letter stubborn") == 3, "it is taken at the third time");
+        await Eventually.TrueAsync(() => script.Count("letter stubborn") >= 3, "it is taken at the third time");
         await SendAsync("beside", "k/beside");
-        Assert.Equal((3, 1), (script.Count("letter stubborn"), script.Count("letter easy")));
+        await NothingIsLeftAsync();
+        Assert.Equal(["letter easy", "letter stubborn"], script.Events.Distinct().Order());
     }
 
     [Fact]
@@ -129,6 +133,9 @@ public sealed class OutboxTests(SagaCluster cluster) : IClassFixture<SagaCluster
     [Fact]
     public void OutboxRegisters_AreNotForUsers() => Assert.Throws<ArgumentException>(() => cluster.Client.Registers.Get<int>("$outbox/1"));
 
+    private Task NothingIsLeftAsync() =>
+        Eventually.TrueAsync(() => cluster.Silos.All(silo => silo.Services.GetRequiredService<OutboxDelivery>().IsIdle), "no silo has a message left");
+
     private async Task SendAsync(string script, string key)
     {
         await cluster.Client.Transactions.RunAsync(
@@ -139,6 +146,6 @@ public sealed class OutboxTests(SagaCluster cluster) : IClassFixture<SagaCluster
             },
             Patient,
             Token);
-        await Eventually.TrueAsync(() => Script.Of(script).Events.Count == 1, "the message is taken");
+        await Eventually.TrueAsync(() => Script.Of(script).Events.Count > 0, "the message is taken");
     }
 }

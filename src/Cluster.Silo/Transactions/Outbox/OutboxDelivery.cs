@@ -42,12 +42,15 @@ internal sealed class OutboxDelivery : SiloLoop
         replicas.Learned += Learn;
     }
 
+    /// <summary>Whether this silo knows of no message that is still to be handed over.</summary>
+    public bool IsIdle => _waiting.IsEmpty;
+
     protected override async Task RunAsync(CancellationToken stopping)
     {
         while (true)
         {
-            await _pause.WaitAsync(_waiting.IsEmpty ? IdlePause : Pace, stopping);
-            if (_waiting.IsEmpty)
+            await _pause.WaitAsync(IsIdle ? IdlePause : Pace, stopping);
+            if (IsIdle)
                 continue;
             var homes = _homes.All();
             foreach (var (outbox, waiting) in _waiting)
