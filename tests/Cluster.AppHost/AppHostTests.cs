@@ -41,7 +41,7 @@ public sealed class AppHostTests(RunningApplication running) : IClassFixture<Run
         Assert.Equal(before.Endpoints, after.Endpoints);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Silos_ScaledFromAspireAndFromTheControlApi_ComeAndGo()
     {
         await running.UntilAsync(AllSilosRun(3));

@@ -17,7 +17,7 @@ public sealed class TokenTurnModelTests
         Schedule.Any.Sample(choices => Run(choices, new ModelBroker()), iter: Schedule.Times(300));
 
     /// <summary>During an upgrade: one or two of the three are programs of cb6f639.</summary>
-    [Theory]
+    [LongTheory]
     [InlineData(1)]
     [InlineData(2)]
     public void TokenTurn_BesideReleasedPrograms_ExcludesAndTokensRise(int released) =>

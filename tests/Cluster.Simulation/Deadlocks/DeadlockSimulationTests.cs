@@ -17,7 +17,7 @@ public sealed class DeadlockSimulationTests(ITestOutputHelper output)
         Assert.True(summary["victims over items"] > 0 && summary["victims"] > summary["victims over items"] && summary["abandoned"] > 0, summary.ToString());
     }
 
-    [Fact]
+    [LongFact]
     public void Deadlocks_WithMessagesThatAreLate_NobodyElseIsRefused()
     {
         var summary = Seeds.Run(UsualSeeds, world => DeadlockWorld.Run(world, DeadlockScenario.Late));

@@ -30,7 +30,7 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
         Assert.True(summary["lost maps"] > 0, "No map was ever lost.");
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(PlantedFault.IgnoresVersionBound, "missed", 1019)]
     [InlineData(PlantedFault.VotesWhileEmpty, "not linearizable", 976)]
     [InlineData(PlantedFault.SkipsWriteBack, "not linearizable", 278)]

@@ -42,7 +42,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
         output.WriteLine(summary.ToString());
     }
 
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(Faults))]
     public void PlantedFault_IsFound(string fault)
     {

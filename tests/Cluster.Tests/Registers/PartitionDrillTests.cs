@@ -10,7 +10,7 @@ public sealed class PartitionDrillTests(RegisterCluster cluster) : IClassFixture
 
     private ClusterRegisters Registers => cluster.Client.Registers;
 
-    [Fact]
+    [LongFact]
     public async Task Drill_OfOneOfThreeSilos_ShowsItsRefusalsAndThatAllComeToAgree()
     {
         Assert.True(await Registers.AllowsDrillsAsync(Token));

@@ -131,7 +131,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         { "pretty.json", Lines(i => $"{{\n  \"id\": {i}\n}}"), "unexpected" },
     };
 
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(Files))]
     public async Task File_OfLines_IsDividedWhereALineBegins(string name, string content, string? obstacle)
     {

@@ -13,7 +13,7 @@ public sealed partial class TpchTests(SplittingCluster cluster)
 {
     private static readonly double Scale = double.Parse(Environment.GetEnvironmentVariable("CLUSTER_TPCH_SCALE") ?? "0.01", CultureInfo.InvariantCulture);
 
-    [Fact]
+    [LongFact]
     public async Task Queries_GiveTheAnswersOfOneDuckDb()
     {
         using var folder = new TemporaryFolder();
