@@ -41,6 +41,7 @@ public sealed class ClusterSiloOptions
     /// <summary>
     /// Whether the messages of locks, registers and transactions go over connections of their own, which cost less than grain calls. Without effect where Orleans' connections have middleware other than <c>Cluster:Tls</c>. True by default.
     /// </summary>
+    /// <remarks>Guarantees are the same with and without links. Grain call filters do not see messages on links. The silo listens for them on <see cref="LinkPort"/>.</remarks>
     public bool Links { get; set; } = true;
 
     /// <summary>The port on which the silo takes <see cref="Links"/>. 0, the default, takes any free one; where others cannot reach it they use grain calls.</summary>

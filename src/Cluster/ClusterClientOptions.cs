@@ -35,5 +35,6 @@ public sealed class ClusterClientOptions
     public TimeSpan GatewayRefreshPeriod { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether the messages of locks, registers and transactions go over connections of their own to silos that offer them. They cost less than grain calls. True by default.</summary>
+    /// <remarks>Guarantees are the same with and without links. Grain call filters do not see messages on links. A client that cannot open a link uses grain calls.</remarks>
     public bool Links { get; set; } = true;
 }

@@ -46,7 +46,7 @@ internal sealed class ReplicaServices(
 
     public LinkOffer? Offer => siloLinks.Offer;
 
-    /// <summary>Handles over links what else comes to <see cref="ReplicaHost"/> and <see cref="RegisterGateway"/>. Only the gateway knows who may change the platform's own registers.</summary>
+    /// <summary>Registers the link handlers for the messages of <see cref="ReplicaHost"/> and <see cref="RegisterGateway"/>. Only the gateway knows who may change the platform's own registers.</summary>
     public void Participate(ISiloLifecycle lifecycle)
     {
         siloLinks.Handle<byte[], byte[]>(LinkKind.ReplicaRequests, (link, requests) => link.IsFromProgram ? null : HandleAsync(requests));

@@ -1,7 +1,7 @@
 namespace Cluster.Messaging.Hosting;
 
 /// <summary>
-/// The way to the silo of one grain: grain calls at first, and a link once there have been many. Grain calls carry the messages again whenever the link does not. Safe for use by many threads at once.
+/// The way to the silo of one grain: grain calls at first, and a link once there have been many. The route falls back to grain calls, but never repeats a message that may have had an effect. Safe for use by many threads at once.
 /// </summary>
 /// <param name="links">The links of this process; null where it has none.</param>
 /// <param name="askOffer">Asks the grain where its silo takes links.</param>
@@ -20,7 +20,7 @@ internal sealed class LinkRoute(Links? links, Func<Task<LinkOffer?>> askOffer)
     private int _calls;
     private bool _isOpening;
 
-    /// <summary>Asks the silo. The caller may go on upon the link's thread, and keeps to the rules of <see cref="LinkHandler"/>.</summary>
+    /// <summary>Asks the silo. The caller may resume on the link's thread, and must follow the rules of <see cref="LinkHandler"/>.</summary>
     /// <param name="kind">Names the question on a link.</param>
     /// <param name="question">The question.</param>
     /// <param name="patience">How long an answer over a link may take.</param>
@@ -37,7 +37,7 @@ internal sealed class LinkRoute(Links? links, Func<Task<LinkOffer?>> askOffer)
     }
 
     /// <summary>
-    /// The grain is asked again from time to time, so the route follows Orleans. A silo that is cut off from its cluster would else keep its clients after it was declared dead.
+    /// The grain is asked again from time to time, so the route follows Orleans. A silo that is cut off from its cluster would otherwise keep its clients after it was declared dead.
     /// </summary>
     private Link? Find()
     {
