@@ -57,10 +57,16 @@ internal sealed class Database : IDisposable
         }
 
         var instance = (Interlocked.Exchange(ref _next, null) ?? Task.Run(OpenEmpty)).GetAwaiter().GetResult();
-        using var command = instance.CreateCommand();
-        command.CommandText = settings;
-        command.ExecuteNonQuery();
+        Run(instance, settings);
         return new Database(instance, settings);
+    }
+
+    /// <summary>Runs statements that have no parameters and give no rows.</summary>
+    public static void Run(DuckDBConnection connection, string statements)
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = statements;
+        command.ExecuteNonQuery();
     }
 
     /// <summary>A text as SQL has it.</summary>

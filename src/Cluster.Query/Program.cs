@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Cluster.Query;
 using Cluster.Sql.Protocol;
@@ -8,43 +9,43 @@ if (args is not [var spillFolder])
     return 2;
 }
 
+Database.Prepare();
 using var input = Console.OpenStandardInput();
 using var output = Console.OpenStandardOutput();
+using var requests = new BlockingCollection<WorkerFrame>();
 
 // Standard output belongs to the frames.
 Console.SetOut(Console.Error);
 MemoryShortage.EndThisProcessFirst();
-Database.Prepare();
 
-while (true)
+// A fault of this program ends the process: the silo sees that at once.
+new Thread(AnswerRequests) { IsBackground = true, Name = "query" }.Start();
+try
 {
-    WorkerFrame request;
-    try
+    // Reads on while a query runs: the input ends when the silo does, however it ended.
+    while (true)
     {
-        // Reads on while a query runs: the input ends when the silo does, however it ended.
-        request = await WorkerFrame.ReadAsync(input, CancellationToken.None);
+        requests.Add(WorkerFrame.Read(input));
     }
-    catch (EndOfStreamException)
-    {
-        SpillFolder.Delete(spillFolder);
-
-        // Returning would wait for DuckDB's threads.
-        using var self = Process.GetCurrentProcess();
-        self.Kill();
-        return 0;
-    }
-
-    // A thread of its own, so that a fault of this program ends it: the silo sees that at once.
-    new Thread(() =>
-    {
-        var answer = QueryRun.Answer(WorkerRequest.Read(request.Content), spillFolder);
-
-        // Before the silo can ask for the next one.
-        Database.Prepare();
-        answer.WriteAsync(output, CancellationToken.None).GetAwaiter().GetResult();
-    })
-    {
-        IsBackground = true,
-        Name = "query",
-    }.Start();
 }
+catch (EndOfStreamException)
+{
+    SpillFolder.Delete(spillFolder);
+
+    // Returning would wait for DuckDB's threads.
+    using var self = Process.GetCurrentProcess();
+    self.Kill();
+    return 0;
+}
+
+void AnswerRequests()
+{
+    while (true)
+    {
+        AnswerNext();
+        Database.Prepare();
+    }
+}
+
+// By itself, so that an idle worker does not hold its last result.
+void AnswerNext() => QueryRun.Answer(WorkerRequest.Read(requests.Take().Content), spillFolder).Write(output);

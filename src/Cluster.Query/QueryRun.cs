@@ -45,9 +45,9 @@ internal static class QueryRun
     {
         using var database = Database.Open(request, folder);
         using var connection = database.Connect();
-        stored.Attach(connection);
+        var read = stored.Attach(connection);
         var answer = Answer(connection, request, stored, copies);
-        stored.Detach(connection);
+        read.Detach(connection);
         database.Keep();
         return answer;
     }

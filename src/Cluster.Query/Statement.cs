@@ -9,6 +9,12 @@ namespace Cluster.Query;
 /// <summary>Decides by DuckDB's own parser, before anything runs, whether a text is one query that only reads.</summary>
 internal static partial class Statement
 {
+    private const int MostKnown = 128;
+    private const int LongestKnown = 8 << 10;
+
+    /// <summary>Programs ask the same text again and again, with other parameters. Parsing it takes a fifth as long as a small query.</summary>
+    private static readonly Dictionary<string, CheckedQuery> Known = new(StringComparer.Ordinal);
+
     /// <summary>Table functions that change something although they stand in a SELECT.</summary>
     private static readonly HashSet<string> Changing = new(StringComparer.OrdinalIgnoreCase) { "enable_logging", "disable_logging", "truncate_duckdb_logs" };
 
@@ -19,6 +25,21 @@ internal static partial class Statement
     /// <param name="text">The query.</param>
     /// <exception cref="QueryException">It is no query, or several, or cannot be parsed.</exception>
     public static CheckedQuery Check(DuckDBConnection database, string text)
+    {
+        if (text.Length > LongestKnown)
+        {
+            return Parse(database, text);
+        }
+
+        if (Known.Count == MostKnown)
+        {
+            Known.Clear();
+        }
+
+        return Known.TryGetValue(text, out var known) ? known : Known[text] = Parse(database, text);
+    }
+
+    private static CheckedQuery Parse(DuckDBConnection database, string text)
     {
         // DuckDB's parser takes no EXPLAIN here; what it explains must be a query, since EXPLAIN ANALYZE runs it.
         var skipped = Explain().Match(text).Length;

@@ -4,16 +4,10 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Rows on their way between silos: databases of DuckDB, whose tables keep every type exactly. Parquet and Arrow would change some.</summary>
+/// <summary>The rows that a part of a query reads from earlier parts, and those that it stores for later ones.</summary>
 internal sealed class StoredRows : IDisposable
 {
-    private const string Output = "cluster output";
     private const string All = "cluster rows";
-
-    /// <summary>Most results have a few groups: DuckDB's own blocks would take 256 KiB for each.</summary>
-    private const int SmallBlocks = 16 << 10;
-
-    private const int LargeBlocks = 256 << 10;
 
     private static readonly TimeSpan SizeChecks = TimeSpan.FromMilliseconds(50);
 
@@ -45,22 +39,17 @@ internal sealed class StoredRows : IDisposable
         return rows;
     }
 
-    /// <summary>Makes the rows known which the query reads.</summary>
-    public void Attach(DuckDBConnection database)
+    /// <summary>Makes the rows known which the query reads. The caller detaches them afterwards.</summary>
+    public RowFiles Attach(DuckDBConnection database)
     {
-        foreach (var statement in Attaching())
+        var files = new RowFiles();
+        var where = _request.OnlyBucket < 0 ? "" : InBucket(_request.OnlyBucket);
+        foreach (var table in _request.Stored.GroupBy(file => file.Table, file => file.Path))
         {
-            Run(database, statement);
+            Database.Run(database, $"CREATE TEMP VIEW {Database.Identifier(table.Key)} AS FROM ({files.Read(database, [.. table])}) {where}");
         }
-    }
 
-    /// <summary>Takes them from the database again, so that it can be kept.</summary>
-    public void Detach(DuckDBConnection database)
-    {
-        for (var i = 0; i < _request.Stored.Count; i++)
-        {
-            Run(database, string.Create(CultureInfo.InvariantCulture, $"DETACH \"cluster input {i}\""));
-        }
+        return files;
     }
 
     /// <summary>Runs a query and stores its rows. Returns the files, which are the caller's.</summary>
@@ -74,7 +63,7 @@ internal sealed class StoredRows : IDisposable
         try
         {
             var rows = $"SELECT * FROM ({text}) AS query({string.Join(", ", _request.StoreAs.Select(Database.Identifier))})";
-            var files = _request.Buckets == 1 ? [Write(database, command, rows, SmallBlocks)] : Divide(database, command, rows);
+            var files = _request.Buckets == 1 ? [Write(database, command, rows, areMany: false)] : Divide(database, command, rows);
             _isGiven = !IsTooLarge();
             return _isGiven ? files : throw TooLarge();
         }
@@ -97,47 +86,24 @@ internal sealed class StoredRows : IDisposable
         }
     }
 
-    private IEnumerable<string> Attaching()
-    {
-        for (var i = 0; i < _request.Stored.Count; i++)
-        {
-            yield return string.Create(CultureInfo.InvariantCulture, $"ATTACH {Database.Quoted(_request.Stored[i].Path)} AS \"cluster input {i}\" (READ_ONLY);");
-        }
-
-        var where = _request.OnlyBucket < 0 ? "" : string.Create(CultureInfo.InvariantCulture, $" WHERE \"{WorkerRequest.Bucket}\" = {_request.OnlyBucket}");
-        foreach (var table in Enumerable.Range(0, _request.Stored.Count).GroupBy(i => _request.Stored[i].Table))
-        {
-            yield return $"CREATE TEMP VIEW \"{table.Key}\" AS {string.Join(" UNION ALL ", table.Select(i => string.Create(CultureInfo.InvariantCulture, $"SELECT * FROM \"cluster input {i}\".main.rows{where}")))};";
-        }
-    }
+    private static string InBucket(int bucket) => string.Create(CultureInfo.InvariantCulture, $"WHERE \"{WorkerRequest.Bucket}\" = {bucket}");
 
     private List<string> Divide(DuckDBConnection database, DuckDBCommand command, string rows)
     {
         command.CommandText = $"CREATE TEMP TABLE \"{All}\" AS {rows}";
         command.ExecuteNonQuery();
-        using var reading = database.CreateCommand();
-        reading.CommandText = $"SELECT count(*) FROM \"{All}\"";
-        return (long)reading.ExecuteScalar()! <= _request.FewRows
-            ? [Write(database, reading, $"FROM \"{All}\"", SmallBlocks)]
-            : [.. Enumerable.Range(0, _request.Buckets).Select(bucket =>
-                Write(database, reading, string.Create(CultureInfo.InvariantCulture, $"SELECT * FROM \"{All}\" WHERE \"{WorkerRequest.Bucket}\" = {bucket}"), LargeBlocks))];
+        command.Parameters.Clear();
+        command.CommandText = $"SELECT count(*) FROM \"{All}\"";
+        return (long)command.ExecuteScalar()! <= _request.FewRows
+            ? [Write(database, command, $"FROM \"{All}\"", areMany: false)]
+            : [.. Enumerable.Range(0, _request.Buckets).Select(bucket => Write(database, command, $"FROM \"{All}\" {InBucket(bucket)}", areMany: true))];
     }
 
-    private string Write(DuckDBConnection database, DuckDBCommand command, string rows, int blockBytes)
+    private string Write(DuckDBConnection database, DuckDBCommand command, string rows, bool areMany)
     {
-        var path = Path.Combine(_given, string.Create(CultureInfo.InvariantCulture, $"{Guid.NewGuid():N}.db"));
-        Run(database, string.Create(CultureInfo.InvariantCulture, $"ATTACH {Database.Quoted(path)} AS \"{Output}\" (BLOCK_SIZE {blockBytes})"));
-        command.CommandText = $"CREATE TABLE \"{Output}\".main.rows AS {rows}";
-        command.ExecuteNonQuery();
-        Run(database, $"DETACH \"{Output}\"");
+        var path = Path.Combine(_given, Guid.NewGuid().ToString("N"));
+        RowFiles.Write(database, command, rows, ResultColumns.Of(database, rows, command.Parameters.Cast<DuckDBParameter>()), path, areMany);
         return path;
-    }
-
-    private static void Run(DuckDBConnection database, string statement)
-    {
-        using var command = database.CreateCommand();
-        command.CommandText = statement;
-        command.ExecuteNonQuery();
     }
 
     private void CancelWhenTooLarge(DuckDBCommand command)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 using DuckDB.NET.Data;
 
 namespace Cluster.Query;
@@ -10,7 +9,7 @@ namespace Cluster.Query;
 /// </summary>
 /// <param name="folder">The folder of this worker.</param>
 /// <param name="maxBytes">How much the copies may take together.</param>
-internal sealed partial class TextCopies(string folder, long maxBytes)
+internal sealed class TextCopies(string folder, long maxBytes)
 {
     /// <summary>Reading a smaller file takes no time that would matter.</summary>
     private const long LeastBytes = 4 << 20;
@@ -30,7 +29,7 @@ internal sealed partial class TextCopies(string folder, long maxBytes)
         {
             if (FileVersion.Of(table) is { } version && version.Bytes >= LeastBytes && version.Bytes <= Math.Min(maxBytes, MostBytes) && Find(database, table, version) is { } copy)
             {
-                Run(database, $"CREATE TEMP VIEW {Database.Identifier(table)} AS SELECT * FROM read_parquet({Database.Quoted(copy)})");
+                Database.Run(database, $"CREATE TEMP VIEW {Database.Identifier(table)} AS {ParquetRows.Reading(database, [copy])}");
                 AreUsed = true;
             }
         }
@@ -74,13 +73,13 @@ internal sealed partial class TextCopies(string folder, long maxBytes)
         try
         {
             var columns = ResultColumns.Of(database, $"FROM {Database.Quoted(table)}", []);
-            if (!columns.All(column => Exact().IsMatch(column.Type)))
+            if (!ParquetRows.Fit(columns))
             {
                 return false;
             }
 
-            Run(database, $"COPY (FROM {Database.Quoted(table)}) TO {Database.Quoted(copy)} (FORMAT parquet)");
-            return ResultColumns.Of(database, $"FROM read_parquet({Database.Quoted(copy)})", []).SequenceEqual(columns);
+            Database.Run(database, ParquetRows.Writing($"FROM {Database.Quoted(table)}", columns, copy, "snappy"));
+            return ResultColumns.Of(database, ParquetRows.Reading(database, [copy]), []).SequenceEqual(columns);
         }
         catch (DuckDBException)
         {
@@ -96,17 +95,6 @@ internal sealed partial class TextCopies(string folder, long maxBytes)
             File.Delete(entry.Copy);
         }
     }
-
-    private static void Run(DuckDBConnection database, string statement)
-    {
-        using var command = database.CreateCommand();
-        command.CommandText = statement;
-        command.ExecuteNonQuery();
-    }
-
-    /// <summary>Types whose values Parquet keeps as they are.</summary>
-    [GeneratedRegex("^(BOOLEAN|BIGINT|INTEGER|DOUBLE|VARCHAR|DATE|TIMESTAMP|TIME)$")]
-    private static partial Regex Exact();
 
     /// <summary>A file that queries have read.</summary>
     private sealed class Entry(FileVersion version)

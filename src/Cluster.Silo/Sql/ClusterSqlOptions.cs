@@ -15,6 +15,11 @@ public sealed class ClusterSqlOptions
     /// </summary>
     public string Worker { get; set; } = Path.Combine(AppContext.BaseDirectory, "query", "Cluster.Query.dll");
 
+    /// <summary>
+    /// Whether the silo starts a query worker when it starts, and keeps one while it is idle. The first query then does not wait for a worker, which takes about 100 MB of memory. False by default.
+    /// </summary>
+    public bool KeepWorker { get; set; }
+
     /// <summary>How many queries run at once on this silo, 1 to 64; 4 by default. Others wait.</summary>
     [Range(1, 64, ErrorMessage = OutOfRange)]
     public int Queries { get; set; } = 4;
@@ -50,6 +55,9 @@ public sealed class ClusterSqlOptions
 
     /// <summary>How much one silo merges alone of what the parts of a query gave, in bytes. More is shared out once again. Tests make it small.</summary>
     internal long MergeBytes { get; set; } = 16 << 20;
+
+    /// <summary>How many rows one silo merges alone, at about 160 bytes of its memory for each.</summary>
+    internal long FewRows => MergeBytes / 160;
 
     /// <summary>How long a query may run, 1 s to 1 day; 5 minutes by default.</summary>
     [Range(typeof(TimeSpan), "00:00:01", "1.00:00:00", ErrorMessage = OutOfRange)]

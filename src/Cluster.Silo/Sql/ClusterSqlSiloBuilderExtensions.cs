@@ -13,7 +13,7 @@ public static class ClusterSqlSiloBuilderExtensions
 {
     /// <summary>
     /// Adds SQL queries, configured by the section <c>Cluster:Sql</c>. <c>AddCluster</c> does it already; call it to change options in code.
-    /// Nothing is started before the first query.
+    /// By default nothing is started before the first query.
     /// </summary>
     public static ISiloBuilder AddClusterSql(this ISiloBuilder builder, Action<ClusterSqlOptions>? configure = null)
     {
@@ -32,6 +32,7 @@ public static class ClusterSqlSiloBuilderExtensions
         services.AddOptions<ClusterSqlOptions>().Bind(builder.Configuration.GetSection(ClusterSqlOptions.SectionName)).ValidateAnnotationsOnStart();
         services.TryAddSingleton(TimeProvider.System);
         services.AddSingleton<QueryWorkers>();
+        services.AddHostedService<FirstWorker>();
         services.AddSingleton<SqlPartHosts>();
         services.AddSingleton<RowsFetcher>();
         services.AddSingleton<QueryRunner>();

@@ -20,9 +20,6 @@ internal sealed class QueryRunner(
 
     private const string Whole = "One silo ran the query: ";
 
-    /// <summary>Who sets the size from which on tables are divided wants them divided.</summary>
-    private bool ExchangesAll => options.Value.SplitBytes is not null;
-
     /// <exception cref="OperationCanceledException">It was cancelled, or the silo stops.</exception>
     public async Task<SqlAnswer> RunAsync(SqlQuestion question, CancellationToken cancellationToken)
     {
@@ -55,9 +52,13 @@ internal sealed class QueryRunner(
 
         var query = QueryAnalysis.Read(frame.Content);
         PresentTime.Fix(query, time.GetUtcNow());
-        var split = SplitQuery.Create(query, question.MaxRows, silos.Count, ExchangesAll, out var obstacle) ?? await SplitNestedAsync(question, query, silos.Count, from, cancellationToken).ConfigureAwait(false);
+
+        // An operator who sets the size from which on tables are divided wants them divided.
+        var sharing = new Sharing(silos.Count, question.MaxRows, options.Value.FewRows, ExchangesAll: options.Value.SplitBytes is not null);
+        var split = SplitQuery.Create(query, sharing, out var obstacle) ?? await SplitNestedAsync(question, query, sharing, from, cancellationToken).ConfigureAwait(false);
         if (split is not null)
         {
+            split = await ChooseAsync(split, question, cancellationToken).ConfigureAwait(false);
             (var answer, obstacle) = await RunAsync(split, question, silos, cancellationToken).ConfigureAwait(false);
             if (answer is not null)
             {
@@ -97,6 +98,19 @@ internal sealed class QueryRunner(
         }
     }
 
+    /// <summary>Samples the table if there are two ways to share the query. Both give the same answer.</summary>
+    private async Task<SplitQuery> ChooseAsync(SplitQuery split, SqlQuestion question, CancellationToken cancellationToken)
+    {
+        if (split.Sample is not { } sample)
+        {
+            return split;
+        }
+
+        var frame = await workers.AskAsync(question, request => request with { Text = sample.Query, IsTree = true, AsArrow = false, MaxRows = 1 }, cancellationToken).ConfigureAwait(false);
+        var hasManyGroups = frame.Kind == WorkerFrameKind.Table && (long)SqlTable.Read(frame.Content).Rows[0][0]! >= sample.Many;
+        return hasManyGroups && sample.Instead() is { } byKeys ? byKeys with { Types = split.Types } : split;
+    }
+
     /// <summary>Runs a split query, and again without the silos that are lost with rows of it.</summary>
     private async Task<(SqlAnswer? Answer, string? Obstacle)> RunAsync(SplitQuery split, SqlQuestion question, IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
     {
@@ -114,12 +128,12 @@ internal sealed class QueryRunner(
     }
 
     /// <summary>Splits a query within this one that reads most; null when there is none that can be split.</summary>
-    private async Task<SplitQuery?> SplitNestedAsync(SqlQuestion question, QueryAnalysis query, int silos, long from, CancellationToken cancellationToken)
+    private async Task<SplitQuery?> SplitNestedAsync(SqlQuestion question, QueryAnalysis query, Sharing sharing, long from, CancellationToken cancellationToken)
     {
         foreach (var nested in NestedQuery.Find(query.Query))
         {
             var frame = await workers.AskAsync(question, request => request with { Text = nested.Statement, IsTree = true, AnalyseFrom = from }, cancellationToken).ConfigureAwait(false);
-            if (frame.Kind == WorkerFrameKind.Analysis && SplitQuery.Create(QueryAnalysis.Read(frame.Content), int.MaxValue, silos, ExchangesAll, out _, nested.With) is { } split)
+            if (frame.Kind == WorkerFrameKind.Analysis && SplitQuery.Create(QueryAnalysis.Read(frame.Content), sharing with { MaxRows = int.MaxValue, Within = nested.With }, out _) is { } split)
             {
                 return split with { Types = [.. query.Columns.Select(column => column.Type)] };
             }

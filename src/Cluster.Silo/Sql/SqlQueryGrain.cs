@@ -2,7 +2,7 @@ using Cluster.Sql;
 
 namespace Cluster.Silo.Sql;
 
-/// <summary>One query on this silo, for as long as somebody asks for its answer.</summary>
+/// <summary>Runs a client's queries on this silo, each for as long as the client asks for its answer.</summary>
 internal sealed class SqlQueryGrain(QueryRunner runner, TimeProvider time) : Grain, ISqlQueryGrain, IDisposable
 {
     /// <summary>For how long a further or repeated call still finds the answer instead of starting the query again.</summary>
@@ -12,18 +12,30 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TimeProvider time) : Gra
     private const int PieceBytes = 16 << 20;
 
     private AttendedWork<SqlAnswer>? _query;
+    private long _number;
     private IGrainTimer? _forgetting;
 
     public async Task<SqlAnswer?> RunAsync(SqlQuestion question, TimeSpan wait, CancellationToken cancellationToken)
     {
-        _query ??= new AttendedWork<SqlAnswer>(stop => runner.RunAsync(question, stop), time);
-        if (!await _query.EndsWithinAsync(wait, cancellationToken))
+        if (question.Number < _number)
+        {
+            return null;
+        }
+
+        if (question.Number > _number)
+        {
+            Forget();
+            _number = question.Number;
+        }
+
+        var query = _query ??= new AttendedWork<SqlAnswer>(stop => runner.RunAsync(question, stop), time);
+        if (!await query.EndsWithinAsync(wait, cancellationToken) || query != _query)
         {
             cancellationToken.ThrowIfCancellationRequested();
             return null;
         }
 
-        if (_query.Result.IsCanceled)
+        if (query.Result.IsCanceled)
         {
             // This silo is stopping, or nobody had asked for a while. The next call begins anew, on a silo that stays.
             DeactivateOnIdle();
@@ -31,15 +43,14 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TimeProvider time) : Gra
         }
 
         RememberForNow();
-        var answer = await _query.Result;
+        var answer = await query.Result;
         return question.TakesPieces && answer.Table is { Length: > PieceBytes } table ? answer with { Table = table[..PieceBytes], Bytes = table.Length } : answer;
     }
 
-    public async Task<byte[]?> ReadAsync(int from, CancellationToken cancellationToken)
+    public async Task<byte[]?> ReadAsync(long number, int from, CancellationToken cancellationToken)
     {
-        if (_query?.Result is not { IsCompletedSuccessfully: true } result || (await result).Table is not { } table)
+        if (number != _number || _query?.Result is not { IsCompletedSuccessfully: true } result || (await result).Table is not { } table)
         {
-            DeactivateOnIdle();
             return null;
         }
 
@@ -57,11 +68,22 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TimeProvider time) : Gra
     /// <summary>The grain is gone, and with it the query.</summary>
     public void Dispose() => _query?.Dispose();
 
+    private void Forget()
+    {
+        _query?.Dispose();
+        _query = null;
+    }
+
     private void RememberForNow()
     {
         _forgetting ??= this.RegisterGrainTimer(_ =>
         {
-            DeactivateOnIdle();
+            // The next query may have begun meanwhile.
+            if (_query is { Result.IsCompleted: true })
+            {
+                Forget();
+            }
+
             return Task.CompletedTask;
         }, Remembered, Timeout.InfiniteTimeSpan);
         _forgetting.Change(Remembered, Timeout.InfiniteTimeSpan);

@@ -21,6 +21,12 @@ public sealed class ClusterSql
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly IGrainFactory _grains;
+    private long _queries;
+
+    /// <summary>
+    /// The grain of the last query, while no query uses it. Its silo has a worker that is warm and may have copies of the files. Queries that run meanwhile get new grains, on any silo.
+    /// </summary>
+    private ISqlQueryGrain? _idle;
 
     internal ClusterSql(IGrainFactory grains) => _grains = grains;
 
@@ -68,11 +74,14 @@ public sealed class ClusterSql
             ArgumentOutOfRangeException.ThrowIfNegative(rows, nameof(query));
         }
 
-        var question = new SqlQuestion(query.Text, query.ParameterBytes(), query.Folder ?? Environment.CurrentDirectory, query.MaxRows ?? int.MaxValue, TakesPieces: true, asArrow);
-        var grain = _grains.GetGrain<ISqlQueryGrain>(Guid.NewGuid());
+        // The number is taken after the grain, so that it is above that of the grain's last query.
+        var grain = Interlocked.Exchange(ref _idle, null) ?? _grains.GetGrain<ISqlQueryGrain>(Guid.NewGuid());
+        var question = new SqlQuestion(
+            query.Text, query.ParameterBytes(), query.Folder ?? Environment.CurrentDirectory, query.MaxRows ?? int.MaxValue, TakesPieces: true, asArrow, Interlocked.Increment(ref _queries));
         try
         {
             var answer = await AskAsync(grain, question, cancellationToken).ConfigureAwait(false);
+            Volatile.Write(ref _idle, grain);
             return answer.Table is { } table ? (table, answer) : throw Failure(answer.Error, query.Text);
         }
         catch (OperationCanceledException cancelled) when (cancellationToken.IsCancellationRequested)
@@ -99,7 +108,7 @@ public sealed class ClusterSql
             cancellationToken.ThrowIfCancellationRequested();
             try
             {
-                if (await grain.RunAsync(question, Pace, cancellationToken).ConfigureAwait(false) is { } answer && await WholeAsync(grain, answer, cancellationToken).ConfigureAwait(false) is { } whole)
+                if (await grain.RunAsync(question, Pace, cancellationToken).ConfigureAwait(false) is { } answer && await WholeAsync(grain, question.Number, answer, cancellationToken).ConfigureAwait(false) is { } whole)
                 {
                     return whole;
                 }
@@ -119,7 +128,7 @@ public sealed class ClusterSql
     }
 
     /// <summary>Reads the rest of a large result; null when its silo is gone, and with it the result.</summary>
-    private static async Task<SqlAnswer?> WholeAsync(ISqlQueryGrain grain, SqlAnswer answer, CancellationToken cancellationToken)
+    private static async Task<SqlAnswer?> WholeAsync(ISqlQueryGrain grain, long number, SqlAnswer answer, CancellationToken cancellationToken)
     {
         if (answer.Table is not { } first || answer.Bytes <= first.Length)
         {
@@ -130,7 +139,7 @@ public sealed class ClusterSql
         first.CopyTo(table, 0);
         for (var read = first.Length; read < table.Length;)
         {
-            if (await grain.ReadAsync(read, cancellationToken).ConfigureAwait(false) is not { } piece)
+            if (await grain.ReadAsync(number, read, cancellationToken).ConfigureAwait(false) is not { } piece)
             {
                 return null;
             }

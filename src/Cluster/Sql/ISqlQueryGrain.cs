@@ -3,7 +3,7 @@ using Orleans.Concurrency;
 namespace Cluster.Sql;
 
 /// <summary>
-/// One query; the key is made for it. The silo of this grain runs it, or shares it out to others. Each call carries the whole question, so that another silo can begin anew when
+/// Queries of one client, one after the other. The silo of this grain runs them, or shares them out to others. Each call carries the whole question, so that another silo can begin anew when
 /// that one has died: a query only reads.
 /// </summary>
 [Alias("Cluster.Sql.ISqlQueryGrain")]
@@ -20,7 +20,7 @@ internal interface ISqlQueryGrain : IGrainWithGuidKey
     /// Gives more of a result that <see cref="RunAsync"/> has begun to give; null when this silo does not have it, because the one that had it is gone.
     /// </summary>
     [Alias("Read"), Idempotent, AlwaysInterleave]
-    Task<byte[]?> ReadAsync(int from, CancellationToken cancellationToken);
+    Task<byte[]?> ReadAsync(long number, int from, CancellationToken cancellationToken);
 
     /// <summary>Stops the query, if it runs.</summary>
     [Alias("Cancel"), Idempotent, AlwaysInterleave]
@@ -34,10 +34,11 @@ internal interface ISqlQueryGrain : IGrainWithGuidKey
 /// <param name="MaxRows">How many rows are wanted at most.</param>
 /// <param name="TakesPieces">Whether the caller reads on when the answer has only the first bytes of the result. Older clients do not.</param>
 /// <param name="AsArrow">Whether the table is wanted as <see cref="SqlArrowTable"/> has it.</param>
+/// <param name="Number">Counts the queries of a grain, which ignores late messages about an earlier one.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlQuestion")]
 internal sealed record SqlQuestion(
     [property: Id(0)] string Text, [property: Id(1)] byte[] Parameters, [property: Id(2)] string Folder, [property: Id(3)] int MaxRows, [property: Id(4)] bool TakesPieces = false,
-    [property: Id(5)] bool AsArrow = false);
+    [property: Id(5)] bool AsArrow = false, [property: Id(6)] long Number = 0);
 
 /// <summary>How a query ended: with a table or with an error.</summary>
 /// <param name="Table">What <see cref="SqlTable.Read"/> reads, or its first bytes.</param>

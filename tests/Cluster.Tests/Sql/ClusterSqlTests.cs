@@ -71,6 +71,39 @@ public sealed class ClusterSqlTests(SqlCluster cluster)
         Assert.Throws<ArgumentException>(() => SqlQuery.FromText("SELECT 1", new Dictionary<string, object?> { ["$name"] = 1 }));
     }
 
+    [Fact]
+    public async Task Queries_OneAfterTheOther_StayOnOneSilo_AndGetTheirOwnAnswers()
+    {
+        var (sql, silos) = (new ClusterSql(cluster.Silos.Client), new HashSet<string>());
+        for (var number = 0; number < 12; number++)
+        {
+            var table = await sql.QueryAsync($"SELECT {number}", Token);
+            Assert.Equal(number, table.Rows[0][0]);
+            silos.Add(table.Silo);
+        }
+
+        Assert.Single(silos);
+    }
+
+    [Fact]
+    public async Task LateMessage_AboutAnEarlierQuery_DisturbsNothing()
+    {
+        var grain = cluster.Silos.Client.GetGrain<ISqlQueryGrain>(Guid.NewGuid());
+        var earlier = new SqlQuestion(Endless, new byte[4], QueryFiles.Folder, int.MaxValue, Number: 1);
+        Assert.Null(await grain.RunAsync(earlier, TimeSpan.Zero, Token));
+
+        SqlAnswer? answer = null;
+        while (answer is null)
+        {
+            Assert.Null(await grain.RunAsync(earlier, TimeSpan.Zero, Token));
+            answer = await grain.RunAsync(earlier with { Text = "SELECT 2", Number = 2 }, TimeSpan.FromMilliseconds(250), Token);
+        }
+
+        Assert.Equal(2, SqlTable.Read(answer.Table!).Rows[0][0]);
+        Assert.Null(await grain.ReadAsync(1, 0, Token));
+        await SqlCluster.UntilAsync(() => cluster.Running == 0, Token);
+    }
+
     [Theory]
     [InlineData("SELECT 1,\n  missing FROM range(3)", 2, 3)]
     [InlineData("SELECT 1\nFORM x", 2, 6)]

@@ -5,7 +5,9 @@ using Cluster.Silo.Sql.Workers;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
 using Cluster.Tests.Cli;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Sql;
 
@@ -132,15 +134,16 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Other systems do not tell whether a file has certainly not changed.");
         using var workers = Workers(new ClusterSqlOptions { Queries = 1 });
         var file = new FileInfo(In("large.csv"));
-        await File.WriteAllLinesAsync(file.FullName, Enumerable.Range(0, 500_000).Select(i => $"{i % 10},text {i % 10}").Prepend("n,text"), Token);
+        await File.WriteAllLinesAsync(file.FullName, Enumerable.Range(0, 500_000).Select(i => $"{i % 10},text {i % 10},{(i % 5 == 0 ? "-" : "")}0.0").Prepend("n,text,zero"), Token);
         await SqlCluster.UntilAsync(async () => (await PlanAsync()).Contains("PARQUET", StringComparison.Ordinal), Token);
         Assert.Equal(2_250_000, await SumAsync("SELECT sum(n)::BIGINT FROM 'large.csv'"));
+        Assert.Equal(100_000, await SumAsync("SELECT count(*) FROM 'large.csv' WHERE signbit(zero)"));
 
         // The same length and the same time of the last change.
         var time = file.LastWriteTimeUtc;
         await using (var writing = file.Open(FileMode.Open))
         {
-            writing.Position = "n,text\n".Length;
+            writing.Position = "n,text,zero\n".Length;
             writing.WriteByte((byte)'7');
         }
 
@@ -157,17 +160,17 @@ public sealed class QueryWorkersTests : IDisposable
 
     /// <summary>By default rows are only exchanged between silos where reading them takes longer than that.</summary>
     [Theory]
-    [InlineData("SELECT carrier, count(*) FROM 'trips' GROUP BY carrier", true)]
-    [InlineData("SELECT carrier, median(delay) FROM 'trips' GROUP BY carrier", false)]
-    [InlineData("SELECT rank() OVER (PARTITION BY carrier ORDER BY id) FROM 'trips'", false)]
-    [InlineData("SELECT count(*) FROM 'airports.csv' LEFT JOIN 'trips' ON origin = iata", false)]
-    [InlineData("SELECT state, median(latitude) FROM 'airports.csv' GROUP BY state", true)]
-    public async Task Rows_OfParquetFiles_AreNotExchangedByDefault(string query, bool isSplit)
+    [InlineData("SELECT carrier, count(*) FROM 'trips' GROUP BY carrier", "each part aggregates")]
+    [InlineData("SELECT carrier, median(delay) FROM 'trips' GROUP BY carrier", "keeps the rows of its keys")]
+    [InlineData("SELECT rank() OVER (PARTITION BY carrier ORDER BY id) FROM 'trips'", "keeps the rows of its keys")]
+    [InlineData("SELECT count(*) FROM 'airports.csv' LEFT JOIN 'trips' ON origin = iata", "cannot be divided")]
+    [InlineData("SELECT state, median(latitude) FROM 'airports.csv' GROUP BY state", "each part gives the values")]
+    public async Task Rows_OfParquetFiles_AreNotExchangedByDefault(string query, string how)
     {
         var frame = await _workers.AskAsync(new SqlQuestion(query, new byte[4], QueryFiles.Folder, int.MaxValue), request => request with { AnalyseFrom = 0 }, Token);
-        var split = SplitQuery.Create(QueryAnalysis.Read(frame.Content), int.MaxValue, silos: 2, exchangesAll: false, out var obstacle);
+        var split = SplitQuery.Create(QueryAnalysis.Read(frame.Content), new Sharing(Silos: 2, int.MaxValue, FewRows: 100_000, ExchangesAll: false), out var obstacle);
 
-        Assert.Equal((isSplit, isSplit), (split is not null, obstacle is null));
+        Assert.Contains(how, split?.How ?? obstacle, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -215,6 +218,23 @@ public sealed class QueryWorkersTests : IDisposable
         using var workers = new QueryWorkers(Options.Create(new ClusterSqlOptions { Worker = In("none.dll") }), TimeProvider.System);
 
         Assert.Contains("Cluster:Sql:Worker", (await AskAsync(workers, "SELECT 1")).Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public async Task Worker_IsThereBeforeTheFirstQuery_AndStays_OnlyWhenAskedFor(bool keepWorker, int expected)
+    {
+        var (options, time) = (Options.Create(new ClusterSqlOptions { Worker = QueryFiles.Worker, KeepWorker = keepWorker }), new FakeTimeProvider());
+        using var workers = new QueryWorkers(options, time);
+        using var first = new FirstWorker(workers, options, NullLogger<FirstWorker>.Instance);
+        await first.StartAsync(Token);
+        await first.ExecuteTask!;
+        Assert.Equal(expected, workers.Idle);
+
+        await Task.WhenAll(AskAsync(workers, "SELECT 1"), AskAsync(workers, "SELECT 2"));
+        time.Advance(TimeSpan.FromMinutes(3));
+        await SqlCluster.UntilAsync(() => workers.Idle == expected, Token);
     }
 
     private string In(string name) => Path.Combine(_folder.Path, name);

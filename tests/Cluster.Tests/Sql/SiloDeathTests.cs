@@ -26,8 +26,8 @@ public sealed class SiloDeathTests
     /// <summary>One silo dies while both read their parts; then, with others, one that keeps rows which the next step reads.</summary>
     [LongTheory]
     [InlineData(true, "SELECT count(*), sum(delay * (range % 7)) FROM 'flights-200k.parquet', range(350)", "SELECT count(*) * 350, sum(delay) * 1050 FROM 'flights-200k.parquet'")]
-    [InlineData(false, "SELECT sum(m), sum(n) FROM (SELECT distance, mad(delay) AS m, count(*) AS n FROM 'flights-200k.parquet', range(50) GROUP BY distance)",
-        "SELECT sum(m), sum(n) * 50 FROM (SELECT distance, mad(delay) AS m, count(*) AS n FROM 'flights-200k.parquet' GROUP BY distance)")]
+    [InlineData(false, "SELECT sum(m), sum(n) FROM (SELECT distance, mad(delay) AS m, count(*) AS n FROM 'flights.csv', range(2000) GROUP BY distance)",
+        "SELECT sum(m), sum(n) * 2000 FROM (SELECT distance, mad(delay) AS m, count(*) AS n FROM 'flights.csv' GROUP BY distance)")]
     public async Task SplitQuery_OfWhichASiloDies_GivesItsAnswer(bool isTheOneAsked, string text, string whole)
     {
         await using var cluster = new SplittingCluster { LosesASilo = true };

@@ -83,7 +83,7 @@ public sealed class SplittingCluster : SqlCluster
     private protected override void Configure(ClusterSqlOptions options)
     {
         // A few groups are merged by one silo, and many by both.
-        (options.SplitBytes, options.MergeBytes, options.Threads, options.MaxResultBytes) = (0, 128 << 10, 1, 8 << 20);
+        (options.SplitBytes, options.MergeBytes, options.Threads, options.MaxResultBytes) = (0, 32 << 10, 1, 8 << 20);
 
         // Parts need files of their own beside those that queries may read.
         options.Folders.Add(QueryFiles.Folder);

@@ -29,7 +29,7 @@ internal sealed class RowsFetcher(SqlPartHosts hosts)
         var folder = Directory.CreateDirectory(Path.Combine(workerFolder, WorkerRequest.StoredFolder)).FullName;
         var files = rows
             .SelectMany(part => part.Bytes.Count == 1 || bucket < 0 ? Enumerable.Range(0, part.Bytes.Count).Select(file => (Part: part, File: file)) : [(part, bucket)])
-            .Select((wanted, i) => (wanted.Part, wanted.File, Path: Path.Combine(folder, string.Create(CultureInfo.InvariantCulture, $"input-{i}.db"))))
+            .Select((wanted, i) => (wanted.Part, wanted.File, Path: Path.Combine(folder, string.Create(CultureInfo.InvariantCulture, $"input-{i}"))))
             .ToList();
         await Parallel.ForEachAsync(
             files,

@@ -103,7 +103,7 @@ internal sealed record JoinSide(PartitionedTable Table, IReadOnlyList<string> Co
     public JsonObject Rows(InputPart part, int buckets)
     {
         var rows = QueryTree.Select([.. Columns.Select(Tree.Column), Tree.Bucket([Key.DeepClone()], buckets)], Tree.Subquery(Table.Rows(part), Table.Alias, null));
-        rows["where_clause"] = Conditions.Count == 0 ? null : Tree.And(Conditions.Select(condition => condition.DeepClone()));
+        rows["where_clause"] = Tree.All([.. Conditions.Select(condition => condition.DeepClone())]);
         return rows;
     }
 }

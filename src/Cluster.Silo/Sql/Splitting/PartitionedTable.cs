@@ -170,7 +170,7 @@ internal sealed class PartitionedTable
             conditions.Add(Tree.Compare("COMPARE_LESSTHAN", Tree.Column(RowNumber), Tree.Constant(end)));
         }
 
-        rows["where_clause"] = conditions switch { [] => null, [var only] => only, _ => Tree.And(conditions) };
+        rows["where_clause"] = Tree.All(conditions);
         return rows;
     }
 }

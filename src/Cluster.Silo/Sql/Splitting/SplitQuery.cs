@@ -15,15 +15,16 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
     /// <summary>What replaces the last step when it would have much to do: another shared one, and a shorter last one.</summary>
     public Regrouping? Regroup { get; init; }
 
+    /// <summary>Tells whether another way suits the table better; null when there is none.</summary>
+    public GroupSample? Sample { get; init; }
+
     /// <summary>Splits a query if that certainly gives its answer.</summary>
     /// <param name="query">The query; its tree is changed.</param>
-    /// <param name="maxRows">How many rows the caller takes.</param>
-    /// <param name="silos">How many silos there are.</param>
-    /// <param name="exchangesAll">Whether rows of Parquet files may be exchanged, too. One silo reads them faster than they travel.</param>
+    /// <param name="sharing">How it is shared.</param>
     /// <param name="obstacle">Why the query stays whole, for people; null when it is split.</param>
-    /// <param name="within">Makes the text of the whole query from the last step's tree, when the query is only a part of it.</param>
-    public static SplitQuery? Create(QueryAnalysis query, int maxRows, int silos, bool exchangesAll, out string? obstacle, Func<JsonObject, JsonObject>? within = null)
+    public static SplitQuery? Create(QueryAnalysis query, Sharing sharing, out string? obstacle)
     {
+        var silos = sharing.Silos;
         var root = query.Query;
         if (root.Type() != "SELECT_NODE")
         {
@@ -38,7 +39,7 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
         }
 
         var table = PartitionedTable.Find(root, query.Functions);
-        var join = KeyedJoin.Find(query, silos, exchangesAll, isNeeded: table is null);
+        var join = KeyedJoin.Find(query, silos, sharing.ExchangesAll, isNeeded: table is null);
         if (table is null && join is null)
         {
             obstacle = "its largest table stands where it cannot be divided, such as in a subquery that aggregates";
@@ -52,30 +53,33 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
             return null;
         }
 
-        if (Steps.Of(query, maxRows, out obstacle) is not { } steps)
+        if (Steps.Of(query, sharing.MaxRows, out obstacle) is not { } steps)
         {
             return null;
         }
 
-        if (steps.GivesValues && !exchangesAll && table?.Files.IsText == false)
+        var isParquet = join is null && !table!.Files.IsText;
+        if (isParquet && steps.GivesValues)
         {
-            obstacle = "the values that it needs would travel for longer than one silo reads them";
-            return null;
+            var byKeys = KeyShares.Split(query, steps, table!.Name, sharing);
+            obstacle = byKeys is null ? "the values that it needs would travel for longer than one silo reads them" : null;
+            return byKeys;
         }
 
         // Rows are divided as the input is: a bucket has about as much as a part.
         var buckets = InputPart.Count(join?.Bytes ?? table!.Files.Bytes, silos);
-        var regroup = steps.Keys.Count == 0 ? null : Regrouping.Create(query, steps, maxRows, buckets, within);
-        var rows = new Rows(within is null ? steps : steps with { GivesResult = false }, regroup is null ? 1 : buckets);
+        var regroup = steps.Keys.Count == 0 ? null : Regrouping.Create(query, steps, buckets, sharing);
+        var rows = new Rows(sharing.Within is null ? steps : steps with { GivesResult = false }, regroup is null ? 1 : buckets);
         return new SplitQuery(
             join is null ? $"{table!.Name} was divided" : $"{join.Name} were divided by the key that joins them",
             join is null ? [rows.Of([.. parts.Select(part => (table!.Over(steps.Part, part), part.Slice?.ToText() ?? "", part.Describe(table.Files), -1))])]
                 : [join.Sides(silos, buckets), rows.Of([.. Enumerable.Range(0, buckets).Select(bucket => (join.Over(steps.Part), "", Share(bucket, buckets, "of the keys"), bucket))])],
-            QueryTree.ToStatement(within is null ? steps.Merge : within(steps.Merge)),
+            sharing.Statement(steps.Merge),
             [.. query.Columns.Select(column => column.Type)],
-            within is null ? steps.How : $"{steps.How}; one silo ran the rest of the query")
+            sharing.Describe(steps.How))
         {
             Regroup = regroup,
+            Sample = isParquet ? GroupSample.Of(query, steps, table!, sharing) : null,
         };
     }
 
@@ -94,6 +98,23 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
             Buckets,
             Steps.GivesResult);
     }
+}
+
+/// <summary>What a query is split for.</summary>
+/// <param name="Silos">How many silos there are.</param>
+/// <param name="MaxRows">How many rows the caller takes.</param>
+/// <param name="FewRows">How many groups one silo merges quickly.</param>
+/// <param name="ExchangesAll">Whether rows of Parquet files may be exchanged for a join, too. One silo reads them faster than they travel.</param>
+internal sealed record Sharing(int Silos, int MaxRows, long FewRows, bool ExchangesAll)
+{
+    /// <summary>Makes the whole query from the last step's tree, when the query that is split is only a part of it.</summary>
+    public Func<JsonObject, JsonObject>? Within { get; init; }
+
+    /// <summary>The text of the last step.</summary>
+    public string Statement(JsonObject merge) => QueryTree.ToStatement(Within is null ? merge : Within(merge));
+
+    /// <summary>How the work was shared, for people.</summary>
+    public string Describe(string how) => Within is null ? how : $"{how}; one silo ran the rest of the query";
 }
 
 /// <summary>A step that silos share.</summary>

@@ -34,6 +34,9 @@ internal sealed record Steps(JsonObject Part, IReadOnlyList<string> Columns, Jso
 
         return new WindowSteps(query) is { IsNeeded: true } windows ? windows.Split(out obstacle) : new RowSteps(query, maxRows).Split(out obstacle);
     }
+
+    /// <summary>The last step as two: one for each share of the <see cref="Keys"/>, and one that joins their results. Null when it cannot be.</summary>
+    public Steps? OfLastStep(QueryAnalysis query, int maxRows) => new RowSteps(query with { Query = Merge, Inputs = Columns }, maxRows, takesAny: true).Split(out _);
 }
 
 /// <summary>What takes the place of a query's last step when silos share that, too.</summary>
@@ -44,15 +47,14 @@ internal sealed record Regrouping(SplitStep Step, string Merge, string How)
 {
     /// <param name="query">The query.</param>
     /// <param name="steps">Its steps.</param>
-    /// <param name="maxRows">How many rows the caller takes.</param>
     /// <param name="buckets">Into how many buckets the rows are divided.</param>
-    /// <param name="within">See <see cref="SplitQuery.Create"/>.</param>
-    public static Regrouping? Create(QueryAnalysis query, Steps steps, int maxRows, int buckets, Func<JsonObject, JsonObject>? within) =>
-        new RowSteps(query with { Query = steps.Merge, Inputs = steps.Columns }, maxRows, takesAny: true).Split(out _) is not { } rows ? null : new Regrouping(
+    /// <param name="sharing">How the query is shared.</param>
+    public static Regrouping? Create(QueryAnalysis query, Steps steps, int buckets, Sharing sharing) =>
+        steps.OfLastStep(query, sharing.MaxRows) is not { } rows ? null : new Regrouping(
             new SplitStep(
                 [.. Enumerable.Range(0, buckets).Select(bucket => new QueryPart(QueryTree.ToStatement(rows.Part), rows.Columns, SplitQuery.Share(bucket, buckets, "of the groups")) { Bucket = bucket })],
                 Buckets: 1,
-                GivesResult: within is null),
-            QueryTree.ToStatement(within is null ? rows.Merge : within(rows.Merge)),
-            within is null ? steps.SharedHow : $"{steps.SharedHow}; one silo ran the rest of the query");
+                GivesResult: sharing.Within is null),
+            sharing.Statement(rows.Merge),
+            sharing.Describe(steps.SharedHow));
 }

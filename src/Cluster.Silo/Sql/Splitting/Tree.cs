@@ -48,6 +48,8 @@ internal static class Tree
 
     public static JsonObject Constant(long number) => Constant("BIGINT", number);
 
+    public static JsonObject Constant(ulong number) => Constant("UBIGINT", JsonValue.Create(number));
+
     /// <summary>The place of a column in a select list, for GROUP BY and ORDER BY.</summary>
     public static JsonObject Position(int index) => Constant("INTEGER", index + 1);
 
@@ -80,7 +82,13 @@ internal static class Tree
 
     public static JsonObject Compare(string type, JsonNode left, JsonNode right) => new() { ["class"] = "COMPARISON", ["type"] = type, ["left"] = left, ["right"] = right };
 
-    public static JsonObject And(IEnumerable<JsonNode> conditions) => new() { ["class"] = "CONJUNCTION", ["type"] = "CONJUNCTION_AND", ["children"] = new JsonArray([.. conditions]) };
+    /// <summary>The condition that all of these hold; null when there are none.</summary>
+    public static JsonNode? All(IReadOnlyList<JsonNode> conditions) => conditions switch
+    {
+        [] => null,
+        [var only] => only,
+        _ => new JsonObject { ["class"] = "CONJUNCTION", ["type"] = "CONJUNCTION_AND", ["children"] = new JsonArray([.. conditions]) },
+    };
 
     /// <summary>Whether a column is one of these texts, or none of them.</summary>
     public static JsonObject In(string column, IEnumerable<string> texts, bool isOne) =>

@@ -14,10 +14,7 @@ internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProv
     /// <summary>Orleans sends messages of up to 100 MB.</summary>
     private const int MostInOneMessage = 64 << 20;
 
-    /// <summary>About what a row takes on its way between silos.</summary>
-    private const int BytesOfARow = 160;
-
-    private static readonly TimeSpan Idle = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan LongestIdle = TimeSpan.FromMinutes(2);
 
     private readonly ClusterSqlOptions _options = options.Value;
     private readonly SemaphoreSlim _places = new(options.Value.Queries);
@@ -27,6 +24,18 @@ internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProv
 
     /// <summary>How many queries run now.</summary>
     public int Running => Volatile.Read(ref _running);
+
+    /// <summary>How many workers wait for a query.</summary>
+    public int Idle
+    {
+        get
+        {
+            lock (_idle)
+            {
+                return _idle.Count;
+            }
+        }
+    }
 
     /// <summary>Runs a query and gives its table or its error.</summary>
     /// <exception cref="OperationCanceledException">It was cancelled, or the silo stops; its worker has been ended.</exception>
@@ -107,7 +116,7 @@ internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProv
         MemoryBytes = _options.MemoryBytes,
         SpillBytes = _options.SpillBytes,
         CopyBytes = _options.CopyBytes,
-        FewRows = _options.MergeBytes / BytesOfARow,
+        FewRows = _options.FewRows,
         Threads = _options.Threads,
         Folders = [.. _options.Folders.Select(Path.GetFullPath)],
     };
@@ -150,10 +159,10 @@ internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProv
 
     private async Task EndWhenIdleAsync(QueryWorker worker, int queries)
     {
-        await Task.Delay(Idle, time).ConfigureAwait(false);
+        await Task.Delay(LongestIdle, time).ConfigureAwait(false);
         lock (_idle)
         {
-            if (worker.Queries == queries && _idle.Remove(worker))
+            if (worker.Queries == queries && !(_options.KeepWorker && _idle.Count == 1) && _idle.Remove(worker))
             {
                 worker.Dispose();
             }

@@ -10,14 +10,28 @@ internal readonly record struct WorkerFrame(WorkerFrameKind Kind, byte[] Content
 {
     private const int HeaderBytes = 5;
 
+    /// <summary>Up to this size the content is copied behind the header, so that the reader wakes up once.</summary>
+    private const int SmallBytes = 32 << 10;
+
     public async Task WriteAsync(Stream stream, CancellationToken cancellationToken)
     {
-        var header = new byte[HeaderBytes];
-        header[0] = (byte)Kind;
-        BinaryPrimitives.WriteInt32LittleEndian(header.AsSpan(1), Content.Length);
-        await stream.WriteAsync(header, cancellationToken).ConfigureAwait(false);
-        await stream.WriteAsync(Content, cancellationToken).ConfigureAwait(false);
+        foreach (var piece in Pieces())
+        {
+            await stream.WriteAsync(piece, cancellationToken).ConfigureAwait(false);
+        }
+
         await stream.FlushAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>The worker blocks on its streams: it then needs no thread pool.</summary>
+    public void Write(Stream stream)
+    {
+        foreach (var piece in Pieces())
+        {
+            stream.Write(piece);
+        }
+
+        stream.Flush();
     }
 
     /// <summary>Reads the next frame.</summary>
@@ -26,9 +40,29 @@ internal readonly record struct WorkerFrame(WorkerFrameKind Kind, byte[] Content
     {
         var header = new byte[HeaderBytes];
         await stream.ReadExactlyAsync(header, cancellationToken).ConfigureAwait(false);
-        var content = new byte[BinaryPrimitives.ReadInt32LittleEndian(header.AsSpan(1))];
-        await stream.ReadExactlyAsync(content, cancellationToken).ConfigureAwait(false);
-        return new WorkerFrame((WorkerFrameKind)header[0], content);
+        var frame = Announced(header);
+        await stream.ReadExactlyAsync(frame.Content, cancellationToken).ConfigureAwait(false);
+        return frame;
+    }
+
+    /// <inheritdoc cref="ReadAsync"/>
+    public static WorkerFrame Read(Stream stream)
+    {
+        var header = new byte[HeaderBytes];
+        stream.ReadExactly(header);
+        var frame = Announced(header);
+        stream.ReadExactly(frame.Content);
+        return frame;
+    }
+
+    private static WorkerFrame Announced(byte[] header) => new((WorkerFrameKind)header[0], new byte[BinaryPrimitives.ReadInt32LittleEndian(header.AsSpan(1))]);
+
+    private byte[][] Pieces()
+    {
+        var header = new byte[HeaderBytes];
+        header[0] = (byte)Kind;
+        BinaryPrimitives.WriteInt32LittleEndian(header.AsSpan(1), Content.Length);
+        return Content.Length <= SmallBytes ? [[.. header, .. Content]] : [header, Content];
     }
 }
 

@@ -165,7 +165,7 @@ internal sealed record WorkerRequest
 
 /// <summary>Rows that a worker has stored, in a file that another one reads.</summary>
 /// <param name="Table">The table to which they belong. All files of a table have the same columns.</param>
-/// <param name="Path">A database of DuckDB.</param>
+/// <param name="Path">A Parquet file or a database of DuckDB.</param>
 internal sealed record RowsFile(string Table, string Path);
 
 /// <summary>The rows of a view in a file of JSON lines, with their columns as <c>read_json</c> takes them.</summary>

@@ -86,6 +86,38 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     }
 
     [Theory]
+    [InlineData("SELECT carrier, count(*) FROM 'trips' GROUP BY carrier", "these results are merged")]
+    [InlineData("SELECT id, count(*), sum(big) FROM 'trips' GROUP BY id ORDER BY id DESC LIMIT 9", "divided by key")]
+    [InlineData("SELECT count(*), max(n) FROM (SELECT id, is_late, count(*) AS n FROM 'trips' GROUP BY ALL)", "divided by key")]
+    [InlineData("SELECT carrier, median(delay) FROM 'trips' GROUP BY carrier", "divided by key")]
+    [InlineData("SELECT if(id % 2 = 0, 0.0, -1e-300 * 1e-300) = 0, median(id) FROM 'trips' GROUP BY if(id % 2 = 0, 0.0, -1e-300 * 1e-300)", "divided by key")]
+    [InlineData("SELECT id, lag(id) OVER (PARTITION BY price ORDER BY id) FROM 'trips'", "divided by key")]
+    [InlineData("SELECT id, state, sum(big) FROM 'trips' JOIN 'airports.csv' ON origin = iata GROUP BY ALL", "the silos share the groups")]
+    [InlineData("SELECT distance, median(delay), sum(delay) FROM 'flights.csv', range(9) GROUP BY distance", "the silos share the groups")]
+    [InlineData("SELECT distance, rank() OVER (PARTITION BY distance ORDER BY delay), [delay] FROM 'flights.csv'", "the silos share the partitions")]
+    public async Task Groups_AreShared_InTheWayThatSuitsTheirNumberAndTheFiles(string query, string how) =>
+        Assert.Contains(how, (await _both.CompareAsync(query)).Reason, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("[170141183460469231731687303715884105727, -170141183460469231731687303715884105727, 9223372036854775807, 9223372036854775808, -9223372036854775809, 0, NULL]::HUGEINT[]")]
+    [InlineData("['0', '-0', 'nan', 'inf', '-inf', '4.9e-324', NULL]::DOUBLE[]")]
+    [InlineData("['0', '-0', 'nan', '1.1']::FLOAT[]")]
+    [InlineData("[18446744073709551615, 0]::UBIGINT[]")]
+    [InlineData("['infinity', '-infinity', '0001-01-01 00:00:00.000001', NULL]::TIMESTAMP[]")]
+    [InlineData("['infinity', '5877641-06-25']::DATE[]")]
+    [InlineData("['24:00:00', '00:00:00.000001']::TIME[]")]
+    [InlineData("['-9999999999999999999999999999.9999999999', '0']::DECIMAL(38, 10)[]")]
+    [InlineData("['', 'a' || chr(0) || 'b', 'é', NULL]")]
+    [InlineData("[INTERVAL 1 MICROSECOND, INTERVAL '-1 month']")]
+    public async Task Values_ThatTravelBetweenSilos_StayTheSame(string values)
+    {
+        var plan = await _both.CompareAsync($"SELECT id, value::VARCHAR FROM (SELECT id, ({values})[1 + id % 7] AS value FROM 'trips' WHERE id % 10 = 0 ORDER BY id)");
+
+        Assert.Contains("one silo ran the rest of the query", plan.Reason, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("SELECT median(id) FROM 'trips', (SELECT sum(latitude) AS total FROM 'airports.csv') GROUP BY total", "would travel for longer")]
     [InlineData("SELECT count(*) FROM range(5)", "none of its tables")]
     [InlineData("FROM 'trips' LIMIT 3", "first rows")]
     [InlineData("SELECT median(price) FROM 'trips'", "median cannot be merged")]

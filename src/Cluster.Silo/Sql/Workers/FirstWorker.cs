@@ -1,0 +1,24 @@
+using Cluster.Sql;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Cluster.Silo.Sql.Workers;
+
+/// <summary>Starts a query worker with the silo, where <see cref="ClusterSqlOptions.KeepWorker"/> asks for it. A small query compiles the worker's code.</summary>
+internal sealed partial class FirstWorker(QueryWorkers workers, IOptions<ClusterSqlOptions> options, ILogger<FirstWorker> logger) : BackgroundService
+{
+    private const string Query = "SELECT range::VARCHAR AS name, count(*), sum(range), avg(range) FROM range(2) GROUP BY name ORDER BY name";
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        var question = new SqlQuestion(Query, SqlQuery.FromText(Query).ParameterBytes(), AppContext.BaseDirectory, int.MaxValue);
+        if (options.Value.KeepWorker && await workers.RunAsync(question, stoppingToken).ConfigureAwait(false) is { Error: { } error })
+        {
+            LogNotStarted(logger, error);
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "The query worker that Cluster:Sql:KeepWorker asks for did not answer: {Reason}")]
+    private static partial void LogNotStarted(ILogger logger, string reason);
+}
