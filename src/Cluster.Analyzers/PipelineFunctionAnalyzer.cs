@@ -16,7 +16,7 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
     /// <summary>The rule's identity, for settings of its severity.</summary>
     public const string Id = "CLUSTER001";
 
-    private static readonly string[] Datasets = ["Cluster.Data.Dataset`1", "Cluster.Data.GroupedDataset`2"];
+    private static readonly string[] Datasets = ["Cluster.Data.Dataset`1", "Cluster.Data.GroupedDataset`2", "Cluster.Data.DatasetExtensions"];
 
     private static readonly DiagnosticDescriptor Rule = new(
         Id,

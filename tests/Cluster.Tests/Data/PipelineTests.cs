@@ -49,6 +49,30 @@ public sealed class PipelineTests(DataCluster cluster) : IDisposable
     }
 
     [Fact]
+    public async Task Function_OverBytes_YieldsWhatOneOverStringsYields()
+    {
+        var path = Path.Combine(_folder, "words.txt");
+        await File.WriteAllBytesAsync(path, [.. "a bb ccc dddd eeeee ffffff ggggggg hhhhhhhh iiiiiiiii\r\né 日本語 a\0 a\n\nx"u8, 0xFF, .. " x"u8, 0xC3, .. "\nbb"u8], Ended);
+        var (lines, separator) = (cluster.Data.ReadText(path), (byte)' ');
+        var expected = File.ReadLines(path).SelectMany(line => line.Split(' ')).ToList();
+
+        Assert.Equal(expected, await Words(lines).ToListAsync(Ended));
+        Assert.Equal(expected.CountBy(word => word).ToDictionary(word => word.Key, word => (long)word.Value), (await Words(lines).CountByKey().ToListAsync(Ended)).ToDictionary());
+        Assert.Equal(expected, await Words(lines.Select(line => line.Length == 0 ? null! : line)).ToListAsync(Ended));
+
+        // A character that is cut is the same key, whichever character it was.
+        Assert.Equal(["", "a", "b", "c", "d", "e", "f", "g", "h", "i", "x", "\uFFFD"], await Words(lines).SelectMany((word, first) => first.Add(word[..Math.Min(1, word.Length)])).Distinct().ToListAsync(Ended));
+
+        Dataset<string> Words(Dataset<string> texts) => texts.SelectMany((line, words) =>
+        {
+            foreach (var word in line.Split(separator))
+            {
+                words.Add(line[word]);
+            }
+        });
+    }
+
+    [Fact]
     public async Task Operators_OverRecords_YieldWhatLinqYields()
     {
         var (path, sales) = await WriteSalesAsync();

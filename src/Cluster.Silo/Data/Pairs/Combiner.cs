@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Cluster.Data;
 using Cluster.Silo.Data.Words;
 
@@ -9,6 +10,8 @@ namespace Cluster.Silo.Data.Pairs;
 /// </summary>
 internal sealed class Combiner : MapOutput
 {
+    private const int WaitingBytes = 4096;
+
     private readonly KeyTable _table;
     private readonly Reducer? _reducer;
     private readonly Action<KeyTable> _flush;
@@ -16,7 +19,7 @@ internal sealed class Combiner : MapOutput
 
     // Pairs are folded some at a time, so that the processor fetches their slots at once.
     private readonly Waiting[] _waiting = new Waiting[TableSink.BatchSize];
-    private readonly byte[] _keys = new byte[4096];
+    private readonly byte[] _keys = new byte[WaitingBytes + sizeof(ulong)];
     private int _count;
     private int _used;
 
@@ -43,10 +46,10 @@ internal sealed class Combiner : MapOutput
     public override void Emit(ReadOnlySpan<byte> key, long value)
     {
         KeyTooLongException.ThrowIfLong(key);
-        if (_used + key.Length > _keys.Length)
+        if (_used + key.Length > WaitingBytes)
         {
             FoldWaiting();
-            if (key.Length > _keys.Length)
+            if (key.Length > WaitingBytes)
             {
                 Fold(_table, Key.Of(key), value, _reducer);
                 FlushWhenFull();
@@ -56,7 +59,16 @@ internal sealed class Combiner : MapOutput
 
         var found = Key.Of(key);
         _table.Prefetch(found.Hash);
-        key.CopyTo(_keys.AsSpan(_used));
+        if (key.Length <= sizeof(ulong))
+        {
+            // The prefix is the key, and one store is faster than a copy of unknown length.
+            BinaryPrimitives.WriteUInt64LittleEndian(_keys.AsSpan(_used), found.Prefix);
+        }
+        else
+        {
+            key.CopyTo(_keys.AsSpan(_used));
+        }
+
         _waiting[_count++] = new Waiting(found.Prefix, found.Hash, _used, key.Length, value);
         _used += key.Length;
         if (_count == _waiting.Length)

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Cluster.Data;
 
 namespace Cluster.Silo.Data.Pairs;
 
@@ -38,7 +39,7 @@ internal readonly ref struct Key
 
     public uint Hash { get; }
 
-    public static Key Of(ReadOnlySpan<byte> bytes) => new(bytes, LoadPrefix(bytes));
+    public static Key Of(ReadOnlySpan<byte> bytes) => new(bytes, ShortBytes.Load(bytes));
 
     /// <summary>The key at a place within a text. Faster than <see cref="Of"/>: the prefix is one load when the text goes on for eight bytes.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -47,7 +48,7 @@ internal readonly ref struct Key
         var bytes = text.Slice(start, length);
         if (text.Length - start < sizeof(ulong))
         {
-            return new Key(bytes, LoadPrefix(bytes));
+            return new Key(bytes, ShortBytes.Load(bytes));
         }
 
         var prefix = Load(ref MemoryMarshal.GetReference(bytes));
@@ -64,22 +65,6 @@ internal readonly ref struct Key
 
     /// <summary>The reduce partition of a hash. It rests on the high bits, while a table's slot rests on the low ones.</summary>
     public static int PartitionOf(uint hash, int partitions) => (int)(((ulong)hash * (uint)partitions) >> 32);
-
-    private static ulong LoadPrefix(ReadOnlySpan<byte> bytes)
-    {
-        if (bytes.Length >= sizeof(ulong))
-        {
-            return BinaryPrimitives.ReadUInt64LittleEndian(bytes);
-        }
-
-        ulong prefix = 0;
-        for (var i = bytes.Length - 1; i >= 0; i--)
-        {
-            prefix = (prefix << 8) | bytes[i];
-        }
-
-        return prefix;
-    }
 
     private static uint HashLong(ReadOnlySpan<byte> bytes)
     {

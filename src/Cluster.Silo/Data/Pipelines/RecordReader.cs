@@ -1,6 +1,6 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Cluster.Data;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Data.Input;
 
@@ -42,11 +42,13 @@ internal abstract class RecordReader
 /// <summary>Lines as text.</summary>
 internal sealed class TextReader(Receiver<string> next) : RecordReader
 {
+    private readonly TextOutput _output = new(next);
+
     public override void Read(ReadOnlySpan<byte> lines)
     {
         while (!lines.IsEmpty)
         {
-            next.Take(Encoding.UTF8.GetString(NextLine(ref lines)));
+            _output.Add(NextLine(ref lines));
         }
     }
 

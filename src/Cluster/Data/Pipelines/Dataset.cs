@@ -143,6 +143,17 @@ public sealed class Dataset<T>
 /// <summary>Operators of datasets of one kind.</summary>
 public static class DatasetExtensions
 {
+    /// <summary>
+    /// All texts that a function adds for each text, which it reads as valid UTF-8; null reads as empty. Between <see cref="ClusterData.ReadText"/> and <see cref="Dataset{T}.CountByKey"/> or
+    /// <see cref="Dataset{T}.Distinct"/> no string is made.
+    /// </summary>
+    public static Dataset<string> SelectMany(this Dataset<string> texts, Utf8Selector selector)
+    {
+        ArgumentNullException.ThrowIfNull(texts);
+        ArgumentNullException.ThrowIfNull(selector);
+        return new(texts.Data, new SelectUtf8Node(new NodeParts([texts.Node], [selector])));
+    }
+
     /// <summary>Runs the pipeline and yields the most frequent keys, the most frequent first; those that occur as often in the order of the keys.</summary>
     /// <inheritdoc cref="Dataset{T}.ToListAsync" path="/exception"/>
     public static Task<IReadOnlyList<KeyValuePair<TKey, long>>> TopAsync<TKey>(

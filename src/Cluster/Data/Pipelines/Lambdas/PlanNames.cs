@@ -13,6 +13,7 @@ internal sealed record PlanNames(IReadOnlyDictionary<string, Type> Operators, IR
         ["csv"] = typeof(CsvNode<>),
         ["select"] = typeof(SelectNode<,>),
         ["selectMany"] = typeof(SelectManyNode<,>),
+        ["selectUtf8"] = typeof(SelectUtf8Node),
         ["where"] = typeof(WhereNode<>),
         ["concat"] = typeof(ConcatNode<>),
         ["take"] = typeof(CarryNode<>),
@@ -33,7 +34,7 @@ internal sealed record PlanNames(IReadOnlyDictionary<string, Type> Operators, IR
         typeof(IReadOnlyCollection<>), typeof(IReadOnlyList<>), typeof(ICollection<>), typeof(IList<>), typeof(ISet<>), typeof(IReadOnlySet<>), typeof(IDictionary<,>),
         typeof(IReadOnlyDictionary<,>), typeof(ValueTuple<>), typeof(ValueTuple<,>), typeof(ValueTuple<,,>), typeof(ValueTuple<,,,>), typeof(ValueTuple<,,,,>),
         typeof(ValueTuple<,,,,,>), typeof(ValueTuple<,,,,,,>), typeof(ValueTuple<,,,,,,,>), typeof(Tuple<>), typeof(Tuple<,>), typeof(Tuple<,,>), typeof(Tuple<,,,>),
-        typeof(Tuple<,,,,>), typeof(Tuple<,,,,,>), typeof(Tuple<,,,,,,>), typeof(Func<,>), typeof(Func<,,>), typeof(Group<,>),
+        typeof(Tuple<,,,,>), typeof(Tuple<,,,,,>), typeof(Tuple<,,,,,,>), typeof(Func<,>), typeof(Func<,,>), typeof(Group<,>), typeof(Utf8Selector),
     }.ToDictionary(type => type.FullName!, StringComparer.Ordinal);
 
     /// <summary>What the pipelines of datasets are made of.</summary>

@@ -35,7 +35,7 @@ internal sealed class CountNode<T>(NodeParts parts) : GatheringNode<long>(parts)
 /// <summary><see cref="Dataset{T}.CountByKey"/>: each different item with how often it occurs.</summary>
 internal sealed class CountByKeyNode<T>(NodeParts parts) : GatheringNode<KeyValuePair<T, long>>(parts)
 {
-    public override void Feed(Flow flow, MapOutput output) => flow.Connect(Input<T>(), new Keying<T>(flow, output));
+    public override void Feed(Flow flow, MapOutput output) => flow.Connect(Input<T>(), Keying.For<T>(flow, output));
 
     public override Draining Drain(Flow flow, Receiver<KeyValuePair<T, long>> next) => new Counted(flow, next);
 
@@ -58,7 +58,7 @@ internal sealed class CountByKeyNode<T>(NodeParts parts) : GatheringNode<KeyValu
 /// <summary><see cref="Dataset{T}.Distinct"/>.</summary>
 internal sealed class DistinctNode<T>(NodeParts parts) : GatheringNode<T>(parts)
 {
-    public override void Feed(Flow flow, MapOutput output) => flow.Connect(Input<T>(), new Keying<T>(flow, output));
+    public override void Feed(Flow flow, MapOutput output) => flow.Connect(Input<T>(), Keying.For<T>(flow, output));
 
     public override Draining Drain(Flow flow, Receiver<T> next) => new Single(flow, next);
 
@@ -79,14 +79,25 @@ internal sealed class DistinctNode<T>(NodeParts parts) : GatheringNode<T>(parts)
 }
 
 /// <summary>Makes each item a key.</summary>
-internal sealed class Keying<T>(Flow flow, MapOutput output) : Feeding<T>(output)
+internal static class Keying
 {
-    private readonly Codec<T> _keys = flow.Keys.GetWhole<T>();
+    public static Receiver<T> For<T>(Flow flow, MapOutput output) => typeof(T) == typeof(string) ? (Receiver<T>)(object)new OfText(flow, output) : new OfItems<T>(flow, output);
 
-    public override void Take(T item)
+    private class OfItems<T>(Flow flow, MapOutput output) : Feeding<T>(output)
     {
-        Key.Length = 0;
-        _keys.Write(Key, item);
-        Emit();
+        private readonly Codec<T> _keys = flow.Keys.GetWhole<T>();
+
+        public sealed override void Take(T item)
+        {
+            Key.Length = 0;
+            _keys.Write(Key, item);
+            Emit();
+        }
+    }
+
+    /// <summary>A text that is a whole key is its UTF-8.</summary>
+    private sealed class OfText(Flow flow, MapOutput output) : OfItems<string>(flow, output), IUtf8Receiver
+    {
+        public void Take(ReadOnlySpan<byte> text) => Output.Emit(text, 1);
     }
 }

@@ -58,6 +58,8 @@ internal abstract class Feeding<T>(MapOutput output) : Receiver<T>
 {
     protected RowWriter Key { get; } = new();
 
+    protected MapOutput Output => output;
+
     public override void Complete()
     {
     }

@@ -45,6 +45,29 @@ internal sealed class SelectManyNode<TSource, T>(NodeParts parts) : Node<T>(part
     }
 }
 
+/// <summary><see cref="DatasetExtensions.SelectMany"/>.</summary>
+internal sealed class SelectUtf8Node(NodeParts parts) : Node<string>(parts)
+{
+    public override void Connect(Flow flow, Receiver<string> next) => flow.Connect(Input<string>(), new Selecting((Utf8Selector)Parts.Functions[0], next));
+
+    private sealed class Selecting(Utf8Selector selector, Receiver<string> next) : Receiver<string>, IUtf8Receiver
+    {
+        private readonly TextOutput _output = new(next);
+        private readonly RowWriter _text = new();
+
+        public void Take(ReadOnlySpan<byte> text) => selector(text, _output);
+
+        public override void Take(string item)
+        {
+            _text.Length = 0;
+            _text.WriteText(item ?? "");
+            Take(_text.Written);
+        }
+
+        public override void Complete() => next.Complete();
+    }
+}
+
 /// <summary><see cref="Dataset{T}.Where"/>.</summary>
 internal sealed class WhereNode<T>(NodeParts parts) : Node<T>(parts)
 {
