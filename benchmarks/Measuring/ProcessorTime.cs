@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 
 namespace Cluster.Benchmarks.Measuring;
 
@@ -8,11 +9,6 @@ namespace Cluster.Benchmarks.Measuring;
 internal static class ProcessorTime
 {
     private const int Parent = 1;
-    private const int User = 11;
-    private const int Kernel = 12;
-
-    /// <summary>What <c>/proc</c> counts in, on all Linux that .NET runs on.</summary>
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(10);
 
     /// <summary>The sum so far; null where there is no <c>/proc</c>.</summary>
     public static TimeSpan? OfFamily()
@@ -22,21 +18,17 @@ internal static class ProcessorTime
             return null;
         }
 
-        var processes = Directory.EnumerateDirectories("/proc").Select(Read).OfType<(int Id, int Parent, long Ticks)>().ToLookup(process => process.Parent);
-        var (family, ticks) = (new Stack<int>([Environment.ProcessId]), Read($"/proc/{Environment.ProcessId}")!.Value.Ticks);
-        while (family.TryPop(out var parent))
-        {
-            foreach (var child in processes[parent])
-            {
-                ticks += child.Ticks;
-                family.Push(child.Id);
-            }
-        }
+        var children = Directory.EnumerateDirectories("/proc").Select(Read).OfType<(int Id, int Parent)>().ToLookup(process => process.Parent, process => process.Id);
+        return Sum(Environment.ProcessId);
 
-        return ticks * Tick;
+        TimeSpan Sum(int process) => children[process].Aggregate(Of(process), (sum, child) => sum + Sum(child));
     }
 
-    private static (int Id, int Parent, long Ticks)? Read(string folder)
+    /// <summary>The time of one process, to the nanosecond; zero when it has ended. <c>/proc</c> counts in hundredths of a second, which is as long as a small query takes.</summary>
+    private static TimeSpan Of(int process) =>
+        FindClock(process, out var clock) == 0 && ReadClock(clock, out var time) == 0 ? TimeSpan.FromSeconds(time.Seconds) + TimeSpan.FromTicks(time.Nanoseconds / TimeSpan.NanosecondsPerTick) : TimeSpan.Zero;
+
+    private static (int Id, int Parent)? Read(string folder)
     {
         if (!int.TryParse(Path.GetFileName(folder), out var id))
         {
@@ -48,7 +40,7 @@ internal static class ProcessorTime
             // What stands behind the program's name, which is in parentheses and may have any characters.
             var line = File.ReadAllText(Path.Combine(folder, "stat"));
             var fields = line[(line.LastIndexOf(')') + 2)..].Split(' ');
-            return (id, int.Parse(fields[Parent], CultureInfo.InvariantCulture), long.Parse(fields[User], CultureInfo.InvariantCulture) + long.Parse(fields[Kernel], CultureInfo.InvariantCulture));
+            return (id, int.Parse(fields[Parent], CultureInfo.InvariantCulture));
         }
         catch (IOException)
         {
@@ -56,4 +48,15 @@ internal static class ProcessorTime
             return null;
         }
     }
+
+    [DllImport("libc", EntryPoint = "clock_getcpuclockid")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int FindClock(int process, out int clock);
+
+    [DllImport("libc", EntryPoint = "clock_gettime")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int ReadClock(int clock, out ClockTime time);
+
+    [StructLayout(LayoutKind.Sequential)]
+    private readonly record struct ClockTime(nint Seconds, nint Nanoseconds);
 }

@@ -18,12 +18,12 @@ internal static class Report
             table.AddRow(
                 Markup.Escape(measurement.Name),
                 Number("F3", measurement.Runs[0].Seconds),
-                Number("F3", measurement.Median),
+                Number("F4", measurement.Median),
                 Number("F3", measurement.Best),
                 Number("F3", measurement.Worst),
                 Number("F0", bytes / 1e6 / measurement.Median),
                 Number("F2", measurement.Median / measurements[0].Median),
-                Number("F2", measurement.Processor),
+                Number("F3", measurement.Processor),
                 Number("F0", measurement.Runs.Max(run => run.Bytes) / 1e6));
         }
 

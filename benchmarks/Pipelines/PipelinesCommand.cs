@@ -39,7 +39,8 @@ internal static class PipelinesCommand
                 [
                     TopWordsContender.Job(data, input),
                     TopWordsContender.Pipeline("Pipeline, recognised", WordPipelines.Recognised(data, input)),
-                    TopWordsContender.Pipeline("Pipeline, a function for each line", WordPipelines.Called(data, input)),
+                    TopWordsContender.Pipeline("Pipeline, a function over bytes", WordPipelines.CalledWithBytes(data, input)),
+                    TopWordsContender.Pipeline("Pipeline, a function over strings", WordPipelines.Called(data, input)),
                     .. alone ? [] : new[] { TopWordsContender.Linq(input), TopWordsContender.DuckDb(input) },
                 ],
                 runs,

@@ -1,7 +1,9 @@
 using System.CommandLine;
+using System.Diagnostics;
 using System.Globalization;
 using Cluster.Benchmarks.Measuring;
 using Cluster.Programs.Nodes;
+using Cluster.Sql;
 using DuckDB.NET.Data;
 
 namespace Cluster.Benchmarks.Sql;
@@ -9,6 +11,11 @@ namespace Cluster.Benchmarks.Sql;
 /// <summary>Queries over files of growing length: one silo, several that share the work, and DuckDB.NET in this process.</summary>
 internal static class SqlBenchmarkCommand
 {
+    private const int SmallRows = 15_000;
+
+    /// <summary>Silos that have just started still compile.</summary>
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
+
     /// <summary>Each with a place for the table. They give whole numbers only, which are the same in whatever order they are added.</summary>
     private static readonly (string Name, string Query)[] Queries =
     [
@@ -26,13 +33,14 @@ internal static class SqlBenchmarkCommand
         var silos = new Option<int>("--silos") { Description = "Silo processes.", DefaultValueFactory = _ => 2 };
         var formats = new Option<string[]>("--formats") { Description = "parquet, csv or both.", DefaultValueFactory = _ => ["parquet", "csv"], AllowMultipleArgumentsPerToken = true };
         var only = new Option<string>("--only") { Description = "Only the queries with this in their names, such as join.", DefaultValueFactory = _ => "" };
-        var command = new Command("sql", "Queries over Parquet and CSV files: silo processes beside DuckDB.NET in this process.") { rows, runs, silos, formats, only };
+        var warmUp = new Option<double>("--warm-up") { Description = "Seconds of small queries after the first answer, in which the silos' code is optimised.", DefaultValueFactory = _ => 30 };
+        var command = new Command("sql", "Queries over Parquet and CSV files: silo processes beside DuckDB.NET in this process.") { rows, runs, silos, formats, only, warmUp };
         command.SetAction((arguments, cancellationToken) =>
-            RunAsync(arguments.GetValue(rows)!, arguments.GetValue(runs), arguments.GetValue(silos), arguments.GetValue(formats)!, arguments.GetValue(only)!, cancellationToken));
+            RunAsync(arguments.GetValue(rows)!, arguments.GetValue(runs), arguments.GetValue(silos), arguments.GetValue(formats)!, arguments.GetValue(only)!, TimeSpan.FromSeconds(arguments.GetValue(warmUp)), cancellationToken));
         return command;
     }
 
-    private static async Task RunAsync(double[] sizes, int runs, int siloCount, string[] formats, string only, CancellationToken cancellationToken)
+    private static async Task RunAsync(double[] sizes, int runs, int siloCount, string[] formats, string only, TimeSpan warmUp, CancellationToken cancellationToken)
     {
         var folder = Directory.CreateTempSubdirectory("cluster-benchmark-");
         try
@@ -41,6 +49,15 @@ internal static class SqlBenchmarkCommand
             await using var whole = await SiloProcesses.StartAsync(NodeAssembly.Path, siloCount, cancellationToken);
             await using var sharing = await SiloProcesses.StartAsync(NodeAssembly.Path, siloCount, cancellationToken, new Dictionary<string, string> { ["Cluster__Sql__SplitBytes"] = "0" });
             var (one, all) = (await whole.ConnectAsync(cancellationToken), await sharing.ConnectAsync(cancellationToken));
+            await WriteAsync(folder.FullName, SmallRows, ["parquet"], cancellationToken);
+            var small = Queries.Select(query => Text(query.Query, folder.FullName, "parquet")).ToList();
+            await Task.Delay(Settling, cancellationToken);
+            await FirstAnswersAsync(one, small[0], cancellationToken);
+            for (var (began, next) = (Stopwatch.GetTimestamp(), 0); Stopwatch.GetElapsedTime(began) < warmUp; next++)
+            {
+                await Task.WhenAll(new[] { one, all }.Select(cluster => cluster.Sql.QueryAsync(SqlQuery.FromText(small[next % small.Count]), cancellationToken)));
+            }
+
             foreach (var millions in sizes)
             {
                 await WriteAsync(folder.FullName, (long)(millions * 1e6), formats, cancellationToken);
@@ -49,7 +66,7 @@ internal static class SqlBenchmarkCommand
                     var file = Path.Combine(folder.FullName, $"sales.{format}");
                     foreach (var (name, query) in Queries.Where(query => query.Name.Contains(only, StringComparison.Ordinal)))
                     {
-                        var text = string.Format(CultureInfo.InvariantCulture, query, $"'{file}'", $"'{Path.Combine(folder.FullName, "products.parquet")}'");
+                        var text = Text(query, folder.FullName, format);
                         var shared = new ClusterSqlContender(all, text, $"Cluster, shared by {siloCount} silos");
                         using var peer = new DuckDbSqlContender(text);
                         var measurements = await Comparison.RunAsync([peer, new ClusterSqlContender(one, text, "Cluster, one silo"), shared], runs, (_, _, _) => { }, cancellationToken);
@@ -63,6 +80,21 @@ internal static class SqlBenchmarkCommand
         finally
         {
             folder.Delete(recursive: true);
+        }
+    }
+
+    private static string Text(string query, string folder, string format) =>
+        string.Format(CultureInfo.InvariantCulture, query, $"'{Path.Combine(folder, $"sales.{format}")}'", $"'{Path.Combine(folder, "products.parquet")}'");
+
+    /// <summary>A process has one first query, so each of these is a single run.</summary>
+    private static async Task FirstAnswersAsync(ClusterClient cluster, string query, CancellationToken cancellationToken)
+    {
+        using var peer = new DuckDbSqlContender(query);
+        foreach (var contender in new IContender[] { peer, new ClusterSqlContender(cluster, query, "Cluster") })
+        {
+            var began = Stopwatch.GetTimestamp();
+            await contender.RunAsync(cancellationToken);
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"First answer of {contender.Name}: {Stopwatch.GetElapsedTime(began).TotalSeconds:F3} s"));
         }
     }
 

@@ -14,6 +14,8 @@ internal sealed class OrleansSilos : IAsyncDisposable
     private readonly List<ServerProcess> _silos = [];
     private IHost? _client;
 
+    public IEnumerable<int> ProcessIds => _silos.Select(silo => silo.Id);
+
     public static async Task<OrleansSilos> StartAsync(string storage, string connection, CancellationToken cancellationToken)
     {
         var silos = new OrleansSilos();
