@@ -60,6 +60,16 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
     /// <summary>Whether the link is open, and the other end has not been silent for as long as a question waited.</summary>
     public bool IsUsable => IsOpen && Volatile.Read(ref _heardAt) > Volatile.Read(ref _unansweredAt);
 
+    /// <summary>Whether a question waits for its answer.</summary>
+    public bool HasQuestions
+    {
+        get
+        {
+            lock (_gate)
+                return _questions.Count > 0;
+        }
+    }
+
     /// <summary>Where <see cref="Receive(int)"/> expects the next bytes.</summary>
     public Span<byte> Room
     {

@@ -98,7 +98,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         var time = new FakeTimeProvider();
         var (table, timeout) = (new OpTable(time), TimeSpan.FromSeconds(40));
         var op = new RegisterOp { Id = new RegisterOpId(Guid.NewGuid(), 1), Name = "remembered", Kind = RegisterOpKind.Write, Timeout = timeout };
-        table.Add([op], [Task.FromResult(Written)]);
+        table.Add([op], [Task.FromResult(Written)], _ => true);
 
         void Pass(TimeSpan duration)
         {

@@ -10,6 +10,9 @@ internal sealed class RegisterMapStorage(IServiceProvider services)
     private const string StateName = "registers";
     private static readonly GrainId Key = GrainId.Create("cluster-registers", "configurations");
 
+    /// <summary>The record is read every second, and seldom changes.</summary>
+    private volatile Parsed? _last;
+
     // Asked for when it is first used: a silo without grain storage is to be refused by whoever checks for that.
     private JsonRow<StoredRegisterMap> Row => new(services.GetRequiredKeyedService<IGrainStorage>("Default"), StateName, Key);
 
@@ -17,10 +20,12 @@ internal sealed class RegisterMapStorage(IServiceProvider services)
     public async Task<(RegisterMap? Map, string? ETag)> ReadAsync()
     {
         var (json, eTag) = await Row.ReadAsync();
-        return (json is null ? null : RegisterMap.Parse(json), eTag);
+        return (json is null ? null : (_last is { } last && last.Json == json ? last : _last = new Parsed(json, RegisterMap.Parse(json))).Map, eTag);
     }
 
     /// <summary>Replaces the record that was read, and gives the new ETag.</summary>
     /// <exception cref="InconsistentStateException">There is another record by now.</exception>
     public Task<string?> WriteAsync(RegisterMap map, string? eTag) => Row.WriteAsync(map.ToString(), eTag);
+
+    private sealed record Parsed(string Json, RegisterMap Map);
 }

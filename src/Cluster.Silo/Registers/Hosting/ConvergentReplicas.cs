@@ -189,8 +189,7 @@ internal sealed class ConvergentReplicas : SiloLoop
                 if (Time.GetElapsedTime(ticked) < Pace)
                     continue;
                 ticked = Time.GetTimestamp();
-                for (var shard = 0; shard < _shards.Length; shard++)
-                    _shards[shard]?.Tick(Partner(shard));
+                Pass.Together(this, static replicas => replicas.Compare(), isFree: true);
             }
         }
         finally
@@ -207,11 +206,12 @@ internal sealed class ConvergentReplicas : SiloLoop
 
     private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
-    private string? Partner(int shard)
+    /// <summary>One draw serves all shards, so that those with the same replicas share a message.</summary>
+    private void Compare()
     {
-        var present = _hosts.Names;
-        var others = Members(shard).Where(member => member != _hosts.Local && present.Contains(member)).ToList();
-        return others.Count == 0 ? null : others[Random.Shared.Next(others.Count)];
+        var (draw, present) = (Random.Shared.Next(), _hosts.Names.Where(name => name != _hosts.Local).ToHashSet(StringComparer.Ordinal));
+        for (var shard = 0; shard < _shards.Length; shard++)
+            _shards[shard]?.Tick(Members(shard).Where(present.Contains).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } others ? others[draw % others.Count] : null);
     }
 
     /// <summary>Of a map that is disputed no silo has a replica that weaker operations could use.</summary>

@@ -1,3 +1,4 @@
+using Cluster.Messaging;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Convergent;
 using Cluster.Silo.Registers.Durability;
@@ -12,7 +13,7 @@ namespace Cluster.Silo.Registers.Hosting;
 /// This silo's replica of the convergent registers of one shard, and of the values of all its strong registers as weaker readers see them. Safe for use by many
 /// threads at once.
 /// </summary>
-internal sealed class ConvergentShard
+internal sealed class ConvergentShard : IThreadPoolWorkItem
 {
     /// <summary>The names of last-writer-wins values, strong ones among them.</summary>
     public const char ValuePrefix = 'v';
@@ -310,7 +311,7 @@ internal sealed class ConvergentShard
             _isLeaving = true;
 
             // Not on the scheduler of a grain that writes.
-            _ = Task.Run(LeaveAllAsync);
+            Pass.Begin(this);
         }
         else if (!isUrgent && !_takesNews)
         {
@@ -319,6 +320,8 @@ internal sealed class ConvergentShard
 
         return _left.Task;
     }
+
+    void IThreadPoolWorkItem.Execute() => _ = LeaveAllAsync();
 
     private async Task LeaveAllAsync()
     {

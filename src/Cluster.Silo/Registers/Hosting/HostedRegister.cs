@@ -12,7 +12,7 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
     /// <summary>Longer than almost any read takes.</summary>
     private static readonly TimeSpan WidenAfter = TimeSpan.FromMilliseconds(50);
 
-    private readonly RegisterProposer _proposer = new(name, Random.Shared.NextInt64(1, long.MaxValue), configuration) { Rank = silo => owner.Ranks.Of(name, silo) };
+    private readonly RegisterProposer _proposer = new(name, Random.Shared.NextInt64(1, long.MaxValue), configuration) { Rank = owner.Ranks.Of };
     private readonly List<LocalOp> _ops = [];
     private TimeSpan _resendAt;
     private TimeSpan _widenAt;

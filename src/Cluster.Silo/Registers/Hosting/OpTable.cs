@@ -15,7 +15,7 @@ internal sealed class OpTable(TimeProvider time)
 
     private readonly Lock _gate = new();
     private readonly List<Generation> _old = [];
-    private Generation _young = new(time.GetTimestamp());
+    private Generation _young = new(time.GetTimestamp(), 0);
 
     public Task<RegisterReply>? Find(RegisterOpId id)
     {
@@ -33,27 +33,18 @@ internal sealed class OpTable(TimeProvider time)
         }
     }
 
-    public void Add(RegisterOp[] ops, Task<RegisterReply>[] replies)
+    /// <summary>Keeps the operations whose index a condition holds for.</summary>
+    public void Add(RegisterOp[] ops, Task<RegisterReply>[] replies, Predicate<int> isKept)
     {
         lock (_gate)
         {
             for (var index = 0; index < ops.Length; index++)
             {
+                if (!isKept(index))
+                    continue;
                 _young.Replies[ops[index].Id] = replies[index];
                 if (_young.Longest < ops[index].Timeout)
                     _young.Longest = ops[index].Timeout;
-            }
-        }
-    }
-
-    public void Remove(IEnumerable<RegisterOp> ops)
-    {
-        lock (_gate)
-        {
-            foreach (var op in ops)
-            {
-                if (!_young.Replies.Remove(op.Id))
-                    _old.ForEach(generation => generation.Replies.Remove(op.Id));
             }
         }
     }
@@ -81,15 +72,15 @@ internal sealed class OpTable(TimeProvider time)
                 generation.IsOver = time.GetElapsedTime(generation.Began) > generation.Longest;
             if (_young.Replies.Count > 0)
                 _old.Add(_young);
-            _young = new Generation(time.GetTimestamp());
+            _young = new Generation(time.GetTimestamp(), _young.Replies.Count);
         }
     }
 
-    private sealed class Generation(long began)
+    private sealed class Generation(long began, int expected)
     {
         public long Began => began;
 
-        public Dictionary<RegisterOpId, Task<RegisterReply>> Replies { get; } = [];
+        public Dictionary<RegisterOpId, Task<RegisterReply>> Replies { get; } = new(expected);
 
         /// <summary>The longest that any of the operations may take.</summary>
         public TimeSpan Longest { get; set; }

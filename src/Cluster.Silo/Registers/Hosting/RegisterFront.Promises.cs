@@ -174,13 +174,13 @@ internal sealed partial class RegisterFront
     /// <summary>Ends promises that have stood for long without anybody having met them: whoever made them may be dead. To be called from time to time.</summary>
     private void SettleForgotten()
     {
-        var (now, homes) = (Now, CurrentHomes());
+        var now = Now;
         if (now < _sweepAt)
             return;
         _sweepAt = now + Patience;
         foreach (var register in convergent.Promises.OlderThan(Patience * 2))
         {
-            if (homes[RegisterShards.Of(register)] == hosts.Local)
+            if (CurrentHomes()[RegisterShards.Of(register)] == hosts.Local)
                 _ = RunAsync(new RegisterOp { Id = NextId(), Name = register, Kind = RegisterOpKind.Read, Timeout = Patience * 4 });
         }
     }

@@ -29,6 +29,9 @@ internal sealed partial class RegisterFront(
     /// <summary>How long a silo may go on sending to a home that is gone, as far as membership tells.</summary>
     private static readonly TimeSpan HomesAfter = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>The pace without operations. Each wake-up of an idle silo costs more than its work.</summary>
+    private static readonly TimeSpan IdlePace = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan CollectFor = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan QuorumWithin = TimeSpan.FromSeconds(1);
 
@@ -37,8 +40,7 @@ internal sealed partial class RegisterFront(
     private readonly OpTable _ops = new(time);
     private readonly LoopPause _pause = new(Pace, time);
     private readonly long _began = time.GetTimestamp();
-    private string[]? _homes;
-    private TimeSpan _homesAt;
+    private volatile KnownHomes? _homes;
 
     /// <summary>This silo's monotonic clock.</summary>
     public TimeSpan Now => time.GetElapsedTime(_began);
@@ -60,8 +62,9 @@ internal sealed partial class RegisterFront(
         if (!isHome)
             Measure(ops, replies, answers, began);
 
-        // A read whose answer gets lost is begun anew: its value need not be kept.
-        _ops.Remove(ops.Where((op, index) => op.IsRead && answers[index].Kind != RegisterReplyKind.Pending));
+        // A read whose answer gets lost is begun anew: it is asked for only after an answer that says to.
+        if (Array.Exists(answers, answer => answer.Kind == RegisterReplyKind.Pending))
+            _ops.Add(ops, replies, index => ops[index].IsRead && answers[index].Kind == RegisterReplyKind.Pending);
         return new RegisterBatchReply(hosts.Local, answers, elsewhere);
     }
 
@@ -130,7 +133,7 @@ internal sealed partial class RegisterFront(
     }
 
     /// <summary>What is known of homes is out of date: the next operation is to find them anew.</summary>
-    public void LookForHomes() => Volatile.Write(ref _homes, null);
+    public void LookForHomes() => _homes = null;
 
     /// <summary>Passes an operation on to another home, since the last one was lost.</summary>
     public void Reroute(RegisterCall call)
@@ -161,7 +164,7 @@ internal sealed partial class RegisterFront(
         {
             while (true)
             {
-                var isTold = await _pause.WaitAsync(roundsLeft > 0 ? Pace : HomesAfter, stopping);
+                var isTold = await _pause.WaitAsync(roundsLeft > 0 ? Pace : IdlePace, stopping);
                 Tick();
                 roundsLeft = isTold || Array.Exists(_shards, shard => shard.IsBusy) ? RoundsAfter : Math.Max(0, roundsLeft - 1);
             }
@@ -227,8 +230,8 @@ internal sealed partial class RegisterFront(
             }
         }
 
-        // Whoever might ask for them must find them as soon as anybody can have heard of them.
-        _ops.Add(ops, replies);
+        // Whoever might ask for a write must find it as soon as anybody can have heard of it.
+        _ops.Add(ops, replies, index => !ops[index].IsRead);
         Send(begun.Select(op => op.Register));
         foreach (var (home, calls) in forwards)
             RouteTo(home).Sender.Send([.. calls]);
@@ -322,11 +325,11 @@ internal sealed partial class RegisterFront(
 
     private ForwardRoute RouteTo(string silo) => _routes.GetOrAdd(silo, name => new ForwardRoute(this, hosts, homes, name));
 
-    private string[] CurrentHomes() => Volatile.Read(ref _homes) ?? (_homes = homes.All());
+    private string[] CurrentHomes() => (_homes is { } known && Now - known.At <= HomesAfter ? known : _homes = new KnownHomes(Now, homes.All())).Homes;
 
     private void Configure(RegisterMap map)
     {
-        Volatile.Write(ref _homes, null);
+        LookForHomes();
         var outgoing = new List<OutgoingCall>();
         for (var shard = 0; shard < _shards.Length; shard++)
             _shards[shard].Configure(map.Shards[shard], Now, outgoing);
@@ -342,9 +345,9 @@ internal sealed partial class RegisterFront(
         router.Flush();
         _ops.Age();
         SettleForgotten();
-        if (now - _homesAt > HomesAfter)
-            (_homes, _homesAt) = (homes.All(), now);
         if (isBehind)
             configurations.Refresh();
     }
+
+    private sealed record KnownHomes(TimeSpan At, string[] Homes);
 }

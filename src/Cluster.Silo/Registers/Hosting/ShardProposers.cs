@@ -77,12 +77,9 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks)
         lock (_gate)
         {
             var isBehind = _waiting.Count > 0;
-            foreach (var late in _waiting.FindAll(waiting => waiting.Op.Deadline <= now))
-            {
-                _waiting.Remove(late);
-                late.Op.End(RegisterReply.NoQuorum);
-            }
-
+            if (!isBehind && _busy.Count == 0)
+                return false;
+            EndOverdue(now);
             foreach (var register in _busy)
             {
                 register.Tick(now, calls);
@@ -91,6 +88,15 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks)
 
             _busy.RemoveWhere(register => !register.IsBusy);
             return isBehind;
+        }
+    }
+
+    private void EndOverdue(TimeSpan now)
+    {
+        foreach (var late in _waiting.FindAll(waiting => waiting.Op.Deadline <= now))
+        {
+            _waiting.Remove(late);
+            late.Op.End(RegisterReply.NoQuorum);
         }
     }
 

@@ -106,7 +106,7 @@ internal sealed partial class WriteAheadLog
         _pendingBytes += size;
         if (!canWait)
             Hurry();
-        else if (_filling.Count == 1)
+        else if (_isAsleep)
             Monitor.Pulse(_gate);
         return true;
     }

@@ -8,6 +8,9 @@ internal sealed partial class WriteAheadLog
     /// <summary>How long a record waits for which nobody does.</summary>
     private static readonly TimeSpan AtMostWaits = TimeSpan.FromSeconds(1);
 
+    /// <summary>Whether the flushing thread waits without a limit, as it does after a second without records. Only then must a record that can wait wake it.</summary>
+    private bool _isAsleep;
+
     // Touched by the flushing thread alone, but for _last, which others read.
     private ILogFile _segment;
     private long _segmentLength;
@@ -58,10 +61,9 @@ internal sealed partial class WriteAheadLog
 
                 if (!wait || _stopping)
                     return null;
-                if (_filling.Count == 0)
-                    Monitor.Wait(_gate);
-                else
-                    hasWaited = !Monitor.Wait(_gate, AtMostWaits);
+                _isAsleep = hasWaited;
+                hasWaited = !Monitor.Wait(_gate, _isAsleep ? Timeout.InfiniteTimeSpan : AtMostWaits);
+                _isAsleep = false;
             }
         }
     }

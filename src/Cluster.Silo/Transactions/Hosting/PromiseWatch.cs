@@ -16,6 +16,7 @@ internal sealed class PromiseWatch : SiloLoop
     private const int WokenAtOnce = 512;
 
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan IdlePause = TimeSpan.FromSeconds(10);
 
     /// <summary>For so much longer than what is over may stay unwritten a record is left alone: a silo that lives and does not look after it has moved the participant and failed to write it.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1.5);
@@ -32,6 +33,7 @@ internal sealed class PromiseWatch : SiloLoop
     private readonly IClusterMembershipService _membership;
     private readonly TimeProvider _time;
     private readonly TimeSpan _patience;
+    private readonly LoopPause _pause;
 
     public PromiseWatch(
         ConvergentReplicas replicas, ReplicaHosts hosts, RegisterHomes homes, IGrainFactory grains, IClusterMembershipService membership, IOptions<ClusterTransactionsOptions> options, TimeProvider time, IFatalErrorHandler fatal)
@@ -39,6 +41,7 @@ internal sealed class PromiseWatch : SiloLoop
     {
         (_hosts, _homes, _grains, _membership, _time) = (hosts, homes, grains, membership, time);
         _patience = options.Value.LazyWrite + Patience;
+        _pause = new LoopPause(Pace, time);
         replicas.Learned += Learn;
     }
 
@@ -48,9 +51,11 @@ internal sealed class PromiseWatch : SiloLoop
 
     protected override async Task RunAsync(CancellationToken stopping)
     {
-        using var timer = new PeriodicTimer(Pace, _time);
-        while (await timer.WaitForNextTickAsync(stopping))
+        while (true)
+        {
+            await _pause.WaitAsync(_standing.IsEmpty ? IdlePause : Pace, stopping);
             Wake();
+        }
     }
 
     private void Learn(string register, byte[]? stored)
@@ -62,6 +67,7 @@ internal sealed class PromiseWatch : SiloLoop
         {
             var (now, silo) = (_time.GetTimestamp(), RecordOwners.SiloOf(StoredValue.Read(stored, ParticipantRecordCodec.OwnerOf)));
             _standing.GetOrAdd(participant, static (_, since) => new Standing(since), now).Change(now, silo);
+            _pause.Tell();
         }
         else
             _standing.TryRemove(participant, out _);

@@ -8,7 +8,8 @@ using Orleans.Concurrency;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>Takes clients' messages on the silo that they are connected to.</summary>
-[StatelessWorker(1), Reentrant]
+/// <remarks>Orleans would look for idle workers twice a second, for each way of each client.</remarks>
+[StatelessWorker(1, removeIdleWorkers: false), Reentrant]
 internal sealed class TransactionGateway(ILocalSiloDetails silo, TransactionRunner runner, Links links, UndecidedTransactions undecided, SiloDeaths deaths)
     : Grain, ITransactionGateway
 {

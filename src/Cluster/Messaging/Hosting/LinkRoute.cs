@@ -30,7 +30,7 @@ internal sealed class LinkRoute(Links? links, Func<Task<LinkOffer?>> askOffer)
 
     private async Task<TAnswer> AskAsync<TQuestion, TAnswer>(Link link, LinkKind kind, TQuestion question, TimeSpan patience, Func<TQuestion, Task<TAnswer>> call)
     {
-        if (await link.AskAsync((byte)kind, links!.Encode(question), patience).ConfigureAwait(false) is { } answer)
+        if (await links!.AskAsync(link, kind, question, patience).ConfigureAwait(false) is { } answer)
             return links.Decode<TAnswer>(answer);
         _link = null;
         return await call(question).ConfigureAwait(false);

@@ -25,7 +25,10 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
     /// <summary>An idle link ends before a firewall forgets it.</summary>
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(30);
 
+    /// <summary>How often links are looked at while questions wait.</summary>
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(100);
+
+    private static readonly TimeSpan IdlePace = TimeSpan.FromSeconds(1);
 
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _encoded;
@@ -37,6 +40,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
     private readonly Lock _gate = new();
     private ITimer? _timer;
     private bool _isDisposed;
+    private bool _isAtPace;
 
     public TimeProvider Time => time;
 
@@ -66,6 +70,16 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
         handler(link, Decode<TMessage>(message));
         return Task.CompletedTask;
     });
+
+    /// <summary>Asks over a link, and sees to it that the question is given up in time.</summary>
+    /// <inheritdoc cref="Link.AskAsync"/>
+    public Task<byte[]?> AskAsync<TQuestion>(Link link, LinkKind kind, TQuestion question, TimeSpan patience)
+    {
+        var answer = link.AskAsync((byte)kind, Encode(question), patience);
+        lock (_gate)
+            SetPace(isAtPace: true);
+        return answer;
+    }
 
     /// <summary>Sends a message that gets no answer; false when the caller has to make a grain call.</summary>
     public bool TryTell<TMessage>(Link? link, LinkKind kind, TMessage message) => link is { IsUsable: true } && link.TryTell((byte)kind, Encode(message));
@@ -191,7 +205,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
             if (_isDisposed)
                 return;
             _links[link] = (other, idle);
-            _timer ??= time.CreateTimer(_ => Tick(), null, Pace, Pace);
+            _timer ??= time.CreateTimer(_ => Tick(), null, IdlePace, IdlePace);
         }
 
         LogOpened(logger, other);
@@ -203,7 +217,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
             if (!_links.IsEmpty)
                 return;
             _timer?.Dispose();
-            _timer = null;
+            (_timer, _isAtPace) = (null, false);
         }
     }
 
@@ -215,6 +229,17 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
             if (link.TakeBlockedFor(LongestPass) is { } blocked)
                 LogBlocked(logger, other, blocked);
         }
+
+        lock (_gate)
+            SetPace(_links.Any(link => link.Key.HasQuestions));
+    }
+
+    private void SetPace(bool isAtPace)
+    {
+        if (_timer is null || _isAtPace == isAtPace)
+            return;
+        _isAtPace = isAtPace;
+        _timer.Change(isAtPace ? Pace : IdlePace, isAtPace ? Pace : IdlePace);
     }
 
     [LoggerMessage(1, LogLevel.Debug, "A link with {Endpoint} is open")]

@@ -1,7 +1,7 @@
 namespace Cluster.Registers.Protocol;
 
 /// <summary>One operation of a client.</summary>
-[GenerateSerializer, Immutable, Alias("Cluster.Registers.RegisterOp")]
+[GenerateSerializer, Immutable, OmitDefaultMemberValues, Alias("Cluster.Registers.RegisterOp")]
 internal sealed record RegisterOp
 {
     /// <summary>Unique for ever.</summary>

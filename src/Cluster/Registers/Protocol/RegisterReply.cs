@@ -11,7 +11,7 @@ namespace Cluster.Registers.Protocol;
 /// <param name="Seen">What a session has seen with it, where that is more than the version: a promise that stands beside the value.</param>
 /// <param name="VersionsBehind">How many newer versions a read may have missed; null where that was not measured.</param>
 /// <param name="Reason">Why there was no quorum, with the remedy, where the silo knows.</param>
-[GenerateSerializer, Immutable, Alias("Cluster.Registers.RegisterReply")]
+[GenerateSerializer, Immutable, OmitDefaultMemberValues, Alias("Cluster.Registers.RegisterReply")]
 internal sealed record RegisterReply(
     [property: Id(0)] RegisterReplyKind Kind,
     [property: Id(1)] RegisterVersion Version = default,

@@ -3,7 +3,7 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Transactions.Calling;
 
 /// <summary>A participant's answer, as it travels. Exactly one of those that tell something is set.</summary>
-[GenerateSerializer, Immutable, Alias("Cluster.Transactions.ParticipantAnswer")]
+[GenerateSerializer, Immutable, OmitDefaultMemberValues, Alias("Cluster.Transactions.ParticipantAnswer")]
 internal sealed record ParticipantAnswer
 {
     [Id(0)]

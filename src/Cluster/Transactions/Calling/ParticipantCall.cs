@@ -3,7 +3,7 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Transactions.Calling;
 
 /// <summary>A request to a participant, as it travels.</summary>
-[GenerateSerializer, Immutable, Alias("Cluster.Transactions.ParticipantCall")]
+[GenerateSerializer, Immutable, OmitDefaultMemberValues, Alias("Cluster.Transactions.ParticipantCall")]
 internal sealed record ParticipantCall
 {
     [Id(0)]
