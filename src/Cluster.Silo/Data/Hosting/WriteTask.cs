@@ -93,8 +93,11 @@ internal sealed class WriteTask(HostedJob job, HostedTask task)
 
                 top.Add(key, value);
                 format.Write(file.Writer, key, value);
-                task.AddBytes(file.Bytes - written);
-                written = file.Bytes;
+                if (file.Bytes > written)
+                {
+                    task.AddBytes(file.Bytes - written);
+                    written = file.Bytes;
+                }
             });
         format.End(file.Writer);
         await job.Services.Workers.RunAsync(file.Complete, _stopping);

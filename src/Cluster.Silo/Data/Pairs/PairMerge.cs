@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Cluster.Silo.Data.Pairs;
 
 /// <summary>
@@ -7,13 +9,17 @@ namespace Cluster.Silo.Data.Pairs;
 internal sealed class PairMerge
 {
     private readonly PairOrdering _ordering;
-    private readonly List<PairCursor> _heap = [];
-    private readonly Queue<PairCursor> _starved;
+    private readonly PairCursor[] _cursors;
+    private readonly Head[] _heap;
+    private readonly Queue<int> _starved;
+    private int _count;
 
     public PairMerge(PairOrdering ordering, IEnumerable<PairCursor> cursors)
     {
         _ordering = ordering;
-        _starved = new Queue<PairCursor>(cursors);
+        _cursors = [.. cursors];
+        _heap = new Head[_cursors.Length];
+        _starved = new Queue<int>(Enumerable.Range(0, _cursors.Length));
     }
 
     /// <summary>
@@ -25,92 +31,77 @@ internal sealed class PairMerge
         {
             while (_starved.TryPeek(out var starved))
             {
-                if (starved.MoveNext())
+                if (_cursors[starved].MoveNext())
                 {
-                    Push(starved);
+                    Push(HeadOf(starved));
                 }
-                else if (!starved.IsComplete)
+                else if (!_cursors[starved].IsComplete)
                 {
-                    return starved;
+                    return _cursors[starved];
                 }
 
                 _starved.Dequeue();
             }
 
-            if (_heap.Count == 0)
+            if (_count == 0)
             {
                 return null;
             }
 
-            var first = _heap[0];
+            var number = _heap[0].Cursor;
+            var first = _cursors[number];
             take(first.Key, first.Value);
             if (first.MoveNext())
             {
-                SiftDown();
+                ReplaceFirst(HeadOf(number));
             }
             else
             {
-                Pop();
-                _starved.Enqueue(first);
+                ReplaceFirst(_heap[--_count]);
+                _starved.Enqueue(number);
             }
         }
     }
 
-    private void Push(PairCursor cursor)
+    private Head HeadOf(int number) => new(_ordering == PairOrdering.ByValue ? _cursors[number].Value : 0, _cursors[number].Prefix, number);
+
+    private void Push(Head head)
     {
-        _heap.Add(cursor);
-        for (var i = _heap.Count - 1; i > 0;)
+        var at = _count++;
+        for (; at > 0 && Before(head, _heap[(at - 1) / 2]); at = (at - 1) / 2)
         {
-            var parent = (i - 1) / 2;
-            if (!Before(_heap[i], _heap[parent]))
-            {
-                return;
-            }
-
-            (_heap[i], _heap[parent]) = (_heap[parent], _heap[i]);
-            i = parent;
+            _heap[at] = _heap[(at - 1) / 2];
         }
+
+        _heap[at] = head;
     }
 
-    private void Pop()
+    private void ReplaceFirst(Head head)
     {
-        _heap[0] = _heap[^1];
-        _heap.RemoveAt(_heap.Count - 1);
-        SiftDown();
-    }
-
-    private void SiftDown()
-    {
-        for (var i = 0; ;)
+        var (heap, count, at) = (_heap, _count, 0);
+        for (var child = 1; child < count; child = (2 * at) + 1)
         {
-            var least = i;
-            for (var child = (2 * i) + 1; child <= (2 * i) + 2 && child < _heap.Count; child++)
+            child += child + 1 < count && Before(heap[child + 1], heap[child]) ? 1 : 0;
+            if (!Before(heap[child], head))
             {
-                if (Before(_heap[child], _heap[least]))
-                {
-                    least = child;
-                }
+                break;
             }
 
-            if (least == i)
-            {
-                return;
-            }
-
-            (_heap[i], _heap[least]) = (_heap[least], _heap[i]);
-            i = least;
-        }
-    }
-
-    private bool Before(PairCursor left, PairCursor right)
-    {
-        if (_ordering == PairOrdering.ByValue && left.Value != right.Value)
-        {
-            return left.Value > right.Value;
+            heap[at] = heap[child];
+            at = child;
         }
 
-        return left.Prefix != right.Prefix ? left.Prefix < right.Prefix : left.Key.SequenceCompareTo(right.Key) < 0;
+        heap[at] = head;
     }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool Before(in Head left, in Head right) =>
+        left.Value != right.Value ? left.Value > right.Value
+        : left.Prefix != right.Prefix ? left.Prefix < right.Prefix
+        : _cursors[left.Cursor].Key.SequenceCompareTo(_cursors[right.Cursor].Key) < 0;
+
+    /// <summary>What a cursor's pair is sorted by. It holds no reference, so moving it in the heap needs no write barrier.</summary>
+    private readonly record struct Head(long Value, ulong Prefix, int Cursor);
 
     /// <summary>Takes a pair; the key's bytes are valid during the call only.</summary>
     internal delegate void TakePair(ReadOnlySpan<byte> key, long value);

@@ -19,6 +19,7 @@ internal ref struct PairReader(ReadOnlySpan<byte> block)
     public readonly int Remaining => _rest.Length;
 
     /// <exception cref="InvalidDataException">The block is cut short or damaged.</exception>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Read()
     {
         if (_rest.IsEmpty)

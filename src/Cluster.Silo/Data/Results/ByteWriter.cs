@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.Runtime.CompilerServices;
 
 namespace Cluster.Silo.Data.Results;
 
@@ -9,6 +10,7 @@ internal sealed class ByteWriter(Action<ReadOnlySpan<byte>> take)
     private readonly byte[] _buffer = new byte[256 * 1024];
     private int _used;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Write(byte value)
     {
         if (_used == _buffer.Length)
@@ -37,6 +39,13 @@ internal sealed class ByteWriter(Action<ReadOnlySpan<byte>> take)
 
     public void Write(long value)
     {
+        // Where keys are many, most occur once.
+        if (value is >= 0 and <= 9)
+        {
+            Write((byte)('0' + value));
+            return;
+        }
+
         if (_buffer.Length - _used < LongestNumber)
         {
             Flush();
