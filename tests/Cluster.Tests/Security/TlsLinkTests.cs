@@ -8,6 +8,7 @@ using Cluster.Tests.Messaging;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Orleans.Serialization;
 
 namespace Cluster.Tests.Security;
@@ -45,6 +46,23 @@ public sealed class TlsLinkTests : IAsyncDisposable
 
         Assert.All(await Task.WhenAll(answers).OnPoolAsync(), (answer, index) => Assert.True(messages[index].AsSpan().SequenceEqual(answer)));
         Assert.True(Assert.Single(silo.Open).IsFromProgram);
+    }
+
+    [Fact]
+    public async Task Question_AfterAnIdleTime_IsGivenUpWhenItsPatienceEnds()
+    {
+        var (silo, time) = (Listen([]), new FakeTimeProvider());
+        silo.Handle<int, int>(LinkKind.LockRequests, (_, _) => new TaskCompletionSource<int>().Task);
+        using var links = new Links(_serializer, time, NullLogger<Links>.Instance);
+        var link = await links.OpenAsync(() => Task.FromResult(silo.Offer));
+        time.Advance(TimeSpan.FromSeconds(3));
+
+        var answer = links.AskAsync(link!, LinkKind.LockRequests, 1, TimeSpan.FromMilliseconds(250));
+        time.Advance(TimeSpan.FromMilliseconds(200));
+        Assert.False(answer.IsCompleted);
+        time.Advance(TimeSpan.FromMilliseconds(100));
+
+        Assert.IsType<TimeoutException>(answer.Exception?.InnerException);
     }
 
     [Fact]
