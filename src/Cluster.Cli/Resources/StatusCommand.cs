@@ -11,8 +11,8 @@ namespace Cluster.Cli.Resources;
 /// <summary><c>cluster status</c>: what runs, and what the silos say of themselves.</summary>
 internal sealed class StatusCommand : CliCommand
 {
-    /// <summary>How long the silos may take to answer before the table is shown without them.</summary>
-    private static readonly TimeSpan SiloTimeout = TimeSpan.FromSeconds(5);
+    /// <summary>How long the silos may take to answer before the table is shown without them. It includes starting this process's client, which takes seconds on a busy machine.</summary>
+    private static readonly TimeSpan SiloTimeout = TimeSpan.FromSeconds(15);
 
     private readonly Option<bool> _watch = new("--watch", "-w") { Description = "Show it anew every second until Ctrl+C." };
 
