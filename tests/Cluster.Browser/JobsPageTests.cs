@@ -26,7 +26,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await tab.ShootAsync("new-job-filled");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
 
-        await tab.Page.WaitForURLAsync(new Regex("/jobs/(?!new)[^/]+$"));
+        await Expect(tab.Page).ToHaveURLAsync(new Regex("/jobs/(?!new)[^/]+$"));
         await Expect(tab.Page.Locator(".page-header .badge")).ToHaveTextAsync("Succeeded", new() { Timeout = Patience.Milliseconds });
         await Expect(tab.Page.Locator(".bars li")).ToHaveCountAsync(25);
         var shown = await tab.Page.Locator(".bars li").EvaluateAllAsync<string[]>(
@@ -68,7 +68,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
             }
 
             await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
-            await tab.Page.WaitForURLAsync(new Regex("/jobs/(?!new)[^/]+$"));
+            await Expect(tab.Page).ToHaveURLAsync(new Regex("/jobs/(?!new)[^/]+$"));
         }
     }
 
@@ -97,7 +97,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Settings", Exact = true }).FillAsync("");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
 
-        await tab.Page.WaitForURLAsync(new Regex("/jobs/(?!new)[^/]+$"));
+        await Expect(tab.Page).ToHaveURLAsync(new Regex("/jobs/(?!new)[^/]+$"));
         await Expect(tab.Page.Locator(".page-header .badge")).ToHaveTextAsync("Succeeded", new() { Timeout = Patience.Milliseconds });
         Assert.True(await tab.Page.Locator(".bars li").CountAsync() > 0);
     }
@@ -176,7 +176,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         var again = tab.Page.GetByRole(AriaRole.Button, new() { Name = "Run again" });
 
         await again.ClickAsync();
-        await tab.Page.WaitForURLAsync(new Regex($"/jobs/(?!{id})[^/]+$"));
+        await Expect(tab.Page).ToHaveURLAsync(new Regex($"/jobs/(?!{id})[^/]+$"));
         await Expect(tab.Page.Locator(".page-header")).Not.ToContainTextAsync(id); // The address changes while the first job is still shown.
         await Expect(tab.Page.Locator(".bars li")).ToHaveCountAsync(2);
         await Expect(tab.Page.Locator(".bars li").First).ToContainTextAsync("more");
@@ -206,7 +206,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.GetByLabel("Kind")).ToHaveClassAsync("chosen");
         await tab.Page.GetByLabel("Time").SelectOptionAsync("1h");
         await Expect(rows).ToContainTextAsync("filtered.txt");
-        await tab.Page.WaitForURLAsync(url => url.EndsWith("/jobs?search=FILTERED&state=Succeeded&kind=WordCount&since=1h", StringComparison.Ordinal));
+        await Expect(tab.Page).ToHaveURLAsync(new Regex(@"/jobs\?search=FILTERED&state=Succeeded&kind=WordCount&since=1h$"));
         await chromium.ShootAllAsync(cluster.Url, "/jobs?search=FILTERED&state=Succeeded&kind=WordCount&since=1h", "jobs-filtered", async other =>
         {
             await Expect(other.Page.Locator(".job-row")).ToHaveCountAsync(1);
