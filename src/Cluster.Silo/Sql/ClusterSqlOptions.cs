@@ -16,7 +16,7 @@ public sealed class ClusterSqlOptions
     public string Worker { get; set; } = Path.Combine(AppContext.BaseDirectory, "query", "Cluster.Query.dll");
 
     /// <summary>
-    /// Whether the silo starts a query worker when it starts, and keeps one while it is idle. The first query then does not wait for a worker, which takes about 100 MB of memory. False by default.
+    /// Whether the silo starts a query worker when it starts, and keeps one while it is idle. The first query then does not wait for a worker to start. False by default.
     /// </summary>
     public bool KeepWorker { get; set; }
 
