@@ -23,7 +23,8 @@ public sealed partial class RabbitMqLockTests(RabbitMqLockTests.Provider setting
         await Setting.Broker.StartAsync();
 
         await using var next = await waiting;
-        Assert.True(next.FencingToken > held.FencingToken);
+        if (next.FencingToken <= held.FencingToken)
+            Assert.Fail($"The token {next.FencingToken} came after {held.FencingToken}. The broker's log says which queues and messages it recovered:\n{await Setting.Broker.LogAsync()}");
     }
 
     public class Provider : LockProviderSetting

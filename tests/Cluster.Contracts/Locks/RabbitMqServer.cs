@@ -135,6 +135,9 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         Assert.True(control.ExitCode == 0, $"rabbitmqctl {string.Join(' ', command)} failed:\n{await LogAsync()}");
     }
 
+    /// <summary>What the broker has logged since its first start.</summary>
+    public async Task<string> LogAsync() => File.Exists(_folder.File("broker.log")) ? await File.ReadAllTextAsync(_folder.File("broker.log")) : "";
+
     public async ValueTask DisposeAsync()
     {
         if (_server is not null)
@@ -185,8 +188,6 @@ internal sealed class RabbitMqServer : IAsyncDisposable
     }
 
     private string Text(int port) => _ports[port].ToString(CultureInfo.InvariantCulture);
-
-    private async Task<string> LogAsync() => File.Exists(_folder.File("broker.log")) ? await File.ReadAllTextAsync(_folder.File("broker.log")) : "";
 
     private async Task<bool> AnswersAsync()
     {
