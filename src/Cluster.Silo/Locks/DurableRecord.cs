@@ -12,7 +12,7 @@ namespace Cluster.Silo.Locks;
 internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, GrainId grain) where T : class, new()
 {
     private readonly List<Change> _waiting = [];
-    private readonly JsonRow<StoredRecord> _row = new(storage, stateName, grain);
+    private readonly JsonRow _row = new(storage, stateName, grain);
     private string? _eTag;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task? _refreshing;

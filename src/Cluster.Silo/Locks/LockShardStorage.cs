@@ -9,7 +9,7 @@ namespace Cluster.Silo.Locks;
 /// <summary>Reads and writes the record of one shard, each write naming the ETag of the last.</summary>
 internal sealed class LockShardStorage(IGrainStorage storage, GrainId shard)
 {
-    private readonly JsonRow<StoredLockShard> _row = new(storage, "locks", shard);
+    private readonly JsonRow _row = new(storage, "locks", shard);
     private string? _eTag;
 
     /// <summary>Reads the record and remembers its ETag for the next write.</summary>

@@ -2,23 +2,13 @@ using Orleans.Storage;
 
 namespace Cluster.Silo.Storage;
 
-/// <summary>A grain state that holds JSON.</summary>
-/// <remarks>
-/// The classes that implement it differ only in their names. Orleans' JSON serializer stores the name and refuses another, so they can be neither merged nor renamed. A base class would change their binary form.
-/// </remarks>
-internal interface IStoredJson
-{
-    string? Json { get; set; }
-}
-
 /// <summary>A JSON document in grain storage, written by ETag.</summary>
-/// <typeparam name="TStored">The class that it is stored as.</typeparam>
-internal sealed class JsonRow<TStored>(IGrainStorage storage, string stateName, GrainId grain) where TStored : IStoredJson, new()
+internal sealed class JsonRow(IGrainStorage storage, string stateName, GrainId grain)
 {
     /// <summary>The document, null before the first write, and the ETag to write over it.</summary>
     public async Task<(string? Json, string? ETag)> ReadAsync()
     {
-        var state = new GrainState<TStored>(new TStored());
+        var state = new GrainState<StoredDocument>(new StoredDocument());
         await storage.ReadStateAsync(stateName, grain, state);
         return (state.State?.Json, state.ETag);
     }
@@ -40,5 +30,5 @@ internal sealed class JsonRow<TStored>(IGrainStorage storage, string stateName, 
         return state.ETag;
     }
 
-    private static GrainState<TStored> State(string? json, string? eTag) => new(new TStored { Json = json }, eTag) { RecordExists = eTag is not null };
+    private static GrainState<StoredDocument> State(string? json, string? eTag) => new(new StoredDocument { Json = json }, eTag) { RecordExists = eTag is not null };
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cluster.Silo.Data.Planning;
+using Cluster.Silo.Storage;
 using Orleans.Storage;
 
 namespace Cluster.Silo.Data.Jobs;

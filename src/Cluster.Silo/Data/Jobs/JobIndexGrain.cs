@@ -1,4 +1,5 @@
 using Cluster.Data;
+using Cluster.Silo.Storage;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Storage;

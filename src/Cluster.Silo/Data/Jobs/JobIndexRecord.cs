@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cluster.Data;
+using Cluster.Silo.Storage;
 
 namespace Cluster.Silo.Data.Jobs;
 

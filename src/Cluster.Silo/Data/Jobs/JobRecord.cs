@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Cluster.Data;
 using Cluster.Silo.Data.Input;
 using Cluster.Silo.Data.Messages;
+using Cluster.Silo.Storage;
 
 namespace Cluster.Silo.Data.Jobs;
 

@@ -14,7 +14,7 @@ internal sealed class RegisterMapStorage(IServiceProvider services)
     private volatile Parsed? _last;
 
     // Asked for when it is first used: a silo without grain storage is to be refused by whoever checks for that.
-    private JsonRow<StoredRegisterMap> Row => new(services.GetRequiredKeyedService<IGrainStorage>("Default"), StateName, Key);
+    private JsonRow Row => new(services.GetRequiredKeyedService<IGrainStorage>("Default"), StateName, Key);
 
     /// <summary>The record, null before the first, and the ETag to write over it.</summary>
     public async Task<(RegisterMap? Map, string? ETag)> ReadAsync()

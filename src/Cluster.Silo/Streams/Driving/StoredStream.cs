@@ -18,7 +18,7 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
     private const string StateName = "stream";
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
-    private readonly JsonRow<StoredDocument> _row = new(storage, StateName, stream);
+    private readonly JsonRow _row = new(storage, StateName, stream);
     private (string? Json, string? ETag) _state;
 
     public async Task<StoredStream?> ReadAsync()
