@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
+using System.Text;
 using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Cluster.Registers.Calling;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Hosting;
+using Cluster.Silo.Registers.Protocol;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Registers;
@@ -92,13 +94,24 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         Assert.Equal((isRead ? RegisterReplyKind.NoQuorum : RegisterReplyKind.NoQuorumUnknown, ObstructedSilo.Reason), (reply.Kind, reply.Reason));
     }
 
-    [Fact]
-    public void Operation_IsRemembered_ForLongerThanAnybodyAsksForIt()
+    [Theory]
+    [InlineData(true, null)]
+    [InlineData(true, "a value")]
+    [InlineData(false, "a value")]
+    public async Task Operation_IsRemembered_WithItsWholeReply_ForLongerThanAnybodyAsksForIt(bool isDone, string? value)
     {
         var time = new FakeTimeProvider();
         var (table, timeout) = (new OpTable(time), TimeSpan.FromSeconds(40));
         var op = new RegisterOp { Id = new RegisterOpId(Guid.NewGuid(), 1), Name = "remembered", Kind = RegisterOpKind.Write, Timeout = timeout };
-        table.Add([op], [Task.FromResult(Written)], _ => true);
+        var reply = new RegisterReply(
+            isDone ? RegisterReplyKind.Done : RegisterReplyKind.Mismatch, new Carstamp(3, 4, 5).ToVersion(), value is null ? null : Encoding.UTF8.GetBytes(value), "silo-2", TimeSpan.Zero, VersionsBehind: 0);
+        Answer(op);
+
+        void Answer(RegisterOp answered)
+        {
+            table.Add([answered], [Task.FromResult(reply)], _ => true);
+            table.Compact([answered], [reply]);
+        }
 
         void Pass(TimeSpan duration)
         {
@@ -106,11 +119,12 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
             {
                 time.Advance(TimeSpan.FromSeconds(1));
                 table.Age();
+                Answer(op with { Id = new RegisterOpId(Guid.NewGuid(), 1) });
             }
         }
 
         Pass(timeout);
-        Assert.NotNull(table.Find(op.Id));
+        Assert.Equal(reply, await table.Find(op.Id)!);
         Pass(timeout);
         Assert.Null(table.Find(op.Id));
     }

@@ -94,7 +94,7 @@ internal sealed class DurableReplicas : IAsyncDisposable
                 if (request is CommitRequest)
                     responses[index] = null;
                 else if (durable is not null)
-                    (unsynced ??= []).Add((index, shard, durable));
+                    (unsynced ??= new(responses.Length - index)).Add((index, shard, durable));
             }
             catch (IOException failure)
             {

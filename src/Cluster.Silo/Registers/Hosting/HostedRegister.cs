@@ -43,15 +43,23 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
     }
 
     /// <summary>Takes what is to be sent; called from outside the gate.</summary>
-    public void TakeCalls(List<OutgoingCall> calls) => owner.Receive(this, step: null, calls);
+    public void TakeCalls(List<OutgoingCall> calls) => owner.Receive(this, answer: null, calls);
 
     /// <summary>Passes an answer to the proposer; called from outside the gate.</summary>
     public void Receive(string replica, long attempt, ReplicaResponse response, List<OutgoingCall> further) =>
-        owner.Receive(this, proposer => proposer.Receive(replica, attempt, response), further);
+        owner.Receive(this, (replica, attempt, response), further);
 
-    public void Do(Action<RegisterProposer>? step, List<OutgoingCall> calls)
+    /// <summary>Passes an answer to the proposer, if there is one, and takes what is to be sent.</summary>
+    public void Continue((string Replica, long Attempt, ReplicaResponse Response)? answer, List<OutgoingCall> calls)
     {
-        step?.Invoke(_proposer);
+        if (answer is var (replica, attempt, response))
+            _proposer.Receive(replica, attempt, response);
+        Take(calls);
+    }
+
+    public void Configure(ReplicaConfiguration next, List<OutgoingCall> calls)
+    {
+        _proposer.Configure(next);
         Take(calls);
     }
 

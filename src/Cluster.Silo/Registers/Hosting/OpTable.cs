@@ -1,3 +1,4 @@
+using Cluster.Registers;
 using Cluster.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Hosting;
@@ -15,22 +16,12 @@ internal sealed class OpTable(TimeProvider time)
 
     private readonly Lock _gate = new();
     private readonly List<Generation> _old = [];
-    private Generation _young = new(time.GetTimestamp(), 0);
+    private Generation _young = new(time.GetTimestamp(), []);
 
     public Task<RegisterReply>? Find(RegisterOpId id)
     {
         lock (_gate)
-        {
-            if (_young.Replies.TryGetValue(id, out var reply))
-                return reply;
-            foreach (var generation in _old)
-            {
-                if (generation.Replies.TryGetValue(id, out reply))
-                    return reply;
-            }
-
-            return null;
-        }
+            return _old.Prepend(_young).Select(generation => generation.Find(id)).FirstOrDefault(reply => reply is not null);
     }
 
     /// <summary>Keeps the operations whose index a condition holds for.</summary>
@@ -49,6 +40,20 @@ internal sealed class OpTable(TimeProvider time)
         }
     }
 
+    /// <summary>Keeps only the version of each write that is done. Tasks and replies would outlive several garbage collections, and each would move them.</summary>
+    public void Compact(RegisterOp[] ops, RegisterReply[] answers)
+    {
+        lock (_gate)
+        {
+            for (var index = 0; index < ops.Length; index++)
+            {
+                var (op, answer) = (ops[index], answers[index]);
+                if (!op.IsRead && answer == Written(answer.Version, answer.Replica) && _young.Replies.Remove(op.Id))
+                    _young.Writes[op.Id] = (answer.Version, answer.Replica);
+            }
+        }
+    }
+
     /// <summary>Forgets what has long been over. To be called from time to time.</summary>
     public void Age()
     {
@@ -56,10 +61,12 @@ internal sealed class OpTable(TimeProvider time)
         {
             if (time.GetElapsedTime(_young.Began) < Length)
                 return;
-            var isFull = _old.Sum(generation => generation.Replies.Count) > Many;
+            var isFull = _old.Sum(generation => generation.Count) > Many;
+            Dictionary<RegisterOpId, (RegisterVersion, string)>? spare = null;
             foreach (var over in _old.FindAll(generation => generation.IsOver || isFull))
             {
                 _old.Remove(over);
+                spare = over.Writes;
                 foreach (var (id, reply) in over.Replies)
                 {
                     if (!reply.IsCompleted)
@@ -70,21 +77,34 @@ internal sealed class OpTable(TimeProvider time)
             // Only at the next turn are those dropped whose time is over now: after a pause of this silo there may be questions about them that nobody has read yet.
             foreach (var generation in _old)
                 generation.IsOver = time.GetElapsedTime(generation.Began) > generation.Longest;
-            if (_young.Replies.Count > 0)
+            if (_young.Count > 0)
                 _old.Add(_young);
-            _young = new Generation(time.GetTimestamp(), _young.Replies.Count);
+
+            // Large tables are used again while writes go on: new ones would bring on full collections.
+            spare?.Clear();
+            _young = new Generation(time.GetTimestamp(), _young.Writes.Count > 0 && spare is not null ? spare : new(_young.Writes.Count));
         }
     }
 
-    private sealed class Generation(long began, int expected)
+    private static RegisterReply Written(RegisterVersion version, string replica) => new(RegisterReplyKind.Done, version, null, replica, TimeSpan.Zero, VersionsBehind: 0);
+
+    private sealed class Generation(long began, Dictionary<RegisterOpId, (RegisterVersion Version, string Replica)> writes)
     {
         public long Began => began;
 
-        public Dictionary<RegisterOpId, Task<RegisterReply>> Replies { get; } = new(expected);
+        public Dictionary<RegisterOpId, Task<RegisterReply>> Replies { get; } = [];
+
+        /// <summary>Writes that are done, and no longer in <see cref="Replies"/>.</summary>
+        public Dictionary<RegisterOpId, (RegisterVersion Version, string Replica)> Writes => writes;
+
+        public int Count => Replies.Count + writes.Count;
 
         /// <summary>The longest that any of the operations may take.</summary>
         public TimeSpan Longest { get; set; }
 
         public bool IsOver { get; set; }
+
+        public Task<RegisterReply>? Find(RegisterOpId id) =>
+            writes.TryGetValue(id, out var write) ? Task.FromResult(Written(write.Version, write.Replica)) : Replies.GetValueOrDefault(id);
     }
 }

@@ -59,6 +59,7 @@ internal sealed partial class RegisterFront(
             ? []
             : ops.Select(op => op.Shard).Distinct().Where(shard => homes[shard] != hosts.Local).Select(shard => KeyValuePair.Create(shard, homes[shard])).ToArray();
         var answers = Answer(replies);
+        _ops.Compact(ops, answers);
         if (!isHome)
             Measure(ops, replies, answers, began);
 

@@ -45,11 +45,11 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks)
         }
     }
 
-    public void Receive(HostedRegister register, Action<RegisterProposer>? step, List<OutgoingCall> further)
+    public void Receive(HostedRegister register, (string Replica, long Attempt, ReplicaResponse Response)? answer, List<OutgoingCall> further)
     {
         lock (_gate)
         {
-            register.Do(step, further);
+            register.Continue(answer, further);
             if (!register.IsBusy)
                 _busy.Remove(register);
         }
@@ -64,9 +64,9 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks)
                 return;
             _configuration = configuration;
             foreach (var register in _registers.Values)
-                register.Do(proposer => proposer.Configure(configuration), calls);
+                register.Configure(configuration, calls);
             foreach (var (op, met) in _waiting)
-                BeginUnder(configuration, op, now, met).Do(step: null, calls);
+                BeginUnder(configuration, op, now, met).Continue(answer: null, calls);
             _waiting.Clear();
         }
     }

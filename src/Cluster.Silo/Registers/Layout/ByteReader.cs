@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Cluster.Silo.Registers.Layout;
@@ -46,12 +47,15 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
     }
 
     /// <exception cref="FormatException">There are not so many.</exception>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ReadOnlySpan<byte> Take(int count)
     {
         if ((uint)count > (uint)_left.Length)
-            throw new FormatException($"It is cut short: {count} bytes were to follow, and {_left.Length} do.");
+            throw CutShort(count, _left.Length);
         var taken = _left[..count];
         _left = _left[count..];
         return taken;
     }
+
+    private static FormatException CutShort(int count, int left) => new($"It is cut short: {count} bytes were to follow, and {left} do.");
 }

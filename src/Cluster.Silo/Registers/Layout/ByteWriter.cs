@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Cluster.Silo.Registers.Layout;
@@ -7,6 +8,7 @@ namespace Cluster.Silo.Registers.Layout;
 internal sealed class ByteWriter(int capacity = ByteWriter.AtFirst)
 {
     private const int AtFirst = 1 << 10;
+    private const int LongestNumber = 10;
 
     /// <summary>A buffer that one large value made larger is given up with it.</summary>
     private const int KeptBytes = 1 << 20;
@@ -33,10 +35,12 @@ internal sealed class ByteWriter(int capacity = ByteWriter.AtFirst)
     /// <summary>Seven bits a byte: small values that are not negative take little room.</summary>
     public void WriteCompact(long value)
     {
-        var left = (ulong)value;
+        var room = Room(LongestNumber);
+        var (left, count) = ((ulong)value, 0);
         for (; left >= 0x80; left >>= 7)
-            Write((byte)(left | 0x80));
-        Write((byte)left);
+            room[count++] = (byte)(left | 0x80);
+        room[count] = (byte)left;
+        Length += count + 1;
     }
 
     /// <summary>As <see cref="WriteCompact(long)"/>; negative values take five bytes.</summary>
@@ -53,15 +57,27 @@ internal sealed class ByteWriter(int capacity = ByteWriter.AtFirst)
     public void Write(byte[]? value)
     {
         WriteCompact(value?.Length ?? -1);
-        value?.CopyTo(Take(value.Length));
+        WriteBytes(value);
     }
 
+    /// <summary>Bytes as they are.</summary>
+    public void WriteBytes(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Take(bytes.Length));
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Span<byte> Take(int bytes)
     {
-        if (_buffer.Length - Length < bytes)
-            Array.Resize(ref _buffer, Math.Max(_buffer.Length * 2, Length + bytes));
-        var taken = _buffer.AsSpan(Length, bytes);
+        var taken = Room(bytes);
         Length += bytes;
         return taken;
     }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private Span<byte> Room(int bytes)
+    {
+        if (_buffer.Length - Length < bytes)
+            Grow(bytes);
+        return _buffer.AsSpan(Length, bytes);
+    }
+
+    private void Grow(int bytes) => Array.Resize(ref _buffer, Math.Max(_buffer.Length * 2, Length + bytes));
 }

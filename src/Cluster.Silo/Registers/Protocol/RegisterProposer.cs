@@ -141,8 +141,8 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
     /// <summary>Tells all replicas something to which no answer is awaited.</summary>
     internal void Announce(ReplicaRequest request)
     {
-        foreach (var member in Configuration.Members)
-            _calls.Add(new ReplicaCall(member.Name, 0, request));
+        for (var index = 0; index < Configuration.Members.Count; index++)
+            _calls.Add(new ReplicaCall(Configuration.Members[index].Name, 0, request));
     }
 
     internal long NextAttempt(QuorumRound round)

@@ -13,7 +13,7 @@ internal sealed partial class RegisterReplica
     private readonly Dictionary<string, RegisterCell> _cells = new(StringComparer.Ordinal);
     private readonly List<JournalEntry> _entries = [];
     private readonly RecentChanges _changes = new();
-    private (string? Register, RegisterCell? Cell) _found;
+    private RegisterCell? _found;
     private long _epochEntry;
 
     /// <param name="incarnation">The identity of the disk: another one after it was lost.</param>
@@ -56,40 +56,42 @@ internal sealed partial class RegisterReplica
         if (request.Epoch > Epoch || !IsServing)
             return Respond(ReplicaAnswer.NotServing, RegisterState.Initial, _epochEntry);
 
-        var state = Peek(request.Register);
+        // The replica's own string: the request's would outlive its message wherever a change is remembered.
+        var register = Find(request.Register)?.Name ?? request.Register;
+        var state = Peek(register);
         var answer = request switch
         {
             ReadRequest => ReplicaAnswer.Done,
-            StoreRequest store => Store(store, state),
-            PrepareRequest prepare => Prepare(prepare, state),
-            ProposeRequest propose => Propose(propose, state),
-            CommitRequest commit => Commit(commit, state),
+            StoreRequest store => Store(register, store, state),
+            PrepareRequest prepare => Prepare(register, prepare, state),
+            ProposeRequest propose => Propose(register, propose, state),
+            CommitRequest commit => Commit(register, commit, state),
             _ => throw new ArgumentException($"A replica does not know the request {request.GetType().Name}.", nameof(request)),
         };
-        return Find(request.Register) is { } cell
+        return Find(register) is { } cell
             ? Respond(answer, cell.State, cell.DurableThrough)
             : Respond(answer, RegisterState.Initial, 0);
     }
 
-    private ReplicaAnswer Store(StoreRequest request, RegisterState state)
+    private ReplicaAnswer Store(string register, StoreRequest request, RegisterState state)
     {
         if (request.Value.Version > state.Current.Version)
-            Change(new StoredEntry(request.Register, request.Value));
+            Change(new StoredEntry(register, request.Value));
         return ReplicaAnswer.Done;
     }
 
-    private ReplicaAnswer Prepare(PrepareRequest request, RegisterState state)
+    private ReplicaAnswer Prepare(string register, PrepareRequest request, RegisterState state)
     {
         if (request.Ballot < state.Promised)
             return ReplicaAnswer.Outbid;
         if (request.Ballot > state.Promised)
-            Change(new PromisedEntry(request.Register, request.Ballot));
+            Change(new PromisedEntry(register, request.Ballot));
         return ReplicaAnswer.Done;
     }
 
-    private ReplicaAnswer Propose(ProposeRequest request, RegisterState state)
+    private ReplicaAnswer Propose(string register, ProposeRequest request, RegisterState state)
     {
-        var (register, proposal) = (request.Register, request.Proposal);
+        var proposal = request.Proposal;
         if (proposal.Ballot < state.Promised)
             return ReplicaAnswer.Outbid;
 
@@ -113,10 +115,10 @@ internal sealed partial class RegisterReplica
         return ReplicaAnswer.Done;
     }
 
-    private ReplicaAnswer Commit(CommitRequest request, RegisterState state)
+    private ReplicaAnswer Commit(string register, CommitRequest request, RegisterState state)
     {
         if (state.Open is { } open && open.Ballot == request.Ballot && open.Result.Version == request.Version)
-            Change(new ChosenEntry(request.Register, request.Version));
+            Change(new ChosenEntry(register, request.Version));
         return ReplicaAnswer.Done;
     }
 
@@ -167,17 +169,12 @@ internal sealed partial class RegisterReplica
     }
 
     /// <summary>A request looks its register up several times, and cells are never removed.</summary>
-    private RegisterCell? Find(string register)
-    {
-        if (_found.Cell is null || !ReferenceEquals(_found.Register, register))
-            _found = (register, _cells.TryGetValue(register, out var cell) ? cell : null);
-        return _found.Cell;
-    }
+    private RegisterCell? Find(string register) => ReferenceEquals(_found?.Name, register) || _cells.TryGetValue(register, out _found) ? _found : null;
 
     private RegisterCell Cell(string register)
     {
         if (Find(register) is not { } cell)
-            _cells.Add(register, cell = new RegisterCell());
+            _cells.Add(register, cell = new RegisterCell(register));
         return cell;
     }
 
@@ -191,8 +188,10 @@ internal sealed partial class RegisterReplica
         return new ReplicaResult<TResponse>(response, entries, Math.Max(durableThrough, _epochEntry));
     }
 
-    private sealed class RegisterCell
+    private sealed class RegisterCell(string name)
     {
+        public string Name => name;
+
         public RegisterState State { get; set; } = RegisterState.Initial;
 
         /// <summary>The number of the entry that an answer about this register has to wait for.</summary>

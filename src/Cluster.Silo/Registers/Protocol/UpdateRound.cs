@@ -4,9 +4,9 @@ namespace Cluster.Silo.Registers.Protocol;
 /// Carries out changes to a register by CASPaxos (Rystsov, arXiv:1802.07000), all that were waiting as one: one round trip for
 /// who leads already, two for who has to take the lead.
 /// </summary>
-internal sealed partial class UpdateRound(RegisterProposer proposer, IReadOnlyList<RegisterOperation> operations) : QuorumRound(proposer)
+internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOperation[] operations) : QuorumRound(proposer)
 {
-    private readonly List<ProposalMark> _tried = [];
+    private readonly List<ProposalMark> _tried = new(1);
     private Phase _phase;
     private Ballot _ballot;
     private Versioned _known = Versioned.Nothing;

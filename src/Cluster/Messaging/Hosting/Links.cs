@@ -11,7 +11,7 @@ using Orleans.Serialization;
 
 namespace Cluster.Messaging.Hosting;
 
-/// <summary>The links of this process, and the handlers of their messages. Messages are encoded by Orleans' serializer, as in grain calls. Safe for use by many threads at once.</summary>
+/// <summary>The links of this process, and the handlers of their messages. Messages are encoded by Orleans' serializer, as in grain calls; bytes go as they are. Safe for use by many threads at once.</summary>
 internal sealed partial class Links(Serializer serializer, TimeProvider time, ILogger<Links> logger, TlsConnections? tls = null) : IDisposable
 {
     /// <summary>How long either side waits for the other one's first bytes.</summary>
@@ -87,6 +87,8 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
     /// <summary>The bytes are valid until this thread encodes again.</summary>
     public ReadOnlySpan<byte> Encode<T>(T message)
     {
+        if (typeof(T) == typeof(byte[]))
+            return message as byte[];
         var buffer = _encoded ?? new ArrayBufferWriter<byte>();
         buffer.ResetWrittenCount();
         serializer.Serialize(message, buffer);
@@ -94,7 +96,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
         return buffer.WrittenSpan;
     }
 
-    public T Decode<T>(byte[] message) => serializer.Deserialize<T>(message)!;
+    public T Decode<T>(byte[] message) => typeof(T) == typeof(byte[]) ? (T)(object)message : serializer.Deserialize<T>(message)!;
 
     /// <summary>Asks a silo for its offer, and gives this process's one link to it; null when there can be none now.</summary>
     public async Task<Link?> OpenAsync(Func<Task<LinkOffer?>> askOffer)
