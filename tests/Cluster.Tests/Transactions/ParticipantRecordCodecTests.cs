@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cluster.Silo.Transactions.Durability;
 using Cluster.Silo.Transactions.Protocol;
 using Cluster.Transactions.Protocol;
@@ -16,10 +15,10 @@ public sealed class ParticipantRecordCodecTests
     private static readonly ParticipantRecord Full = new()
     {
         Stamp = new RecordStamp(3, 99, 12),
-        Items = ImmutableDictionary<string, CommittedItem>.Empty.Add("x", new CommittedItem([1, 2], new SessionId(2, 7))).Add("empty", new CommittedItem([], Session)).Add("none", new CommittedItem(null, Session)),
-        Prepared = ImmutableDictionary<SessionId, PreparedTransaction>.Empty.Add(
-            Session, new PreparedTransaction(Transaction, Session, DecisionRule.ByRegister, Writers, new Dictionary<string, byte[]?> { ["x"] = [9], ["y"] = null }, IsWhole: false, After: [new SessionId(3, 39)])),
-        Committed = ImmutableDictionary<SessionId, CommittedTransaction>.Empty.Add(new SessionId(3, 40), new CommittedTransaction(Transaction, new SessionId(3, 40), Writers, IsKnown: true)),
+        Items = default(ArrayMap<string, CommittedItem>).With("x", new CommittedItem([1, 2], new SessionId(2, 7))).With("empty", new CommittedItem([], Session)).With("none", new CommittedItem(null, Session)),
+        Prepared = default(ArrayMap<SessionId, PreparedTransaction>).With(
+            Session, new PreparedTransaction(Transaction, Session, DecisionRule.ByRegister, Writers, default(ArrayMap<string, byte[]?>).With("x", [9]).With("y", null), IsWhole: false, After: [new SessionId(3, 39)])),
+        Committed = default(ArrayMap<SessionId, CommittedTransaction>).With(new SessionId(3, 40), new CommittedTransaction(Transaction, new SessionId(3, 40), Writers, IsKnown: true)),
         ForgottenThrough = new SessionId(2, 1),
     };
 

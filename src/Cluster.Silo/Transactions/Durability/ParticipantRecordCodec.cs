@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using System.Collections.Immutable;
 using System.Text;
+using Cluster.Silo.Registers.Layout;
 using Cluster.Silo.Transactions.Protocol;
 using Cluster.Transactions.Protocol;
 
@@ -17,6 +17,9 @@ internal static class ParticipantRecordCodec
     private const int OwnerAt = 10;
     private const byte HasPromisesFlag = 1;
 
+    [ThreadStatic]
+    private static ByteWriter? _writer;
+
     /// <summary>Whether a record has open promises, from its first bytes alone.</summary>
     public static bool HasPromises(ReadOnlySpan<byte> bytes) => bytes.Length > FlagsAt && bytes[0] is Layout or LayoutBefore && (bytes[FlagsAt] & HasPromisesFlag) != 0;
 
@@ -25,15 +28,15 @@ internal static class ParticipantRecordCodec
 
     public static byte[] Encode(ParticipantRecord record)
     {
-        using var bytes = new MemoryStream(256);
-        using var writer = new BinaryWriter(bytes, Encoding.UTF8);
+        var writer = _writer ??= new ByteWriter();
+        writer.Clear();
         writer.Write(Layout);
         writer.Write(record.Prepared.IsEmpty ? (byte)0 : HasPromisesFlag);
         writer.Write(record.Stamp.Epoch);
         writer.Write(record.Stamp.Owner);
         writer.Write(record.Stamp.Write);
         Write(writer, record.ForgottenThrough);
-        writer.Write7BitEncodedInt(record.Items.Count);
+        writer.WriteCompact(record.Items.Count);
         foreach (var (name, item) in record.Items)
         {
             writer.Write(name);
@@ -41,14 +44,14 @@ internal static class ParticipantRecordCodec
             Write(writer, item.Value);
         }
 
-        writer.Write7BitEncodedInt(record.Prepared.Count);
-        foreach (var prepared in record.Prepared.Values)
+        writer.WriteCompact(record.Prepared.Count);
+        foreach (var (_, prepared) in record.Prepared)
         {
             Write(writer, prepared.Transaction);
             Write(writer, prepared.Session);
             writer.Write((byte)prepared.Rule);
             Write(writer, prepared.Writers);
-            writer.Write7BitEncodedInt(prepared.Writes.Count);
+            writer.WriteCompact(prepared.Writes.Count);
             foreach (var (item, value) in prepared.Writes)
             {
                 writer.Write(item);
@@ -56,13 +59,13 @@ internal static class ParticipantRecordCodec
             }
 
             writer.Write(prepared.IsWhole);
-            writer.Write7BitEncodedInt(prepared.After.Count);
+            writer.WriteCompact(prepared.After.Count);
             foreach (var before in prepared.After)
                 Write(writer, before);
         }
 
-        writer.Write7BitEncodedInt(record.Committed.Count);
-        foreach (var committed in record.Committed.Values)
+        writer.WriteCompact(record.Committed.Count);
+        foreach (var (_, committed) in record.Committed)
         {
             Write(writer, committed.Transaction);
             Write(writer, committed.Session);
@@ -70,8 +73,7 @@ internal static class ParticipantRecordCodec
             writer.Write(committed.IsKnown);
         }
 
-        writer.Flush();
-        return bytes.ToArray();
+        return writer.Written.ToArray();
     }
 
     public static RecordStamp DecodeStamp(byte[] bytes)
@@ -85,38 +87,38 @@ internal static class ParticipantRecordCodec
         using var reader = Open(bytes, out var layout);
         var stamp = ReadStamp(reader);
         var forgotten = ReadSession(reader);
-        var items = ImmutableDictionary.CreateBuilder<string, CommittedItem>();
+        var items = default(ArrayMap<string, CommittedItem>);
         for (var count = reader.Read7BitEncodedInt(); count > 0; count--)
         {
             var name = reader.ReadString();
             var version = ReadSession(reader);
-            items.Add(name, new CommittedItem(ReadValue(reader), version));
+            items = items.With(name, new CommittedItem(ReadValue(reader), version));
         }
 
-        var promises = ImmutableDictionary.CreateBuilder<SessionId, PreparedTransaction>();
+        var promises = default(ArrayMap<SessionId, PreparedTransaction>);
         for (var count = reader.Read7BitEncodedInt(); count > 0; count--)
         {
             var (transaction, session, rule, writers) = (ReadTransaction(reader), ReadSession(reader), (DecisionRule)reader.ReadByte(), ReadWriters(reader));
-            var writes = new Dictionary<string, byte[]?>(StringComparer.Ordinal);
+            var writes = default(ArrayMap<string, byte[]?>);
             for (var written = reader.Read7BitEncodedInt(); written > 0; written--)
-                writes.Add(reader.ReadString(), ReadValue(reader));
-            promises.Add(session, new PreparedTransaction(
+                writes = writes.With(reader.ReadString(), ReadValue(reader));
+            promises = promises.With(session, new PreparedTransaction(
                 transaction, session, rule, writers, writes, layout == LayoutBefore || reader.ReadBoolean(), layout == LayoutBefore ? [] : ReadSessions(reader)));
         }
 
-        var commits = ImmutableDictionary.CreateBuilder<SessionId, CommittedTransaction>();
+        var commits = default(ArrayMap<SessionId, CommittedTransaction>);
         for (var count = reader.Read7BitEncodedInt(); count > 0; count--)
         {
             var (transaction, session, writers) = (ReadTransaction(reader), ReadSession(reader), ReadWriters(reader));
-            commits.Add(session, new CommittedTransaction(transaction, session, writers, layout == Layout && reader.ReadBoolean()));
+            commits = commits.With(session, new CommittedTransaction(transaction, session, writers, layout == Layout && reader.ReadBoolean()));
         }
 
         return new ParticipantRecord
         {
             Stamp = stamp,
-            Items = items.ToImmutable(),
-            Prepared = promises.ToImmutable(),
-            Committed = commits.ToImmutable(),
+            Items = items,
+            Prepared = promises,
+            Committed = commits,
             ForgottenThrough = forgotten,
         };
     }
@@ -133,10 +135,10 @@ internal static class ParticipantRecordCodec
 
     private static RecordStamp ReadStamp(BinaryReader reader) => new(reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64());
 
-    private static void Write(BinaryWriter writer, SessionId session)
+    private static void Write(ByteWriter writer, SessionId session)
     {
-        writer.Write7BitEncodedInt64(session.Epoch);
-        writer.Write7BitEncodedInt64(session.Number);
+        writer.WriteCompact(session.Epoch);
+        writer.WriteCompact(session.Number);
     }
 
     private static SessionId ReadSession(BinaryReader reader) => new(reader.Read7BitEncodedInt64(), reader.Read7BitEncodedInt64());
@@ -149,24 +151,25 @@ internal static class ParticipantRecordCodec
         return sessions;
     }
 
-    private static void Write(BinaryWriter writer, TransactionId transaction)
+    private static void Write(ByteWriter writer, TransactionId transaction)
     {
         writer.Write(transaction.StartedAt);
         writer.Write(transaction.Coordinator);
-        writer.Write7BitEncodedInt64(transaction.Number);
-        writer.Write7BitEncodedInt(transaction.Attempt);
+        writer.WriteCompact(transaction.Number);
+        writer.WriteCompact(transaction.Attempt);
     }
 
     private static TransactionId ReadTransaction(BinaryReader reader) =>
         new(reader.ReadInt64(), reader.ReadInt64(), reader.Read7BitEncodedInt64(), reader.Read7BitEncodedInt());
 
-    private static void Write(BinaryWriter writer, IReadOnlyList<ParticipantSession> writers)
+    private static void Write(ByteWriter writer, IReadOnlyList<ParticipantSession> writers)
     {
-        writer.Write7BitEncodedInt(writers.Count);
-        foreach (var participant in writers)
+        writer.WriteCompact(writers.Count);
+        for (var index = 0; index < writers.Count; index++)
         {
-            writer.Write(participant.Participant);
-            Write(writer, participant.Session);
+            var (participant, session) = writers[index];
+            writer.Write(participant);
+            Write(writer, session);
         }
     }
 
@@ -178,11 +181,10 @@ internal static class ParticipantRecordCodec
         return writers;
     }
 
-    private static void Write(BinaryWriter writer, byte[]? value)
+    private static void Write(ByteWriter writer, byte[]? value)
     {
-        writer.Write7BitEncodedInt((value?.Length ?? -1) + 1);
-        if (value is not null)
-            writer.Write(value);
+        writer.WriteCompact((value?.Length ?? -1) + 1);
+        writer.WriteBytes(value);
     }
 
     private static byte[]? ReadValue(BinaryReader reader)

@@ -14,7 +14,8 @@ internal sealed partial class ParticipantHost
     /// <summary>How long a call waits for a lock before it is looked whether others are let in.</summary>
     private static readonly TimeSpan LookAfter = TimeSpan.FromMilliseconds(400);
 
-    private readonly Dictionary<TransactionId, LocalSession> _sessions = [];
+    /// <summary>Null while there are none. A busy participant can have thousands that have ended, too many for an <see cref="ArrayMap{TKey, TValue}"/>.</summary>
+    private Dictionary<TransactionId, LocalSession>? _sessions;
     private bool _isChecked;
 
     /// <summary>Carries out an operation in the transaction of the caller, when its lock is granted.</summary>
@@ -67,7 +68,7 @@ internal sealed partial class ParticipantHost
 
     private byte[]? ReadSnapshot(TransactionScope scope, string item)
     {
-        IReadOnlyList<ParticipantEffect> effects;
+        ParticipantEffect[] effects;
         lock (_gate)
         {
             var participant = _participant!;
@@ -88,13 +89,13 @@ internal sealed partial class ParticipantHost
 
     private ValueTask<ParticipantReply> BeginOperation(TransactionContext context, string item, Access access, byte[]? value)
     {
-        IReadOnlyList<ParticipantEffect> effects;
+        ParticipantEffect[] effects;
         ParticipantReply? answer = null;
         Task<ParticipantReply>? later = null;
         lock (_gate)
         {
             var participant = _participant!;
-            if (!_sessions.TryGetValue(context.Id, out var session))
+            if (!(_sessions ??= []).TryGetValue(context.Id, out var session))
                 _sessions.Add(context.Id, session = new LocalSession(context.Id));
             if (participant.IsStopped || session.Ended is not null)
                 return ValueTask.FromResult<ParticipantReply>(new SessionEndedReply(context.Id, name, null, session.Ended ?? AbortCause.SessionLost));
@@ -147,7 +148,7 @@ internal sealed partial class ParticipantHost
     }
 
     /// <summary>Brings answers to the grain's code that waits for them.</summary>
-    private void AnswerLocally(IReadOnlyList<ParticipantEffect> effects)
+    private void AnswerLocally(ParticipantEffect[] effects)
     {
         foreach (var effect in effects)
         {
@@ -164,17 +165,17 @@ internal sealed partial class ParticipantHost
     private void EndIfOver(TransactionParticipant participant, ParticipantRequest request)
     {
         var transaction = request.Transaction;
-        if (participant.IsActive(transaction) || !_sessions.TryGetValue(transaction, out var session))
+        if (_sessions is null || participant.IsActive(transaction) || !_sessions.TryGetValue(transaction, out var session))
             return;
         if (session.IsWaiting || request is AbortRequest or AbandonRequest)
             End(session, AbortCause.SessionLost);
         else if (session.Ended is null)
-            _sessions.Remove(transaction);
+            Forget(transaction);
     }
 
     private void EndAll()
     {
-        foreach (var session in _sessions.Values)
+        foreach (var (_, session) in _sessions ?? [])
             End(session, AbortCause.SessionLost);
     }
 
@@ -189,11 +190,21 @@ internal sealed partial class ParticipantHost
     {
         lock (_gate)
         {
-            if (_sessions.Count == 0)
+            if (_sessions is null)
                 return;
-            foreach (var session in _sessions.Values.Where(session => session.Ended is not null && Now - session.EndedAt > services.Settings.IdleTimeout).ToArray())
-                _sessions.Remove(session.Transaction);
+            foreach (var (transaction, session) in _sessions)
+            {
+                if (session.Ended is not null && Now - session.EndedAt > services.Settings.IdleTimeout)
+                    Forget(transaction);
+            }
         }
+    }
+
+    private void Forget(TransactionId transaction)
+    {
+        _sessions!.Remove(transaction);
+        if (_sessions.Count == 0)
+            _sessions = null;
     }
 
     /// <summary>A no says why, where that is known.</summary>
@@ -202,7 +213,7 @@ internal sealed partial class ParticipantHost
         if (reply is not VoteReply { Vote: Vote.No } no)
             return reply;
         lock (_gate)
-            return _sessions.TryGetValue(reply.Transaction, out var session) && session.Ended is { } cause ? no with { Cause = cause } : reply;
+            return _sessions?.GetValueOrDefault(reply.Transaction)?.Ended is { } cause ? no with { Cause = cause } : reply;
     }
 
     private void CheckGrain()

@@ -213,7 +213,7 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
 
     private void Do(Action<TransactionParticipant> step, ParticipantRequest? request = null)
     {
-        IReadOnlyList<ParticipantEffect> effects;
+        ParticipantEffect[] effects;
         lock (_gate)
         {
             if (_participant is not { } participant)
@@ -226,7 +226,7 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
     }
 
     /// <summary>What is common to all steps, within the gate.</summary>
-    private IReadOnlyList<ParticipantEffect> AfterStep(TransactionParticipant participant, ParticipantRequest? request)
+    private ParticipantEffect[] AfterStep(TransactionParticipant participant, ParticipantRequest? request)
     {
         var effects = participant.TakeEffects();
         AnswerLocally(effects);
@@ -250,7 +250,7 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         services.Wakeups.Add(this, at);
     }
 
-    private void Perform(IReadOnlyList<ParticipantEffect> effects)
+    private void Perform(ParticipantEffect[] effects)
     {
         foreach (var effect in effects)
         {

@@ -53,6 +53,9 @@ internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
     /// <summary>Sends a request to the process that its participant was in last; null when that is not known.</summary>
     public void Send(string? to, ParticipantCall call) => _calls.Add((to ?? Here.Route, call));
 
+    /// <summary>The process at a route, for grain calls.</summary>
+    public ITransactionPeer ObserverAt(string route) => PeerAt(route).Observer;
+
     private void SendAnswers((string Route, ParticipantAnswer Answer)[] all)
     {
         foreach (var group in all.GroupBy(item => item.Route, item => item.Answer))

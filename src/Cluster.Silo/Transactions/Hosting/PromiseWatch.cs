@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using System.Runtime.InteropServices;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Transactions.Durability;
@@ -26,7 +26,10 @@ internal sealed class PromiseWatch : SiloLoop
 
     private static readonly TimeSpan AgainAfter = TimeSpan.FromMilliseconds(500);
 
-    private readonly ConcurrentDictionary<string, Standing> _standing = new(StringComparer.Ordinal);
+    private readonly Lock _gate = new();
+
+    /// <summary>By the names of the records' registers.</summary>
+    private readonly Dictionary<string, Standing> _standing = new(StringComparer.Ordinal);
     private readonly ReplicaHosts _hosts;
     private readonly RegisterHomes _homes;
     private readonly IGrainFactory _grains;
@@ -46,77 +49,93 @@ internal sealed class PromiseWatch : SiloLoop
     }
 
     /// <summary>The participants that have held promises for so long or longer, and whose records were written last by none of these silos (<see cref="RecordOwners.Of"/>).</summary>
-    public IReadOnlyList<string> OlderThan(TimeSpan age, IReadOnlySet<int> silos) =>
-        [.. _standing.Where(standing => _time.GetElapsedTime(standing.Value.Since) >= age && !silos.Contains(standing.Value.Silo)).Select(standing => standing.Key)];
+    public IReadOnlyList<string> OlderThan(TimeSpan age, IReadOnlySet<int> silos)
+    {
+        lock (_gate)
+            return [.. _standing.Where(standing => _time.GetElapsedTime(standing.Value.Since) >= age && !silos.Contains(standing.Value.Silo)).Select(standing => ParticipantOf(standing.Key))];
+    }
+
+    private bool IsIdle
+    {
+        get
+        {
+            lock (_gate)
+                return _standing.Count == 0;
+        }
+    }
 
     protected override async Task RunAsync(CancellationToken stopping)
     {
         while (true)
         {
-            await _pause.WaitAsync(_standing.IsEmpty ? IdlePause : Pace, stopping);
-            Wake();
+            await _pause.WaitAsync(IsIdle ? IdlePause : Pace, stopping);
+            if (!IsIdle)
+                Wake();
         }
     }
+
+    private static string ParticipantOf(string register) => register[ParticipantStore.Prefix.Length..];
 
     private void Learn(string register, byte[]? stored)
     {
         if (!register.StartsWith(ParticipantStore.Prefix, StringComparison.Ordinal))
             return;
-        var participant = register[ParticipantStore.Prefix.Length..];
-        if (StoredValue.HasBytes(stored, ParticipantRecordCodec.HasPromises))
+        if (!StoredValue.HasBytes(stored, ParticipantRecordCodec.HasPromises))
         {
-            var (now, silo) = (_time.GetTimestamp(), RecordOwners.SiloOf(StoredValue.Read(stored, ParticipantRecordCodec.OwnerOf)));
-            _standing.GetOrAdd(participant, static (_, since) => new Standing(since), now).Change(now, silo);
-            _pause.Tell();
+            lock (_gate)
+                _standing.Remove(register);
+            return;
         }
-        else
-            _standing.TryRemove(participant, out _);
+
+        var (now, silo) = (_time.GetTimestamp(), RecordOwners.SiloOf(StoredValue.Read(stored, ParticipantRecordCodec.OwnerOf)));
+        lock (_gate)
+        {
+            ref var standing = ref CollectionsMarshal.GetValueRefOrAddDefault(_standing, register, out var isKnown);
+            standing = isKnown ? standing with { ChangedAt = now, Silo = silo, LeftAt = silo == standing.Silo ? standing.LeftAt : null } : new Standing(now, now, silo);
+        }
+
+        _pause.Tell();
     }
 
     private void Wake()
     {
-        if (_standing.IsEmpty)
-            return;
-        string[]? homes = null;
-        var woken = 0;
         var living = _membership.CurrentSnapshot.Members.Values.Where(member => member.Status is not (SiloStatus.Dead or SiloStatus.None)).Select(member => RecordOwners.Of(member.SiloAddress)).ToHashSet();
-        foreach (var (participant, standing) in _standing)
-        {
-            var isKept = living.Contains(standing.Silo);
-            if (!isKept && standing.LeftAt is null)
-                standing.LeftAt = _time.GetTimestamp();
-            if ((isKept && _time.GetElapsedTime(standing.ChangedAt) < _patience) || (standing.WokenAt is { } last && _time.GetElapsedTime(last) < AgainAfter))
-                continue;
-            homes ??= _homes.All();
-            if (standing.LeftAt is { } left && _time.GetElapsedTime(left) < LaterBy && homes[RegisterShards.Of(ParticipantStore.Prefix + participant)] != _hosts.Local)
-                continue;
-            standing.WokenAt = _time.GetTimestamp();
-            _grains.GetGrain(GrainId.Parse(participant)).AsReference<ITransactionParticipantExtension>().WakeAsync().Ignore();
-            if (++woken == WokenAtOnce)
-                return;
-        }
+        foreach (var register in TakeDue(living, _homes.All()))
+            _grains.GetGrain(GrainId.Parse(ParticipantOf(register))).AsReference<ITransactionParticipantExtension>().WakeAsync().Ignore();
     }
 
-    private sealed class Standing(long since)
+    /// <summary>The records whose participants are to be woken now.</summary>
+    private List<string> TakeDue(HashSet<int> living, string[] homes)
     {
-        public long Since { get; } = since;
-
-        /// <summary>When the record was last written, as far as this silo knows.</summary>
-        public long ChangedAt { get; private set; } = since;
-
-        /// <summary>The silo that wrote it.</summary>
-        public int Silo { get; private set; }
-
-        /// <summary>When that silo was first seen to be gone.</summary>
-        public long? LeftAt { get; set; }
-
-        public long? WokenAt { get; set; }
-
-        public void Change(long now, int silo)
+        var (now, due) = (_time.GetTimestamp(), new List<string>());
+        lock (_gate)
         {
-            if (silo != Silo)
-                LeftAt = null;
-            (ChangedAt, Silo) = (now, silo);
+            foreach (var (register, seen) in _standing)
+            {
+                var isKept = living.Contains(seen.Silo);
+                if (isKept && _time.GetElapsedTime(seen.ChangedAt, now) < _patience)
+                    continue;
+                ref var standing = ref CollectionsMarshal.GetValueRefOrNullRef(_standing, register);
+                if (!isKept)
+                    standing.LeftAt ??= now;
+                if (standing.WokenAt is { } last && _time.GetElapsedTime(last, now) < AgainAfter)
+                    continue;
+                if (standing.LeftAt is { } left && _time.GetElapsedTime(left, now) < LaterBy && homes[RegisterShards.Of(register)] != _hosts.Local)
+                    continue;
+                standing.WokenAt = now;
+                due.Add(register);
+                if (due.Count == WokenAtOnce)
+                    break;
+            }
         }
+
+        return due;
     }
+
+    /// <param name="Since">When the record was first seen with promises.</param>
+    /// <param name="ChangedAt">When it was last written, as far as this silo knows.</param>
+    /// <param name="Silo">The silo that wrote it.</param>
+    /// <param name="LeftAt">When that silo was first seen to be gone.</param>
+    /// <param name="WokenAt">When this silo woke the participant last.</param>
+    private record struct Standing(long Since, long ChangedAt, int Silo, long? LeftAt = null, long? WokenAt = null);
 }

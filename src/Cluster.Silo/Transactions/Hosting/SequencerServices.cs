@@ -11,7 +11,7 @@ namespace Cluster.Silo.Transactions.Hosting;
 /// <summary>What sequencers of a silo need, and the way of answers to them.</summary>
 internal sealed class SequencerServices
 {
-    private readonly IGrainFactory _grains;
+    private readonly Lock _gate = new();
     private readonly Lazy<TransactionRunner> _runner;
     private readonly DateTimeOffset _startedAt;
     private readonly long _began;
@@ -20,10 +20,10 @@ internal sealed class SequencerServices
     private volatile SequencerHost[] _sequencers = [];
 
     public SequencerServices(
-        ILocalSiloDetails silo, IGrainFactory grains, PeerSender peers, Lazy<TransactionRunner> runner, Serializer serializer, TimeProvider time, TransactionJournal journal,
+        ILocalSiloDetails silo, PeerSender peers, Lazy<TransactionRunner> runner, Serializer serializer, TimeProvider time, TransactionJournal journal,
         IOptions<ClusterTransactionsOptions> options)
     {
-        (Silo, _grains, Peers, _runner, Serializer, Time) = (silo.Name, grains, peers, runner, serializer, time);
+        (Silo, Peers, _runner, Serializer, Time) = (silo.Name, peers, runner, serializer, time);
         (_startedAt, _began) = (time.GetUtcNow(), time.GetTimestamp());
         RememberFor = options.Value.RememberDeclaredFor;
         Watch = options.Value.Journal > 0 ? new Watching.BatchWatch(journal, time) : null;
@@ -48,13 +48,13 @@ internal sealed class SequencerServices
     public void Add(SequencerHost sequencer)
     {
         _runner.Value.Messenger.HeardBySequencer = Hear;
-        lock (_grains)
+        lock (_gate)
             _sequencers = [.. _sequencers, sequencer];
     }
 
     public void Remove(SequencerHost sequencer)
     {
-        lock (_grains)
+        lock (_gate)
             _sequencers = [.. _sequencers.Where(other => other != sequencer)];
     }
 
@@ -64,7 +64,7 @@ internal sealed class SequencerServices
         if (route == _runner.Value.Messenger.Route)
             _ = _runner.Value.Messenger.AnswerAsync(answers);
         else
-            _grains.GetGrain<ITransactionPeer>(GrainId.Parse(route)).AnswerAsync(answers).Ignore();
+            Peers.ObserverAt(route).AnswerAsync(answers).Ignore();
     }
 
     /// <returns>The answers that are to none of the sequencers. What a participant of this silo has asked about a sequencer's transaction is the participant's to hear.</returns>

@@ -9,9 +9,12 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// </summary>
 internal sealed class LockTable(ParticipantRules rules)
 {
-    private readonly Dictionary<string, ItemLock> _locks = new(StringComparer.Ordinal);
-    private readonly List<(LockOwner Owner, string Item)> _granted = [];
-    private readonly List<LockOwner> _wounded = [];
+    private ArrayMap<string, ItemLock> _locks;
+    private List<(LockOwner Owner, string Item)>? _granted;
+    private List<LockOwner>? _wounded;
+
+    /// <summary>Whether <see cref="TakeGranted"/> or <see cref="TakeWounded"/> has anything.</summary>
+    public bool HasNews => _granted is not null || _wounded is not null;
 
     /// <summary>Whether the owner holds the item at least so.</summary>
     public bool Holds(LockOwner owner, string item, bool exclusive) =>
@@ -21,7 +24,7 @@ internal sealed class LockTable(ParticipantRules rules)
     public void Acquire(LockOwner owner, string item, bool exclusive)
     {
         if (!_locks.TryGetValue(item, out var found))
-            _locks.Add(item, found = new ItemLock());
+            _locks = _locks.With(item, found = new ItemLock());
         owner.Items.Add(item);
         found.Enqueue(owner, exclusive);
         Settle(item, found);
@@ -53,17 +56,15 @@ internal sealed class LockTable(ParticipantRules rules)
     public bool IsHeldExclusively(string item) => _locks.TryGetValue(item, out var found) && found.Holders.ContainsValue(true);
 
     /// <summary>Locks that were granted since the last call.</summary>
-    public IReadOnlyList<(LockOwner Owner, string Item)> TakeGranted() => Take(_granted);
+    public (LockOwner Owner, string Item)[] TakeGranted() => Take(ref _granted);
 
     /// <summary>Owners whose sessions must end, since an older transaction waits for them. They hold on until they are released.</summary>
-    public IReadOnlyList<LockOwner> TakeWounded() => Take(_wounded);
+    public LockOwner[] TakeWounded() => Take(ref _wounded);
 
-    private static T[] Take<T>(List<T> list)
+    private static T[] Take<T>(ref List<T>? list)
     {
-        if (list.Count == 0)
-            return [];
-        T[] taken = [.. list];
-        list.Clear();
+        var taken = list?.ToArray() ?? [];
+        list = null;
         return taken;
     }
 
@@ -78,19 +79,19 @@ internal sealed class LockTable(ParticipantRules rules)
                 if (holder == owner || !(exclusive || holdsExclusive))
                     continue;
                 isBlocked = true;
-                if (rules.Wounds(owner.Transaction, holder) && !_wounded.Contains(holder))
-                    _wounded.Add(holder);
+                if (rules.Wounds(owner.Transaction, holder) && _wounded?.Contains(holder) != true)
+                    (_wounded ??= []).Add(holder);
             }
 
             if (isBlocked)
                 return;
             found.Waiters.RemoveAt(0);
             found.Holders[owner] = exclusive || found.Holders.GetValueOrDefault(owner);
-            _granted.Add((owner, item));
+            (_granted ??= []).Add((owner, item));
         }
 
         if (found.Holders.Count == 0)
-            _locks.Remove(item);
+            _locks = _locks.Without(item);
     }
 
     private sealed class ItemLock

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Transactions.Protocol;
@@ -13,12 +12,12 @@ internal sealed record ParticipantRecord
 
     public RecordStamp Stamp { get; init; }
 
-    public ImmutableDictionary<string, CommittedItem> Items { get; init; } = ImmutableDictionary<string, CommittedItem>.Empty;
+    public ArrayMap<string, CommittedItem> Items { get; init; }
 
-    public ImmutableDictionary<SessionId, PreparedTransaction> Prepared { get; init; } = ImmutableDictionary<SessionId, PreparedTransaction>.Empty;
+    public ArrayMap<SessionId, PreparedTransaction> Prepared { get; init; }
 
     /// <summary>Kept until every other writer has applied it durably and the coordinator knows the outcome, or has been silent for long.</summary>
-    public ImmutableDictionary<SessionId, CommittedTransaction> Committed { get; init; } = ImmutableDictionary<SessionId, CommittedTransaction>.Empty;
+    public ArrayMap<SessionId, CommittedTransaction> Committed { get; init; }
 
     /// <summary>Of sessions up to here a commit may have been forgotten that the coordinator has not acknowledged.</summary>
     public SessionId ForgottenThrough { get; init; }
@@ -27,27 +26,31 @@ internal sealed record ParticipantRecord
     /// <param name="owner">Belongs to the activation alone.</param>
     public ParticipantRecord TakeOver(long owner) => this with { Stamp = new RecordStamp(Stamp.Epoch + 1, owner, 0) };
 
-    public ParticipantRecord Prepare(PreparedTransaction prepared) => this with { Prepared = Prepared.Add(prepared.Session, prepared) };
+    public ParticipantRecord Prepare(PreparedTransaction prepared) => this with { Prepared = Prepared.With(prepared.Session, prepared) };
 
-    public ParticipantRecord Abort(SessionId session) => this with { Prepared = Prepared.Remove(session) };
+    public ParticipantRecord Abort(SessionId session) => this with { Prepared = Prepared.Without(session) };
 
     /// <summary>Applies what a transaction wrote.</summary>
     /// <param name="prepared">The transaction.</param>
     /// <param name="remembers">Whether others may have to learn of the commit from here.</param>
     /// <param name="isKnown">Whether its coordinator knows of it.</param>
-    public ParticipantRecord Commit(PreparedTransaction prepared, bool remembers, bool isKnown) => this with
+    public ParticipantRecord Commit(PreparedTransaction prepared, bool remembers, bool isKnown)
     {
-        Items = Items.SetItems(prepared.Writes.Select(write => KeyValuePair.Create(write.Key, new CommittedItem(write.Value, prepared.Session)))),
-        Prepared = Prepared.Remove(prepared.Session),
-        Committed = remembers
-            ? Committed.SetItem(prepared.Session, new CommittedTransaction(prepared.Transaction, prepared.Session, prepared.Writers, isKnown))
-            : Committed,
-    };
+        var items = Items;
+        foreach (var (item, value) in prepared.Writes)
+            items = items.With(item, new CommittedItem(value, prepared.Session));
+        return this with
+        {
+            Items = items,
+            Prepared = Prepared.Without(prepared.Session),
+            Committed = remembers ? Committed.With(prepared.Session, new CommittedTransaction(prepared.Transaction, prepared.Session, prepared.Writers, isKnown)) : Committed,
+        };
+    }
 
     /// <summary>The coordinator will not ask about the commit.</summary>
-    public ParticipantRecord Know(CommittedTransaction committed) => this with { Committed = Committed.SetItem(committed.Session, committed with { IsKnown = true }) };
+    public ParticipantRecord Know(CommittedTransaction committed) => this with { Committed = Committed.With(committed.Session, committed with { IsKnown = true }) };
 
-    public ParticipantRecord Forget(SessionId session) => this with { Committed = Committed.Remove(session) };
+    public ParticipantRecord Forget(SessionId session) => this with { Committed = Committed.Without(session) };
 
     /// <summary>Forgets a commit although its coordinator may still ask; it will then be told that it is not known.</summary>
     public ParticipantRecord ForgetUnasked(SessionId session) =>

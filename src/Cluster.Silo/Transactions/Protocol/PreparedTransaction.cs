@@ -14,5 +14,5 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// those that are in the record no more have committed.
 /// </param>
 internal sealed record PreparedTransaction(
-    TransactionId Transaction, SessionId Session, DecisionRule Rule, IReadOnlyList<ParticipantSession> Writers, IReadOnlyDictionary<string, byte[]?> Writes,
+    TransactionId Transaction, SessionId Session, DecisionRule Rule, IReadOnlyList<ParticipantSession> Writers, ArrayMap<string, byte[]?> Writes,
     bool IsWhole, IReadOnlyList<SessionId> After);

@@ -14,7 +14,7 @@ internal sealed class Session(TransactionId transaction, SessionId id, object co
 
     public LockOwner Owner { get; } = new(transaction);
 
-    public Dictionary<string, byte[]?> Writes { get; } = new(StringComparer.Ordinal);
+    public ArrayMap<string, byte[]?> Writes { get; set; }
 
     /// <summary>The results of operations by number, for requests that come again; null while one waits for its lock.</summary>
     public Dictionary<int, OperationReply?> Results { get; } = [];

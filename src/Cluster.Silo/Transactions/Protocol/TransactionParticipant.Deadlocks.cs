@@ -50,7 +50,7 @@ internal sealed partial class TransactionParticipant
             else if (!isTold)
             {
                 isTold = true;
-                _effects.Add(new SuspectEffect());
+                Emit(new SuspectEffect());
                 SuspectAt(_now + _settings.SuspectAgainAfter); // whoever was told may have crashed
             }
         }

@@ -8,10 +8,10 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// </remarks>
 internal sealed partial class TransactionParticipant
 {
-    private List<Action> _awaitingThis = [];
-    private List<Action> _awaitingNext = [];
-    private List<CommittedTransaction> _tellingThis = [];
-    private List<CommittedTransaction> _tellingNext = [];
+    private List<Action>? _awaitingThis;
+    private List<Action>? _awaitingNext;
+    private List<CommittedTransaction>? _tellingThis;
+    private List<CommittedTransaction>? _tellingNext;
     private ParticipantRecord _held;
     private ParticipantRecord? _syncing;
     private TimeSpan _retryAt;
@@ -35,7 +35,7 @@ internal sealed partial class TransactionParticipant
         {
             // What was under way may have been written before the other took over: only the other can tell now.
             IsStopped = true;
-            _effects.Clear();
+            _effects = null;
             return;
         }
 
@@ -43,16 +43,13 @@ internal sealed partial class TransactionParticipant
             return;
         _held = _syncing;
         _syncing = null;
-        foreach (var action in _awaitingThis)
-            action();
-        _awaitingThis.Clear();
-        foreach (var applied in _tellingThis)
+        _awaitingThis?.ForEach(say => say());
+        _tellingThis?.ForEach(applied =>
         {
             TellOthers(applied);
             ForgetIfConfirmed(applied.Session);
-        }
-
-        _tellingThis.Clear();
+        });
+        (_awaitingThis, _tellingThis) = (null, null);
         StartSyncIfDue();
     }
 
@@ -78,7 +75,7 @@ internal sealed partial class TransactionParticipant
             return;
         }
 
-        _awaitingNext.Add(say);
+        (_awaitingNext ??= []).Add(say);
         if (isUrgent)
             _dueAt = _now;
         else
@@ -108,8 +105,8 @@ internal sealed partial class TransactionParticipant
         if (!ReferenceEquals(_record, _held))
             _record = _record with { Stamp = _record.Stamp with { Write = _held.Stamp.Write + 1 } };
         _syncing = _record;
-        (_awaitingThis, _awaitingNext) = (_awaitingNext, _awaitingThis);
-        (_tellingThis, _tellingNext) = (_tellingNext, _tellingThis);
+        (_awaitingThis, _awaitingNext) = (_awaitingNext, null);
+        (_tellingThis, _tellingNext) = (_tellingNext, null);
         _firstAttempt = _attempts + 1;
         EmitSync();
     }
@@ -117,6 +114,6 @@ internal sealed partial class TransactionParticipant
     private void EmitSync()
     {
         _retryAt = _now + _settings.SyncPatience;
-        _effects.Add(new SyncEffect(++_attempts, _held.Stamp, _syncing!));
+        Emit(new SyncEffect(++_attempts, _held.Stamp, _syncing!));
     }
 }

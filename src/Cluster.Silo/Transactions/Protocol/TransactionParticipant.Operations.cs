@@ -48,7 +48,7 @@ internal sealed partial class TransactionParticipant
         if (request.Session is not null)
             return null;
         session = new Session(request.Transaction, new SessionId(Epoch, ++_sessionNumber), from) { Origin = request.Origin };
-        _sessions.Add(request.Transaction, session);
+        _sessions = _sessions.With(request.Transaction, session);
         _watch?.Saw(request.Transaction, TransactionEventKind.Begun);
         return session;
     }
@@ -59,11 +59,11 @@ internal sealed partial class TransactionParticipant
         if (promised is not null && _rules.WaitsForWhatItSaw)
             session.After.Add(promised.Session);
         if (request.Access == Access.Write)
-            session.Writes[request.Item] = request.Value;
+            session.Writes = session.Writes.With(request.Item, request.Value);
         var value = request.Access == Access.Write ? null
             : session.Writes.TryGetValue(request.Item, out var own) ? own
             : promised is not null ? promised.Writes[request.Item]
-            : _record.Items.GetValueOrDefault(request.Item)?.Value;
+            : _record.Items.GetValueOrDefault(request.Item).Value;
         var reply = new OperationReply(request.Transaction, _name, session.Id, request.Number, value);
         session.Results[request.Number] = reply;
         Reply(from, reply);
@@ -72,12 +72,10 @@ internal sealed partial class TransactionParticipant
     /// <summary>Carries out what waited for locks that have become free, and ends sessions that older transactions need out of the way.</summary>
     private void FollowLocks()
     {
-        for (var moved = true; moved;)
+        while (_locks.HasNews)
         {
-            moved = false;
             foreach (var (owner, item) in _locks.TakeGranted())
             {
-                moved = true;
                 if (!_sessions.TryGetValue(owner.Transaction, out var session) || session.Owner != owner)
                     continue;
                 foreach (var waiting in session.Waiting.Where(waiting => waiting.Request.Item == item
@@ -92,7 +90,6 @@ internal sealed partial class TransactionParticipant
 
             foreach (var owner in _locks.TakeWounded())
             {
-                moved = true;
                 if (_sessions.TryGetValue(owner.Transaction, out var session) && session.Owner == owner)
                     End(session, AbortCause.Wounded);
             }

@@ -5,7 +5,7 @@ namespace Cluster.Silo.Transactions.Protocol;
 
 internal sealed partial class TransactionParticipant
 {
-    private readonly Dictionary<SessionId, RememberedCommit> _remembered = [];
+    private ArrayMap<SessionId, RememberedCommit> _remembered;
     private TimeSpan _confirmAt = TimeSpan.MaxValue;
 
     /// <summary>Another participant has answered what an <see cref="AskEffect"/> asked.</summary>
@@ -102,7 +102,7 @@ internal sealed partial class TransactionParticipant
 
     private void FindOutcomes()
     {
-        foreach (var promise in _promises.Values.Where(promise => _now - promise.AskedAt > _settings.InDoubtPatience).ToArray())
+        foreach (var promise in _promises.IsEmpty ? [] : _promises.Values.Where(promise => _now - promise.AskedAt > _settings.InDoubtPatience).ToArray())
         {
             // What is not durable here yet is not a promise yet; nothing may be concluded from it.
             var prepared = promise.Prepared;
@@ -124,7 +124,7 @@ internal sealed partial class TransactionParticipant
             if (_rules.GivesUpInDoubt)
                 Drop(promise);
             else if (prepared.Rule == DecisionRule.ByRegister)
-                _effects.Add(new AbortDecisionEffect(prepared.Transaction, prepared.Session));
+                Emit(new AbortDecisionEffect(prepared.Transaction, prepared.Session));
             else
                 AskOthers(prepared.Transaction, prepared.Session, prepared.Writers);
         }
@@ -160,13 +160,13 @@ internal sealed partial class TransactionParticipant
     /// <summary>Keeps a commit for those who may ask about it, and tells the other writers when it is durable here.</summary>
     private void Remember(CommittedTransaction committed, TimeSpan confirmAt)
     {
-        _remembered[committed.Session] = new RememberedCommit(confirmAt);
+        _remembered = _remembered.With(committed.Session, new RememberedCommit(confirmAt, others: committed.Writers.Count - 1));
         if (confirmAt < _confirmAt)
             _confirmAt = confirmAt;
         if (committed.Writers.Count == 1)
             return;
         if (_rules.TellsWhenDurable)
-            _tellingNext.Add(committed);
+            (_tellingNext ??= []).Add(committed);
         else
             TellOthers(committed);
     }
@@ -177,7 +177,7 @@ internal sealed partial class TransactionParticipant
         var isKnown = applied.IsKnown || !_record.Committed.TryGetValue(applied.Session, out var remembered) || remembered.IsKnown;
         foreach (var other in Others(applied.Session, applied.Writers))
         {
-            _effects.Add(new TellEffect(other.Participant, new AppliedRequest(applied.Transaction, other.Session, _name, isKnown)
+            Emit(new TellEffect(other.Participant, new AppliedRequest(applied.Transaction, other.Session, _name, isKnown)
             {
                 IsUrgent = applied.Writers.Count > 2 || _record.Committed.Count > _settings.RememberedBeforeHurry,
             }));
@@ -216,13 +216,13 @@ internal sealed partial class TransactionParticipant
         if (_now < _confirmAt)
             return;
         _confirmAt = TimeSpan.MaxValue;
-        foreach (var (session, remembered) in _remembered.ToArray())
+        foreach (var (session, remembered) in _remembered)
         {
             // Nor is a commit that is not durable here yet anything to tell others.
             if (_now >= remembered.ConfirmAt && _held.Committed.TryGetValue(session, out var committed))
             {
                 remembered.ConfirmAt = _now + _settings.InDoubtPatience;
-                if (remembered.Confirmed.Count == committed.Writers.Count - 1)
+                if (remembered.IsConfirmed)
                 {
                     Forget(_record.ForgetUnasked(session), session);
                     continue;
@@ -242,7 +242,7 @@ internal sealed partial class TransactionParticipant
         if (reply is InquiryReply { Standing: Standing.Prepared })
         {
             if (_held.Committed.ContainsKey(committed.Session))
-                _effects.Add(new AskEffect(reply.Participant, new CommitRequest(committed.Transaction, reply.Session!.Value, IsAwaited: true)));
+                Emit(new AskEffect(reply.Participant, new CommitRequest(committed.Transaction, reply.Session!.Value, IsAwaited: true)));
             return;
         }
 
@@ -255,7 +255,7 @@ internal sealed partial class TransactionParticipant
     {
         if (!_remembered.TryGetValue(committed.Session, out var remembered))
             return;
-        remembered.Confirmed.Add(writer);
+        remembered.Confirm(writer);
         ForgetIfConfirmed(committed.Session);
     }
 
@@ -265,31 +265,40 @@ internal sealed partial class TransactionParticipant
     /// </summary>
     private void ForgetIfConfirmed(SessionId session)
     {
-        if ((_held.Committed.ContainsKey(session) || !_rules.ForgetsWhenDurable) && _record.Committed.TryGetValue(session, out var committed) && (committed.IsKnown || !_rules.RemembersForCoordinator) && _remembered[session].Confirmed.Count == committed.Writers.Count - 1)
+        if ((_held.Committed.ContainsKey(session) || !_rules.ForgetsWhenDurable) && _record.Committed.TryGetValue(session, out var committed) && (committed.IsKnown || !_rules.RemembersForCoordinator) && _remembered[session].IsConfirmed)
             Forget(_record.Forget(session), session);
     }
 
     private void Forget(ParticipantRecord record, SessionId session)
     {
         _record = record;
-        _remembered.Remove(session);
+        _remembered = _remembered.Without(session);
     }
 
     private void AskOthers(TransactionId transaction, SessionId own, IReadOnlyList<ParticipantSession> writers)
     {
         foreach (var other in Others(own, writers))
-            _effects.Add(new AskEffect(other.Participant, new InquiryRequest(transaction, other.Session)));
+            Emit(new AskEffect(other.Participant, new InquiryRequest(transaction, other.Session)));
     }
 
     private IEnumerable<ParticipantSession> Others(SessionId own, IReadOnlyList<ParticipantSession> writers) =>
         writers.Where(writer => writer.Participant != _name || writer.Session != own);
 
-    private sealed class RememberedCommit(TimeSpan confirmAt)
+    private sealed class RememberedCommit(TimeSpan confirmAt, int others)
     {
+        private HashSet<string>? _confirmed;
+
         /// <summary>When those are asked who have not said that they applied it.</summary>
         public TimeSpan ConfirmAt { get; set; } = confirmAt;
 
-        /// <summary>The other writers that have applied it durably.</summary>
-        public HashSet<string> Confirmed { get; } = new(StringComparer.Ordinal);
+        /// <summary>Whether all other writers have applied it durably.</summary>
+        public bool IsConfirmed { get; private set; } = others == 0;
+
+        public void Confirm(string writer)
+        {
+            if (others > 1)
+                (_confirmed ??= new HashSet<string>(StringComparer.Ordinal)).Add(writer);
+            IsConfirmed = others <= 1 || _confirmed!.Count == others;
+        }
     }
 }

@@ -12,14 +12,14 @@ internal sealed partial class TransactionParticipant
     private void Read(object from, SnapshotRequest request)
     {
         var item = _record.Items.GetValueOrDefault(request.Item);
-        Reply(from, new SnapshotReply(request.Transaction, _name, request.Number, request.Item, item?.Value, item?.Version ?? default));
+        Reply(from, new SnapshotReply(request.Transaction, _name, request.Number, request.Item, item.Value, item.Version));
     }
 
     private void Check(object from, CheckRequest request)
     {
         foreach (var (item, version) in request.Versions)
         {
-            if ((_record.Items.GetValueOrDefault(item)?.Version ?? default) != version || (_rules.ChecksPromises && (_promised.ContainsKey(item) || _locks.IsHeldExclusively(item))))
+            if (_record.Items.GetValueOrDefault(item).Version != version || (_rules.ChecksPromises && (_promised.ContainsKey(item) || _locks.IsHeldExclusively(item))))
             {
                 Reply(from, new VoteReply(request.Transaction, _name, null, Vote.No));
                 return;

@@ -56,8 +56,8 @@ internal sealed partial class TransactionParticipant
         }
 
         foreach (var (item, value) in request.Values ?? ReadOnlyDictionary<string, byte[]?>.Empty)
-            session.Writes[item] = value;
-        _sessions.Remove(request.Transaction);
+            session.Writes = session.Writes.With(item, value);
+        _sessions = _sessions.Without(request.Transaction);
         var prepared = new PreparedTransaction(request.Transaction, request.Session, request.Rule, request.Writers, session.Writes, request.IsWhole, [.. session.After]);
         Promise? promise = null;
         if (commits)
@@ -174,26 +174,27 @@ internal sealed partial class TransactionParticipant
 
     private void AddPromise(Promise promise)
     {
-        promise.After.UnionWith(promise.Prepared.After.Where(_promises.ContainsKey));
-        foreach (var item in promise.Prepared.Writes.Keys)
+        if (promise.Prepared.After.Count > 0)
+            promise.After.UnionWith(promise.Prepared.After.Where(_promises.ContainsKey));
+        foreach (var (item, _) in promise.Prepared.Writes)
         {
             if (!_promised.TryGetValue(item, out var promises))
-                _promised.Add(item, promises = []);
+                _promised = _promised.With(item, promises = []);
             promises.Add(promise);
         }
 
-        _promises.Add(promise.Prepared.Session, promise);
+        _promises = _promises.With(promise.Prepared.Session, promise);
     }
 
     private void RemovePromise(Promise promise)
     {
-        _promises.Remove(promise.Prepared.Session);
-        foreach (var item in promise.Prepared.Writes.Keys)
+        _promises = _promises.Without(promise.Prepared.Session);
+        foreach (var (item, _) in promise.Prepared.Writes)
         {
             var promises = _promised[item];
             promises.Remove(promise);
             if (promises.Count == 0)
-                _promised.Remove(item);
+                _promised = _promised.Without(item);
         }
     }
 
@@ -201,7 +202,7 @@ internal sealed partial class TransactionParticipant
     private void Settle(Promise decided, bool isCommitted)
     {
         var session = decided.Prepared.Session;
-        foreach (var after in _sessions.Values.Where(other => other.After.Contains(session)).ToArray())
+        foreach (var after in _sessions.IsEmpty ? [] : _sessions.Values.Where(other => other.After.Contains(session)).ToArray())
         {
             if (!isCommitted)
             {
@@ -220,7 +221,7 @@ internal sealed partial class TransactionParticipant
             }
         }
 
-        var followers = _promises.Values.Where(other => other.After.Contains(session)).ToArray();
+        var followers = _promises.IsEmpty ? [] : _promises.Values.Where(other => other.After.Contains(session)).ToArray();
         foreach (var after in followers)
         {
             if (!isCommitted)

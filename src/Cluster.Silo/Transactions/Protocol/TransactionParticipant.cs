@@ -18,13 +18,15 @@ internal sealed partial class TransactionParticipant
     private readonly ParticipantSettings _settings;
     private readonly ParticipantRules _rules;
     private readonly LockTable _locks;
-    private readonly Dictionary<TransactionId, Session> _sessions = [];
-    private readonly Dictionary<SessionId, Promise> _promises = [];
+    private readonly IParticipantWatch? _watch;
+
+    // An idle participant keeps no collections, see ArrayMap.
+    private ArrayMap<TransactionId, Session> _sessions;
+    private ArrayMap<SessionId, Promise> _promises;
 
     /// <summary>The promises that write an item, each but the first over what the one before is going to write.</summary>
-    private readonly Dictionary<string, List<Promise>> _promised = new(StringComparer.Ordinal);
-    private readonly List<ParticipantEffect> _effects = [];
-    private readonly IParticipantWatch? _watch;
+    private ArrayMap<string, List<Promise>> _promised;
+    private List<ParticipantEffect>? _effects;
     private ParticipantRecord _record;
     private long _sessionNumber;
     private TimeSpan _now;
@@ -80,7 +82,7 @@ internal sealed partial class TransactionParticipant
             if (IsStopped)
                 return null;
             var at = _syncing is not null ? _retryAt : _dueAt ?? TimeSpan.MaxValue;
-            foreach (var promise in _promises.Values)
+            foreach (var (_, promise) in _promises)
             {
                 // One that is not durable yet waits for the write, however long that takes, and nobody is asked about it.
                 var asks = promise.AskedAt + _settings.InDoubtPatience + TimeSpan.FromTicks(1);
@@ -88,8 +90,8 @@ internal sealed partial class TransactionParticipant
                     at = asks;
             }
 
-            if (_sessions.Count > 0)
-                at = Min(at, _now + _sessions.Values.Min(IdleTimeoutOf));
+            foreach (var (_, session) in _sessions)
+                at = Min(at, _now + IdleTimeoutOf(session));
             at = Min(Min(at, _suspectAt), _confirmAt);
             return at == TimeSpan.MaxValue ? null : at;
 
@@ -148,8 +150,12 @@ internal sealed partial class TransactionParticipant
         _now = now;
         if (IsStopped)
             return;
-        foreach (var session in _sessions.Values.Where(session => now - session.HeardAt > IdleTimeoutOf(session)).ToArray())
-            End(session, AbortCause.SessionLost);
+        foreach (var (_, session) in _sessions)
+        {
+            if (now - session.HeardAt > IdleTimeoutOf(session))
+                End(session, AbortCause.SessionLost);
+        }
+
         FindOutcomes();
         FindForgettable();
         FollowLocks();
@@ -158,12 +164,10 @@ internal sealed partial class TransactionParticipant
     }
 
     /// <summary>What is to be done, each once and in this order.</summary>
-    public IReadOnlyList<ParticipantEffect> TakeEffects()
+    public ParticipantEffect[] TakeEffects()
     {
-        if (_effects.Count == 0)
-            return [];
-        ParticipantEffect[] effects = [.. _effects];
-        _effects.Clear();
+        var effects = _effects?.ToArray() ?? [];
+        _effects = null;
         return effects;
     }
 
@@ -173,7 +177,7 @@ internal sealed partial class TransactionParticipant
         _now = now;
         if (IsStopped)
             return;
-        foreach (var session in _sessions.Values.ToArray())
+        foreach (var (_, session) in _sessions)
             End(session, AbortCause.SessionLost);
         FollowLocks();
         if (_dueAt is not null)
@@ -187,13 +191,16 @@ internal sealed partial class TransactionParticipant
     private TimeSpan IdleTimeoutOf(Session session) =>
         session.IsBrief && _settings.BriefTimeout < _settings.IdleTimeout ? _settings.BriefTimeout : _settings.IdleTimeout;
 
-    private void Reply(object to, ParticipantReply reply) => _effects.Add(new ReplyEffect(to, reply));
+    private void Emit(ParticipantEffect effect) => (_effects ??= []).Add(effect);
+
+    private void Reply(object to, ParticipantReply reply) => Emit(new ReplyEffect(to, reply));
 
     /// <summary>Ends a session that is not prepared. It never will be: a late request finds no session of that name.</summary>
     private void End(Session session, AbortCause? told, bool isValidated = false)
     {
-        if (!_sessions.Remove(session.Transaction))
+        if (!_sessions.ContainsKey(session.Transaction))
             return;
+        _sessions = _sessions.Without(session.Transaction);
         _locks.Release(session.Owner);
         if (!isValidated)
             _watch?.Saw(session.Transaction, TransactionEventKind.Aborted, cause: told);

@@ -29,6 +29,7 @@ internal sealed class DeclaredCaller : IDisposable
     private readonly Dictionary<(long Session, long Number), DeclaredWait> _open = [];
     private readonly Queue<DeclaredWait> _unsent = new();
     private readonly Outbox<DeclaredWait> _outbox;
+    private IDeclaredSequencer? _sequencer;
     private long _session;
     private long _number;
     private TimeSpan _sessionAskedAt = -AgainAfter;
@@ -140,7 +141,7 @@ internal sealed class DeclaredCaller : IDisposable
     {
         try
         {
-            await _grains.GetGrain<IDeclaredSequencer>(0).SubmitAsync(_route.Value, submission).ConfigureAwait(false);
+            await (_sequencer ??= _grains.GetGrain<IDeclaredSequencer>(0)).SubmitAsync(_route.Value, submission).ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // Whatever went wrong on the way, what gets no answer is sent again.
         catch (Exception failure)

@@ -9,11 +9,13 @@ namespace Cluster.Transactions.Protocol;
 /// <param name="Attempt">1 for the first.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.TransactionId")]
 internal readonly record struct TransactionId(
-    [property: Id(0)] long StartedAt, [property: Id(1)] long Coordinator, [property: Id(2)] long Number, [property: Id(3)] int Attempt)
+    [property: Id(0)] long StartedAt, [property: Id(1)] long Coordinator, [property: Id(2)] long Number, [property: Id(3)] int Attempt) : IComparable<TransactionId>
 {
     /// <summary>Whether this one goes first where the two collide. A total order; of two attempts at one transaction the later, since the earlier is over.</summary>
-    public bool IsOlderThan(TransactionId other) =>
-        (StartedAt, Coordinator, Number, -Attempt).CompareTo((other.StartedAt, other.Coordinator, other.Number, -other.Attempt)) < 0;
+    public bool IsOlderThan(TransactionId other) => CompareTo(other) < 0;
+
+    /// <summary>The older comes first.</summary>
+    public int CompareTo(TransactionId other) => (StartedAt, Coordinator, Number, -Attempt).CompareTo((other.StartedAt, other.Coordinator, other.Number, -other.Attempt));
 
     /// <summary>A name that no other attempt has, of at most 60 characters out of 0-9, a-f and -.</summary>
     public string Name => ToPromise().ToString();
