@@ -21,7 +21,7 @@ internal static class TransactionsCommand
     {
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
         var seconds = new Option<double>("--seconds") { Description = "How long a run is.", DefaultValueFactory = _ => 2 };
-        var warmUp = new Option<double>("--warm-up") { Description = "How long each contender runs before it is measured.", DefaultValueFactory = _ => 10 };
+        var warmUp = new Option<double>("--warm-up") { Description = "How long each contender runs before the first workload is measured.", DefaultValueFactory = _ => 35 };
         var callers = new Option<int>("--callers") { Description = "Callers of the workloads with many.", DefaultValueFactory = _ => 64 };
         var peers = new Option<string>("--peers")
         {

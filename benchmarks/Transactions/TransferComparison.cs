@@ -12,6 +12,9 @@ internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan w
 {
     private const int PipeWidth = 170;
 
+    /// <summary>The first workload has had the code compiled.</summary>
+    private static readonly TimeSpan LaterWarmUp = TimeSpan.FromSeconds(6);
+
     /// <summary>What there is to write down, a line for each contender and workload.</summary>
     public List<object> Figures { get; } = [];
 
@@ -20,7 +23,7 @@ internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan w
         var measured = contenders.ToDictionary(contender => contender, _ => new List<TransferRun>());
         foreach (var contender in contenders)
         {
-            await workload.RunAsync(contender, warmUp);
+            await workload.RunAsync(contender, Figures.Count == 0 || warmUp < LaterWarmUp ? warmUp : LaterWarmUp);
         }
 
         for (var run = 0; run < runs; run++)
