@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Cluster.Learning.Protocol;
-using Cluster.Silo.Data.Jobs;
 using Cluster.Silo.Storage;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;

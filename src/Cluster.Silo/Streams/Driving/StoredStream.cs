@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Cluster.Silo.Data.Jobs;
 using Cluster.Silo.Storage;
 using Cluster.Streams.Protocol;
 using Microsoft.Extensions.Logging;

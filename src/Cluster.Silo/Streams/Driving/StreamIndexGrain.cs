@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Cluster.Silo.Data.Jobs;
 using Cluster.Silo.Storage;
 using Cluster.Streams;
 using Orleans.Storage;
