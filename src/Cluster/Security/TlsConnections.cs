@@ -26,6 +26,9 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
     private static readonly AsyncLocal<EndPoint?> CurrentCaller = new();
 
     private readonly ConcurrentDictionary<string, bool> _unanswered = new(StringComparer.Ordinal);
+
+    /// <summary>Why a silo's certificate was not accepted when it was last seen. A later handshake may time out before it gets that far.</summary>
+    private readonly ConcurrentDictionary<string, string> _distrusted = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
     private string? _logged;
     private long _loggedAt;
@@ -49,8 +52,8 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
 
         connection.Use(next => async context =>
         {
-            var opening = new Opening();
             var silo = $"{context.RemoteEndPoint}";
+            var opening = new Opening(silo);
             CurrentOpening.Value = opening;
             _unanswered[silo] = true;
             try
@@ -61,7 +64,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
             {
                 if (!opening.IsAnswered)
                 {
-                    Refused($"{opening.Distrust ?? "The silo ended the connection at the TLS handshake: it may not accept this program's certificate, or not use TLS. Its log says why."} "
+                    Refused($"{_distrusted.GetValueOrDefault(silo) ?? "The silo ended the connection at the TLS handshake: it may not accept this program's certificate, or not use TLS. Its log says why."} "
                         + $"Silo: {silo}. This program's certificate: {TlsCertificate.Describe(credentials.Current.Own)}.");
                 }
             }
@@ -74,9 +77,14 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
             RemoteCertificateValidation = (certificate, chain, errors) =>
             {
                 var reason = Judge(certificate, chain, errors, mustBeSilo: true);
-                if (reason is not null && CurrentOpening.Value is { } opening)
+                var silo = CurrentOpening.Value?.Silo ?? "";
+                if (reason is null)
                 {
-                    opening.Distrust = $"This program does not accept the silo's certificate ({TlsCertificate.Describe(certificate)}): {reason}.";
+                    _distrusted.TryRemove(silo, out _);
+                }
+                else
+                {
+                    _distrusted[silo] = $"This program does not accept the silo's certificate ({TlsCertificate.Describe(certificate)}): {reason}.";
                 }
 
                 return reason is null;
@@ -304,9 +312,9 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
     private static partial void LogTurnedAway(ILogger logger, EndPoint? caller, string reason);
 
     /// <summary>A connection that this process is opening.</summary>
-    private sealed class Opening
+    private sealed class Opening(string silo)
     {
-        public string? Distrust { get; set; }
+        public string Silo => silo;
 
         public bool IsAnswered { get; set; }
     }

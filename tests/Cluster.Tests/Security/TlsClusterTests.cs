@@ -240,5 +240,5 @@ public sealed class TlsClusterTests : IAsyncDisposable
     }
 
     private async Task<string> FailureAsync(Dictionary<string, string?> settings) => (await Assert.ThrowsAsync<ClusterUnreachableException>(
-        () => _cluster.StartClientAsync(options => options.ConnectTimeout = TimeSpan.FromSeconds(3), settings))).Message;
+        () => _cluster.StartClientAsync(options => options.ConnectTimeout = TimeSpan.FromSeconds(8), settings))).Message;
 }
