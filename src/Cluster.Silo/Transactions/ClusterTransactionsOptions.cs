@@ -36,6 +36,11 @@ public sealed class ClusterTransactionsOptions
     [Range(typeof(TimeSpan), "01:15:00", "1.00:00:00", ErrorMessage = OutOfRange)]
     public TimeSpan RememberDeclaredFor { get; set; } = TimeSpan.FromHours(2);
 
+    /// <summary>
+    /// Whether small states that declared transactions use all the time are kept in one record, so that a batch is one write. An ordinary transaction on such a state first waits for its return. True by default.
+    /// </summary>
+    public bool BorrowStates { get; set; } = true;
+
     /// <summary>Of how many attempts at transactions the silo keeps in memory what happened to them, for people to see. 0 to 100,000; 1,000 by default. 0 keeps and costs nothing.</summary>
     [Range(0, 100_000, ErrorMessage = OutOfRange)]
     public int Journal { get; set; } = 1000;

@@ -10,7 +10,7 @@ using Orleans.Runtime;
 namespace Cluster.Faults.Transactions;
 
 /// <summary>
-/// Declared transactions over few hot accounts, with ordinary ones over the same, on silos as processes that are killed at random, the sequencer's too: each is carried out once, snapshots have the same
+/// Declared transactions over few hot accounts, with ordinary ones over the same, on silos as processes that are killed at random, the sequencer's too, and every other time while accounts are borrowed: each is carried out once, snapshots have the same
 /// total, and the histories of both kinds together are strictly serializable. CLUSTER_DECLARED_FAULTS_SECONDS (60 for the full size) is how long silos are killed.
 /// </summary>
 [Collection(BankSilos.Name)]
@@ -39,8 +39,15 @@ public sealed class DeclaredFaultTests(BankSilos silos, ITestOutputHelper output
         for (var kills = 0; kills < FullSize.OneOrAll(order).Count() || running.Elapsed < Duration; kills++)
         {
             var silo = cluster.Node(order[kills % order.Length]);
+            if (kills % 2 == 0)
+            {
+                load.IsDeclaredOnly = true;
+                await Eventually.TrueAsync(() => DeclaredLoad.IsBorrowingAsync(clients[0]), "the sequencer borrows accounts");
+            }
+
             output.WriteLine($"{running.Elapsed.TotalSeconds:0.0} s: kill -9 {silo.Name}; {load.Summary}");
             silo.Kill();
+            load.IsDeclaredOnly = false;
             var before = kinds.Select(load.Count).ToArray();
             await Eventually.TrueAsync(() => kinds.Zip(before).All(kind => load.Count(kind.First) > kind.Second + 5), "transactions of both kinds commit with two silos");
             output.WriteLine($"{running.Elapsed.TotalSeconds:0.0} s: both kinds commit");

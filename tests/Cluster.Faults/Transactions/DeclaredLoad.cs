@@ -33,6 +33,9 @@ internal sealed class DeclaredLoad : IAsyncDisposable
         _workers = [.. Enumerable.Range(0, workers).Select(worker => Task.Run(() => WorkAsync(worker))), Task.Run(AuditAsync)];
     }
 
+    /// <summary>While it is true there are no ordinary transactions and no audits, so the sequencer borrows the accounts.</summary>
+    public bool IsDeclaredOnly { get; set; }
+
     public IReadOnlyCollection<ListAppendTransaction> History => _history;
 
     public IReadOnlyCollection<string> Violations => _violations;
@@ -46,6 +49,11 @@ internal sealed class DeclaredLoad : IAsyncDisposable
 
     public static Task<long[]> BalancesAsync(ClusterClient client) => client.Transactions.ReadAsync(
         _ => Task.WhenAll(Enumerable.Range(0, Accounts).Select(account => Account(client, account).BalanceAsync())), new TransactionOptions { Timeout = TimeSpan.FromMinutes(1) });
+
+    /// <summary>Whether a recent batch has committed without a word to an account that it names.</summary>
+    public static async Task<bool> IsBorrowingAsync(ClusterClient client) => (await client.Transactions.ListAsync(TransactionState.Committed, 10)).Any(batch =>
+        batch.Events.Any(seen => seen.Declared > 0)
+        && batch.Participants.Any(participant => participant.Contains("declared/account", StringComparison.Ordinal) && batch.Events.All(seen => seen.Participant != participant)));
 
     /// <summary>Each account holds what the answered transfers make of it, but for those whose outcome is not known.</summary>
     public IEnumerable<string> Compare(IReadOnlyList<long> balances)
@@ -81,7 +89,7 @@ internal sealed class DeclaredLoad : IAsyncDisposable
         var (random, client) = (new Random(worker), _clients[worker % _clients.Count]);
         while (!_stop.IsCancellationRequested)
         {
-            var isDeclared = worker % 4 != 0;
+            var isDeclared = worker % 4 != 0 || IsDeclaredOnly;
             if (random.Next(2) == 0)
                 await TransferAsync(client, random, isDeclared);
             else
@@ -189,6 +197,9 @@ internal sealed class DeclaredLoad : IAsyncDisposable
     {
         while (!_stop.IsCancellationRequested)
         {
+            await Task.Delay(200);
+            if (IsDeclaredOnly)
+                continue;
             try
             {
                 var balances = await BalancesAsync(_clients[0]);
@@ -202,8 +213,6 @@ internal sealed class DeclaredLoad : IAsyncDisposable
             {
                 Count("audits aborted", 1);
             }
-
-            await Task.Delay(200);
         }
     }
 

@@ -22,3 +22,6 @@ internal sealed record DeclaredMessage(long Caller, long Session, DeclaredAcknow
 
 /// <summary>Its result.</summary>
 internal sealed record DeclaredAnswer(long Caller, DeclaredResult Result);
+
+/// <summary>A participant asks a sequencer to return what is borrowed.</summary>
+internal sealed record RecallMessage(long StartedAt);

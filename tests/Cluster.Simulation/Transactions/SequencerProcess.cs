@@ -24,8 +24,9 @@ internal sealed class SequencerProcess : ISimulatedProcess
             SplitAfter = world.SplitAfter,
             RememberFor = world.Fault.IsCalm ? TimeSpan.FromHours(1) : TimeSpan.FromMilliseconds(300),
             Coordinator = patient,
+            Borrowing = world.Borrowing,
         };
-        _sequencer = new BatchSequencer(world.NextOwner(), world.Accounts[0], settings, world.Fault.Declared, world.Fault.Coordinator);
+        _sequencer = new BatchSequencer(world.NextOwner(), world.Accounts[0], settings, world.Fault.Declared, world.Fault.Coordinator) { MayBorrow = world.Fault.Borrows };
         Tick();
     }
 
@@ -38,6 +39,9 @@ internal sealed class SequencerProcess : ISimulatedProcess
             case DeclaredMessage declared:
                 _callers[declared.Request.Key] = (from, declared.Caller);
                 _sequencer.Submit([declared.Request], declared.Session, declared.Acknowledgement, Now);
+                break;
+            case RecallMessage recall:
+                _sequencer.Recall(recall.StartedAt, Now);
                 break;
             case ReplyMessage reply:
                 // Some come together.
@@ -63,6 +67,8 @@ internal sealed class SequencerProcess : ISimulatedProcess
         {
             if (_world.CrashesAt(_node, $"sequencer's {(effect is SendEffect { Request: var request } ? request.GetType().Name : effect.GetType().Name)}"))
                 return false;
+            if (effect is SendEffect { Request: PrepareRequest { Values: { } values, Writers.Count: 1 } } && values.ContainsKey(BatchLoans.Item))
+                _world.Count("batches at the home alone");
             if (effect is SendEffect send)
                 _world.World.Network.Send(_node, _world.Directory.Locate(send.Participant), new RequestMessage(send.Participant, send.Request, null));
         }

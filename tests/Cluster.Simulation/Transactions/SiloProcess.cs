@@ -128,6 +128,10 @@ internal sealed class SiloProcess : ISimulatedProcess
                     _world.Count("told");
                     _world.World.Network.Send(_node, _world.Directory.Locate(tell.Participant), new RequestMessage(tell.Participant, tell.Request, null));
                     break;
+                case RecallEffect recall:
+                    _world.Count("recalls");
+                    _world.World.Network.Send(_node, _world.World.Random.Pick(_world.Sequencers), new RecallMessage(recall.StartedAt));
+                    break;
                 case SyncEffect sync:
                     Sync(name, participant, sync);
                     break;

@@ -32,6 +32,9 @@ internal sealed record TransactionFault
     /// <summary>A world in which nothing goes wrong and no time-out is short enough to end anything.</summary>
     public bool IsCalm { get; init; }
 
+    /// <summary>A world in which there are sequencers, and they borrow items at the first occasion.</summary>
+    public bool Borrows { get; init; }
+
     /// <summary>Each fault by its name, and what the checkers may say of it.</summary>
     public static IReadOnlyDictionary<string, (TransactionFault Fault, string[] Symptoms)> All { get; } =
         new Dictionary<string, (TransactionFault, string[])>
@@ -66,6 +69,9 @@ internal sealed record TransactionFault
             ["a session that was dropped is known again"] = (new TransactionFault { Declared = new ReopensSessions() }, Inconsistent),
             ["what a declared transaction wrote before it threw stays"] = (new TransactionFault { Declared = new KeepsFailures() }, Inconsistent),
             ["a batch is answered before it is committed"] = (new TransactionFault { Declared = new AnswersEarly() }, Inconsistent),
+            ["a sequencer trusts its own list of borrowed items"] = (new TransactionFault { Borrows = true, Declared = new TrustsItsLoans() }, Inconsistent),
+            ["a returned item stays at the home"] = (new TransactionFault { Borrows = true, Declared = new KeepsReturned() }, Inconsistent),
+            ["a return is younger than who waits for it"] = (new TransactionFault { Borrows = true, IsCalm = true, Declared = new ReturnsYoung() }, ["no progress"]),
         };
 
     private static string[] Inconsistent => ["G", "Incompatible", "Duplicate", "Torn", "total", "lost", "which it should not"];
@@ -172,6 +178,21 @@ internal sealed record TransactionFault
     private sealed class KeepsFailures : DeclaredRules
     {
         public override bool UndoesFailures => false;
+    }
+
+    private sealed class TrustsItsLoans : DeclaredRules
+    {
+        public override bool ChecksLoans => false;
+    }
+
+    private sealed class KeepsReturned : DeclaredRules
+    {
+        public override bool ForgetsReturned => false;
+    }
+
+    private sealed class ReturnsYoung : DeclaredRules
+    {
+        public override bool ReturnsInheritAge => false;
     }
 
     private sealed class AnswersEarly : DeclaredRules

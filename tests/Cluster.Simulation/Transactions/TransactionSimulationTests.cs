@@ -36,9 +36,20 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Transactions_WithoutFaultsAndTimeouts_NeverWaitForEachOtherInACircle()
+    public void Transactions_OverBorrowedItems_UnderAllFaults_AreStrictlySerializable_AndAllIsReturned()
     {
-        var summary = Seeds.Run(UsualSeeds / 4, world => TransactionWorld.Run(world, new TransactionFault { IsCalm = true }), oneIn: 4);
+        var summary = Seeds.Run(UsualSeeds / 2, world => TransactionWorld.Run(world, new TransactionFault { Borrows = true }), oneIn: 2);
+        output.WriteLine(summary.ToString());
+        if (summary["declared answers"] > 2_000)
+            Assert.All(["recalls", "batches at the home alone", "audits", "snapshots"], what => Assert.True(summary[what] > 0, $"There were no {what}."));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Transactions_WithoutFaultsAndTimeouts_NeverWaitForEachOtherInACircle(bool borrows)
+    {
+        var summary = Seeds.Run(UsualSeeds / 8, world => TransactionWorld.Run(world, new TransactionFault { IsCalm = true, Borrows = borrows }), oneIn: 4);
         output.WriteLine(summary.ToString());
     }
 

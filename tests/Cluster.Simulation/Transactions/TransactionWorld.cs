@@ -52,6 +52,19 @@ internal sealed class TransactionWorld : IPromiseWorld
             ResendAfter = TimeSpan.FromMilliseconds(random.Pick([5, 25])),
         };
         SplitAfter = TimeSpan.FromMilliseconds(random.Pick([5, 20, 1000]));
+        if (fault.Borrows)
+        {
+            ParticipantSettings = ParticipantSettings with { RecallAgainAfter = TimeSpan.FromMilliseconds(random.Pick([5, 30])) };
+            Borrowing = new BorrowingSettings
+            {
+                Period = TimeSpan.FromMilliseconds(random.Pick([30, 200])),
+                Uses = random.Pick([1, 2]),
+                Pause = TimeSpan.FromMilliseconds(random.Pick([10, 40])),
+                MaxItems = random.Pick([2, 20]),
+                MaxItemBytes = random.Pick([20, 60, 2000]),
+            };
+        }
+
         if (fault.IsCalm)
         {
             ParticipantSettings = ParticipantSettings with { IdleTimeout = TimeSpan.FromHours(1) };
@@ -71,6 +84,8 @@ internal sealed class TransactionWorld : IPromiseWorld
     public ParticipantSettings ParticipantSettings { get; }
 
     public CoordinatorSettings CoordinatorSettings { get; }
+
+    public BorrowingSettings Borrowing { get; } = new();
 
     public double ShareOfRegisters { get; }
 
@@ -185,7 +200,7 @@ internal sealed class TransactionWorld : IPromiseWorld
         foreach (var name in Directory.Participants)
         {
             var participant = Find(name) ?? throw new SimulationFailedException($"{name} is not active.");
-            if (participant.Record.Prepared.Count + participant.Record.Committed.Count + participant.ActiveSessions > 0)
+            if (participant.Record.Prepared.Count + participant.Record.Committed.Count + participant.ActiveSessions > 0 || participant.Record.HasLoans)
                 throw new SimulationFailedException($"After everything was mended there is still something left: {participant}");
         }
     }
@@ -230,7 +245,7 @@ internal sealed class TransactionWorld : IPromiseWorld
             Registers = [.. Registers, $"r{index}"];
         }
 
-        for (var index = random.Chance(0.5) ? 2 : 0; index > 0; index--)
+        for (var index = random.Chance(0.5) || Fault.Borrows ? 2 : 0; index > 0; index--)
         {
             var sequencer = World.AddNode($"sequencer-{index}");
             _sequencers.Add(sequencer);
@@ -248,7 +263,8 @@ internal sealed class TransactionWorld : IPromiseWorld
 
     private void Work(SimulatedNode client)
     {
-        for (var worker = 0; worker < 2; worker++)
+        // Ordinary transactions recall what is borrowed, so they are fewer where loans are to last.
+        for (var worker = Fault.Borrows ? _clients.IndexOf(client) : 0; worker < 2; worker++)
             _ = new TransactionWorker(this, (ClientProcess)client.Process!);
         for (var caller = 0; caller < _sequencers.Count; caller++)
             _ = new DeclaredCaller(this, (ClientProcess)client.Process!);

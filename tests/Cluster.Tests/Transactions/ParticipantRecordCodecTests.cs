@@ -76,5 +76,29 @@ public sealed class ParticipantRecordCodecTests
     }
 
     [Fact]
+    public void Encode_WithALoanOrItsPromise_HasALayoutThatTheFirstReleaseRefuses()
+    {
+        var promised = Full.Prepare(Full.Prepared[Session] with { Writes = default(ArrayMap<string, byte[]?>).With("x", Loan.Mark) });
+        var lent = promised.Commit(promised.Prepared[Session], remembers: true, isKnown: true);
+
+        Assert.Equal([2, 3, 3], new[] { Full, promised, lent }.Select(record => (int)ParticipantRecordCodec.Encode(record)[0]));
+        Assert.True(ParticipantRecordCodec.HasPromises(ParticipantRecordCodec.Encode(promised)));
+        var decoded = ParticipantRecordCodec.Decode(ParticipantRecordCodec.Encode(lent));
+        Assert.True(Loan.IsMark(decoded.Items["x"].Value));
+        Assert.True(decoded.Committed[Session].IsKnown);
+    }
+
+    [Fact]
+    public void BorrowedItems_KeepTheirStoredForm()
+    {
+        byte[] stored = [2, 1, (byte)'a', 1, (byte)'x', 3, 7, 8, 1, (byte)'b', 1, (byte)'y', 0];
+        var borrowed = new Dictionary<DeclaredItem, byte[]?> { [new("a", "x")] = [7, 8], [new("b", "y")] = null };
+
+        Assert.Equal(stored, BorrowedItemsCodec.Encode(borrowed));
+        Assert.Equal(borrowed, BorrowedItemsCodec.Decode(stored));
+        Assert.Equal([0xFF, 0x6C, 0x65, 0x6E, 0x74], Loan.Mark);
+    }
+
+    [Fact]
     public void Decode_OfAnotherLayout_SaysSo() => Assert.Throws<FormatException>(() => ParticipantRecordCodec.Decode([9, 0, 0]));
 }

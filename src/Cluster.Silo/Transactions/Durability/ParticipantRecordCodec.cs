@@ -13,6 +13,9 @@ internal static class ParticipantRecordCodec
 
     /// <summary>Commits did not tell whether their coordinators know of them.</summary>
     private const byte LayoutBefore = 1;
+
+    /// <summary>The same bytes as <see cref="Layout"/>. Version 0.1.0 refuses them, and so never takes a <see cref="Loan.Mark"/> for a value.</summary>
+    private const byte LayoutWithLoans = 3;
     private const int FlagsAt = 1;
     private const int OwnerAt = 10;
     private const byte HasPromisesFlag = 1;
@@ -21,7 +24,7 @@ internal static class ParticipantRecordCodec
     private static ByteWriter? _writer;
 
     /// <summary>Whether a record has open promises, from its first bytes alone.</summary>
-    public static bool HasPromises(ReadOnlySpan<byte> bytes) => bytes.Length > FlagsAt && bytes[0] is Layout or LayoutBefore && (bytes[FlagsAt] & HasPromisesFlag) != 0;
+    public static bool HasPromises(ReadOnlySpan<byte> bytes) => bytes.Length > FlagsAt && bytes[0] is Layout or LayoutBefore or LayoutWithLoans && (bytes[FlagsAt] & HasPromisesFlag) != 0;
 
     /// <summary>The activation that wrote a record, from its first bytes alone; 0 if they are none of a record.</summary>
     public static long OwnerOf(ReadOnlySpan<byte> bytes) => bytes.Length >= OwnerAt + sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(bytes[OwnerAt..]) : 0;
@@ -30,7 +33,7 @@ internal static class ParticipantRecordCodec
     {
         var writer = _writer ??= new ByteWriter();
         writer.Clear();
-        writer.Write(Layout);
+        writer.Write(record.HasLoans ? LayoutWithLoans : Layout);
         writer.Write(record.Prepared.IsEmpty ? (byte)0 : HasPromisesFlag);
         writer.Write(record.Stamp.Epoch);
         writer.Write(record.Stamp.Owner);
@@ -41,7 +44,7 @@ internal static class ParticipantRecordCodec
         {
             writer.Write(name);
             Write(writer, item.Version);
-            Write(writer, item.Value);
+            WriteValue(writer, item.Value);
         }
 
         writer.WriteCompact(record.Prepared.Count);
@@ -55,7 +58,7 @@ internal static class ParticipantRecordCodec
             foreach (var (item, value) in prepared.Writes)
             {
                 writer.Write(item);
-                Write(writer, value);
+                WriteValue(writer, value);
             }
 
             writer.Write(prepared.IsWhole);
@@ -110,7 +113,7 @@ internal static class ParticipantRecordCodec
         for (var count = reader.Read7BitEncodedInt(); count > 0; count--)
         {
             var (transaction, session, writers) = (ReadTransaction(reader), ReadSession(reader), ReadWriters(reader));
-            commits = commits.With(session, new CommittedTransaction(transaction, session, writers, layout == Layout && reader.ReadBoolean()));
+            commits = commits.With(session, new CommittedTransaction(transaction, session, writers, layout != LayoutBefore && reader.ReadBoolean()));
         }
 
         return new ParticipantRecord
@@ -127,7 +130,7 @@ internal static class ParticipantRecordCodec
     {
         var reader = new BinaryReader(new MemoryStream(bytes, writable: false), Encoding.UTF8);
         layout = reader.ReadByte();
-        if (layout is not (Layout or LayoutBefore))
+        if (layout is not (Layout or LayoutBefore or LayoutWithLoans))
             throw new FormatException($"A participant's record has layout {layout}, which this version does not know.");
         reader.ReadByte();
         return reader;
@@ -181,13 +184,13 @@ internal static class ParticipantRecordCodec
         return writers;
     }
 
-    private static void Write(ByteWriter writer, byte[]? value)
+    public static void WriteValue(ByteWriter writer, byte[]? value)
     {
         writer.WriteCompact((value?.Length ?? -1) + 1);
         writer.WriteBytes(value);
     }
 
-    private static byte[]? ReadValue(BinaryReader reader)
+    public static byte[]? ReadValue(BinaryReader reader)
     {
         var length = reader.Read7BitEncodedInt() - 1;
         return length < 0 ? null : reader.ReadBytes(length);

@@ -5,7 +5,7 @@ namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>Orders declared transactions, and is the participant that keeps their results: so the two are in one silo, and die together.</summary>
 [Reentrant]
-internal sealed class DeclaredSequencer : Grain, IDeclaredSequencer
+internal sealed class DeclaredSequencer : Grain, IDeclaredSequencer, IStateBorrower
 {
     private readonly SequencerServices _services;
     private readonly SequencerHost _host;
@@ -14,12 +14,15 @@ internal sealed class DeclaredSequencer : Grain, IDeclaredSequencer
     {
         var participant = participants.Of(contexts.GrainContext);
         participant.Declare(Protocol.DeclaredResults.Item);
+        participant.Declare(Protocol.BatchLoans.Item);
         (_services, _host) = (services, new SequencerHost(participant.Name, services));
         services.Add(_host);
     }
 
     // Off the grain's scheduler: the host is safe for many threads, and runs users' code.
     public Task SubmitAsync(string route, DeclaredSubmission submission) => Task.Run(() => _host.Submit(route, submission));
+
+    public Task RecallAsync(long startedAt) => Task.Run(() => _host.Recall(startedAt));
 
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {

@@ -77,10 +77,12 @@ internal sealed partial class ParticipantHost
         }
 
         Perform(effects);
-        if (effects.OfType<ReplyEffect>().Select(reply => reply.Reply).OfType<SnapshotReply>().FirstOrDefault() is not { } read)
+        var answer = effects.OfType<ReplyEffect>().FirstOrDefault(reply => reply.To == this)?.Reply;
+        if (answer is not SnapshotReply read)
         {
-            scope.Doom(AbortCause.SessionLost);
-            throw new TransactionAbortedException($"Transaction {scope.Context.Id.Name} can't go on: {name} is being activated elsewhere.", TransactionAbortCause.ParticipantLost);
+            var (cause, why) = answer is SessionEndedReply ended ? (ended.Cause, $"has lent '{item}' to declared transactions") : (AbortCause.SessionLost, "is being activated elsewhere");
+            scope.Doom(cause);
+            throw new TransactionAbortedException($"Transaction {scope.Context.Id.Name} can't go on: {name} {why}.", ClusterTransactions.Public(cause));
         }
 
         scope.Observed(new ObservedItem(name, services.Silo, item, read.Version));

@@ -271,6 +271,10 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
                 case SyncEffect sync:
                     Sync(sync);
                     break;
+                case RecallEffect recall:
+                    ThreadPool.UnsafeQueueUserWorkItem(
+                        static asked => asked.Grains.GetGrain<IStateBorrower>(0).RecallAsync(asked.StartedAt).Ignore(), (services.Grains, recall.StartedAt), preferLocal: false);
+                    break;
                 case SuspectEffect:
                     services.Waits.Suspect();
                     break;

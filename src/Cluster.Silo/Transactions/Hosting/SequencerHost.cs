@@ -74,9 +74,13 @@ internal sealed class SequencerHost : IDisposable
         {
             foreach (var request in requests)
                 _callers[request.Key] = route;
+            _sequencer.MayBorrow = _services.Lenders.MayBorrow;
             _sequencer.Submit(requests, submission.Session, new DeclaredAcknowledgement(submission.Through, [.. submission.Open]), _services.Now);
         });
     }
+
+    /// <inheritdoc cref="BatchSequencer.Recall"/>
+    public void Recall(long startedAt) => Do(() => _sequencer.Recall(startedAt, _services.Now));
 
     /// <summary>Takes participants' answers.</summary>
     public void Hear(IReadOnlyList<ParticipantAnswer> answers) => Do(() =>
@@ -118,6 +122,7 @@ internal sealed class SequencerHost : IDisposable
         Limit(_asked);
         Limit(_routes);
         Limit(_silos);
+        _sequencer.MayBorrow = _services.Lenders.MayBorrow;
         _sequencer.Tick(_services.Now);
     });
 

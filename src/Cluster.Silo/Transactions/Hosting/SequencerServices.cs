@@ -21,8 +21,9 @@ internal sealed class SequencerServices
 
     public SequencerServices(
         ILocalSiloDetails silo, PeerSender peers, Lazy<TransactionRunner> runner, Serializer serializer, TimeProvider time, TransactionJournal journal,
-        IOptions<ClusterTransactionsOptions> options)
+        LendingSilos lenders, IOptions<ClusterTransactionsOptions> options)
     {
+        Lenders = lenders;
         (Silo, Peers, _runner, Serializer, Time) = (silo.Name, peers, runner, serializer, time);
         (_startedAt, _began) = (time.GetUtcNow(), time.GetTimestamp());
         RememberFor = options.Value.RememberDeclaredFor;
@@ -36,6 +37,8 @@ internal sealed class SequencerServices
     public TimeProvider Time { get; }
 
     public PeerSender Peers { get; }
+
+    public LendingSilos Lenders { get; }
 
     public TimeSpan RememberFor { get; }
 

@@ -8,10 +8,14 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// </summary>
 /// <param name="batch">The batch.</param>
 /// <param name="id">The transaction, before its first attempt.</param>
-internal sealed class BatchRun(DeclaredBatch batch, TransactionId id)
+/// <param name="borrowing">Tells which items need no lock at their participants.</param>
+internal sealed class BatchRun(DeclaredBatch batch, TransactionId id, BorrowingPolicy borrowing)
 {
     private readonly Dictionary<int, DeclaredItem> _reading = [];
     private readonly Dictionary<DeclaredItem, byte[]?> _values = [];
+    private BatchLoans? _loans;
+    private bool _locksAll = batch.IsReturn;
+    private bool _isAtHome;
 
     public DeclaredBatch Batch { get; private set; } = batch;
 
@@ -34,7 +38,7 @@ internal sealed class BatchRun(DeclaredBatch batch, TransactionId id)
     public TimeSpan RetryAt { get; private set; }
 
     /// <summary>Whether it still waits for locks of its transactions' items.</summary>
-    public bool IsReading => Coordinator is not null && _reading.Count > 0 && !_reading.ContainsValue(Batch.Home);
+    public bool IsReading => Coordinator is not null && _reading.Count > 0 && !_isAtHome;
 
     /// <summary>The participants that it waits for now.</summary>
     public IReadOnlyCollection<string> Awaited => _reading.Values.Select(item => item.Participant).ToHashSet(StringComparer.Ordinal);
@@ -47,7 +51,11 @@ internal sealed class BatchRun(DeclaredBatch batch, TransactionId id)
 
     public void Begin(CoordinatorSettings settings, CoordinatorRules? rules, TimeSpan now)
     {
-        Id = Id with { Attempt = Id.Attempt + 1 };
+        // Under wound-wait a transaction may only wait for older ones. So a return is made older than those that wait for it.
+        var startedAt = Batch.IsReturn && Batch.Rules.ReturnsInheritAge && borrowing.OldestWaiter(now) is { } waiter ? Math.Min(Id.StartedAt, waiter - 1) : Id.StartedAt;
+        Id = Id with { StartedAt = startedAt, Attempt = Id.Attempt + 1 };
+        _loans = new BatchLoans(borrowing, _locksAll ? [] : Batch.Items.Where(borrowing.Borrowed.Contains).ToHashSet(), Batch.Rules);
+        _isAtHome = false;
         Coordinator = new TransactionCoordinator(Id, DecisionRule.ByVotes, settings, now, rules);
         BeganAt = now;
         _reading.Clear();
@@ -57,20 +65,29 @@ internal sealed class BatchRun(DeclaredBatch batch, TransactionId id)
 
     /// <summary>An item was read under its lock.</summary>
     /// <returns>Whether all was, and the callers' results.</returns>
-    public bool Read(OperationDoneEffect done)
+    public bool Read(OperationDoneEffect done, TimeSpan now)
     {
         if (!_reading.Remove(done.Operation, out var item))
             return false;
         _values[item] = done.Value;
+        if (_isAtHome)
+            return _reading.Count == 0;
+        _loans!.Read(item, done.Value, done.CanLend, now);
         if (_reading.Count == 0)
             ReadNext();
-        return _reading.Count == 0;
+        return false;
     }
 
     /// <summary>Runs the transactions and asks for the commit.</summary>
     public void Execute(IReadOnlyDictionary<long, DeclaredAcknowledgement> acknowledged, TimeSpan now)
     {
-        (var writes, Results) = Batch.Run(_values, acknowledged, now);
+        if (Run(acknowledged, now) is not { } writes)
+        {
+            _locksAll = true;
+            Coordinator!.Abort();
+            return;
+        }
+
         foreach (var (item, value) in writes)
             Coordinator!.Write(item.Participant, item.Item, value);
         Coordinator!.Commit();
@@ -84,15 +101,26 @@ internal sealed class BatchRun(DeclaredBatch batch, TransactionId id)
         return ended;
     }
 
+    /// <summary>What to write; null when the attempt has skipped an item that it should have locked.</summary>
+    private Dictionary<DeclaredItem, byte[]?>? Run(IReadOnlyDictionary<long, DeclaredAcknowledgement> acknowledged, TimeSpan now)
+    {
+        var hasLoans = _values.TryGetValue(Batch.Borrowed, out var borrowed);
+        if (hasLoans && !_loans!.TryFill(borrowed, _values))
+            return null;
+        (var writes, Results) = Batch.Run(_values, acknowledged, now);
+        return !hasLoans || _loans!.TrySettle(Batch.Borrowed, _values, writes) ? writes : null;
+    }
+
     /// <summary>The results are locked last: all other batches wait for them, and would wait with this one for what it waits for.</summary>
     private void ReadNext()
     {
-        var missing = Batch.Items.Where(item => !_values.ContainsKey(item)).ToList();
+        var missing = Batch.Items.Where(item => !_loans!.Skipped.Contains(item) && !_values.ContainsKey(item)).ToList();
         if (missing.Exists(item => Blocked.Contains(item.Participant)))
             missing.RemoveAll(item => !Blocked.Contains(item.Participant));
-        if (missing.Count == 0 && !_values.ContainsKey(Batch.Home))
-            missing.Add(Batch.Home);
+        _isAtHome = missing.Count == 0;
+        if (_isAtHome)
+            missing = _loans!.IsNeeded || Batch.IsReturn ? [Batch.Home, Batch.Borrowed] : [Batch.Home];
         foreach (var item in missing)
-            _reading.Add(Coordinator!.Operate(item.Participant, item.Item, Access.ReadForUpdate), item);
+            _reading.Add(Coordinator!.Operate(item.Participant, item.Item, Access.ReadForUpdate, canBorrow: true), item);
     }
 }

@@ -6,7 +6,7 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// Puts declared transactions into an order and commits them in batches, each batch as one transaction: it locks and reads all items at once,
 /// runs the transactions one after the other in memory, and writes what is left in the end. What came while a batch was under way makes the next. Transactions that wait for what others hold
 /// for long make batches of their own, which the rest goes past. It keeps nothing:
-/// when it dies its callers ask again, here or elsewhere, and what was committed is known by the results that were written with it. Not safe for concurrent calls.
+/// when it dies its callers ask again, here or elsewhere, and what was committed is known by the results that were written with it. Items that batch after batch uses are borrowed (<see cref="BatchLoans"/>). Not safe for concurrent calls.
 /// </summary>
 /// <param name="id">Belongs to this object, for ever.</param>
 /// <param name="home">The participant that keeps the callers' results; the same for every sequencer that a caller may turn to.</param>
@@ -28,6 +28,7 @@ internal sealed class BatchSequencer(
     private readonly List<DeclaredResult> _answers = [];
     private readonly List<TransactionCoordinator> _finishing = [];
     private readonly List<BatchRun> _runs = [];
+    private readonly BorrowingPolicy _borrowing = new(settings.Borrowing);
     private long _batches;
     private int _expected;
 
@@ -35,7 +36,14 @@ internal sealed class BatchSequencer(
     public int Waiting => _waiting.Count;
 
     /// <summary>Whether nothing is under way, for callers or for participants.</summary>
-    public bool IsIdle => _waiting.Count == 0 && _runs.Count == 0 && _finishing.Count == 0;
+    public bool IsIdle => _waiting.Count == 0 && _runs.Count == 0 && _finishing.Count == 0 && _borrowing.IsSettled;
+
+    /// <summary>While it is false, the sequencer borrows nothing and returns what it has.</summary>
+    public bool MayBorrow
+    {
+        get => _borrowing.IsAllowed;
+        set => _borrowing.IsAllowed = value;
+    }
 
     /// <summary>Until when it waits for more before it begins the next batch; to be ticked then.</summary>
     public TimeSpan GathersUntil { get; private set; } = TimeSpan.MinValue;
@@ -73,9 +81,24 @@ internal sealed class BatchSequencer(
         if (_runs.Find(run => run.Coordinator?.Id == transaction) is not { IsReading: true } run)
             return;
         var refused = run.Batch.Requests.Where(request => request.Transaction?.Items.Contains(item) == true).ToList();
-        _answers.AddRange(refused.Select(request => new DeclaredResult(request.Session, request.Number, DeclaredResultKind.Impossible, why)));
+        if (run.Batch.IsReturn)
+            _borrowing.Refuse(item);
+        else
+            _answers.AddRange(refused.Select(request => new DeclaredResult(request.Session, request.Number, DeclaredResultKind.Impossible, why)));
         _known.ExceptWith(refused.Select(request => request.Key));
         Without(run, refused, now);
+        Continue(now);
+    }
+
+    /// <summary>Returns all borrowed items, whichever sequencer borrowed them: a transaction that started at that time waits for one.</summary>
+    public void Recall(long startedAt, TimeSpan now)
+    {
+        _borrowing.Recall(startedAt, now);
+        foreach (var run in _runs.Where(run => run.Batch.IsReturn && run.Id.StartedAt >= startedAt))
+            run.Coordinator?.Abort();
+        StartReturn(now);
+        if (!_runs.Exists(run => run.Batch.IsReturn && !run.IsAside))
+            _runs.Add(RunOf([], now));
         Continue(now);
     }
 
@@ -98,6 +121,7 @@ internal sealed class BatchSequencer(
     public void Retire(TimeSpan now)
     {
         _waiting.Clear();
+        _borrowing.Borrowed = [];
         foreach (var run in _runs)
             run.Coordinator?.Abort();
         _runs.RemoveAll(run =>
@@ -137,6 +161,7 @@ internal sealed class BatchSequencer(
     private void Continue(TimeSpan now)
     {
         Follow(now);
+        StartReturn(now);
         if (_waiting.Count > 0 && (_waiting.Count >= _expected || now >= GathersUntil) && _runs.TrueForAll(run => run.IsAside))
             StartNext(now);
         foreach (var run in _runs.Where(run => run.Coordinator is null && now >= run.RetryAt).ToArray())
@@ -160,12 +185,23 @@ internal sealed class BatchSequencer(
             return;
         _waiting.Clear();
         _waiting.AddRange(later);
-        _runs.Add(new BatchRun(BatchOf(next), NextId(now)));
+        _runs.Add(RunOf(next, now));
+        _borrowing.Use(_runs[^1].Batch.Items);
+    }
+
+    /// <summary>A return is a batch of its own, so that it never waits with callers' transactions.</summary>
+    private void StartReturn(TimeSpan now)
+    {
+        if (_borrowing.TakeDue(now) is not { Length: > 0 } due)
+            return;
+        var returns = due.Except(_runs.Where(run => run.Batch.IsReturn).SelectMany(run => run.Batch.Items)).Select(DeclaredRequest.Returning).ToList();
+        if (returns.Count > 0)
+            _runs.Add(RunOf(returns, now));
     }
 
     private DeclaredBatch BatchOf(IReadOnlyList<DeclaredRequest> requests) => new(home, requests, settings, _rules);
 
-    private TransactionId NextId(TimeSpan now) => new(now.Ticks, id, ++_batches, 0);
+    private BatchRun RunOf(IReadOnlyList<DeclaredRequest> requests, TimeSpan now) => new(BatchOf(requests), new TransactionId(now.Ticks, id, ++_batches, 0), _borrowing);
 
     /// <summary>The same transactions in the same order, as often as it takes: the batch grows older, and so gets its locks.</summary>
     private void Try(BatchRun run, TimeSpan now)
@@ -198,7 +234,7 @@ internal sealed class BatchSequencer(
         var awaited = run.Awaited;
         var slow = run.Batch.Requests.Where(request => request.Transaction?.Items.Any(item => awaited.Contains(item.Participant)) == true).ToList();
         Without(run, slow, now);
-        var aside = new BatchRun(BatchOf(slow), NextId(now));
+        var aside = RunOf(slow, now);
         aside.WaitFirstFor(awaited);
         _runs.Add(aside);
     }
@@ -241,7 +277,7 @@ internal sealed class BatchSequencer(
         switch (effect)
         {
             case OperationDoneEffect done:
-                if (run.Read(done))
+                if (run.Read(done, now))
                 {
                     run.Execute(_acknowledged, now);
                     if (!_rules.AnswersWhenCommitted)
@@ -251,7 +287,7 @@ internal sealed class BatchSequencer(
                 break;
             case OutcomeEffect outcome:
                 watch?.Ended(
-                    run.Id, run.Batch.Requests.Count, run.Batch.Items.Select(item => item.Participant).ToHashSet(StringComparer.Ordinal), run.BeganAt, outcome);
+                    run.Id, run.Batch.IsReturn ? 0 : run.Batch.Requests.Count, run.Batch.Items.Select(item => item.Participant).ToHashSet(StringComparer.Ordinal), run.BeganAt, outcome);
                 End(run, outcome.Outcome, now);
                 break;
             default:
@@ -267,6 +303,8 @@ internal sealed class BatchSequencer(
         if (outcome != TransactionOutcome.Committed)
             return;
         _runs.Remove(run);
+        if (run.Batch.IsReturn)
+            return;
         (_expected, GathersUntil) = (Math.Min(_waiting.Count + run.Results.Count, settings.MaxBatch), now + settings.GatherFor);
         _answers.AddRange(run.Results);
         _known.ExceptWith(run.Batch.Requests.Select(request => request.Key));

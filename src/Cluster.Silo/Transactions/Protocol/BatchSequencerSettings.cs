@@ -25,5 +25,7 @@ internal sealed record BatchSequencerSettings
     /// <summary>How many bytes of results of one caller are kept at most, but for the last: what comes after waits until some are acknowledged.</summary>
     public int MaxResultBytes { get; init; } = 256 << 10;
 
+    public BorrowingSettings Borrowing { get; init; } = new();
+
     public CoordinatorSettings Coordinator { get; init; } = new();
 }

@@ -17,6 +17,14 @@ internal sealed class DeclaredBatch(string home, IReadOnlyList<DeclaredRequest> 
     /// <summary>Where the callers' results are.</summary>
     public DeclaredItem Home { get; } = new(home, DeclaredResults.Item);
 
+    /// <summary>Where the borrowed values are.</summary>
+    public DeclaredItem Borrowed { get; } = new(home, BatchLoans.Item);
+
+    /// <summary>Whether it only returns borrowed items. One without requests finds out what is borrowed.</summary>
+    public bool IsReturn { get; } = requests.All(request => request.IsReturn);
+
+    public DeclaredRules Rules => _rules;
+
     /// <summary>All that its transactions read.</summary>
     public IReadOnlyCollection<DeclaredItem> Items { get; } = requests.SelectMany(request => request.Transaction?.Items ?? []).ToHashSet();
 
@@ -25,7 +33,7 @@ internal sealed class DeclaredBatch(string home, IReadOnlyList<DeclaredRequest> 
     /// <param name="acknowledged">What the callers do not ask for any more.</param>
     /// <param name="now">The time, by which silent sessions are dropped.</param>
     /// <returns>What to write, and the results of all requests that somebody still waits for, but for those whose callers have too many unacknowledged.</returns>
-    public (IReadOnlyDictionary<DeclaredItem, byte[]?> Writes, IReadOnlyList<DeclaredResult> Results) Run(
+    public (Dictionary<DeclaredItem, byte[]?> Writes, IReadOnlyList<DeclaredResult> Results) Run(
         IReadOnlyDictionary<DeclaredItem, byte[]?> values, IReadOnlyDictionary<long, DeclaredAcknowledgement> acknowledged, TimeSpan now)
     {
         var state = new Dictionary<DeclaredItem, byte[]?>(values);
@@ -40,7 +48,7 @@ internal sealed class DeclaredBatch(string home, IReadOnlyList<DeclaredRequest> 
         }
 
         var sizes = kept.Keys.ToDictionary(session => session, session => sessions[session].Size);
-        foreach (var request in requests)
+        foreach (var request in IsReturn ? [] : requests)
         {
             if (request.Transaction is null)
             {

@@ -8,4 +8,19 @@ internal sealed record DeclaredRequest(long Session, long Number, DeclaredTransa
 {
     /// <summary>Which request it is, however often it comes.</summary>
     public (long Session, long Number) Key => (Session, Number);
+
+    /// <summary>Whether it is the sequencer's own request to return a borrowed item. Nobody is answered.</summary>
+    public bool IsReturn => Transaction is Return;
+
+    public static DeclaredRequest Returning(DeclaredItem item) => new(-1, 0, new Return(item));
+
+    /// <summary>It only names the item, which the batch then locks.</summary>
+    private sealed class Return(DeclaredItem item) : DeclaredTransaction
+    {
+        public override IReadOnlyCollection<DeclaredItem> Items { get; } = [item];
+
+        public override byte[]? Run(DeclaredItems state) => null;
+
+        public override byte[]? Describe(Exception failure) => null;
+    }
 }

@@ -21,5 +21,14 @@ internal abstract class DeclaredRules
     /// <summary>Whether answers wait until the batch has committed.</summary>
     public virtual bool AnswersWhenCommitted => true;
 
+    /// <summary>Whether a batch begins again when the home lacks an item that it took for borrowed.</summary>
+    public virtual bool ChecksLoans => true;
+
+    /// <summary>Whether the batch that returns an item also removes it from the home.</summary>
+    public virtual bool ForgetsReturned => true;
+
+    /// <summary>Whether a batch that returns items is older than the transactions that wait for them.</summary>
+    public virtual bool ReturnsInheritAge => true;
+
     private sealed class StandardRules : DeclaredRules;
 }

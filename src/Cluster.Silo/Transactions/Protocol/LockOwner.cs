@@ -7,6 +7,9 @@ internal sealed class LockOwner(TransactionId transaction)
 {
     public TransactionId Transaction => transaction;
 
+    /// <summary>See <see cref="OperationRequest.CanBorrow"/>.</summary>
+    public bool CanBorrow { get; set; }
+
     /// <summary>The items it holds or waits for.</summary>
     public HashSet<string> Items { get; } = new(StringComparer.Ordinal);
 

@@ -5,16 +5,17 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// <summary>
 /// Shared and exclusive locks of a participant's items, under wound-wait (Rosenkrantz, Stearns and Lewis 1978): whoever waits, waits for an
 /// older transaction; so no waiting ever closes a circle, within a participant or across them.
-/// Waiters stand in the order of their age and nobody overtakes.
+/// Waiters stand in the order of their age and nobody overtakes, except that only sequencers get the lock of a lent item.
 /// </summary>
-internal sealed class LockTable(ParticipantRules rules)
+internal sealed class LockTable(ParticipantRules rules, Predicate<string>? isLent = null)
 {
     private ArrayMap<string, ItemLock> _locks;
     private List<(LockOwner Owner, string Item)>? _granted;
     private List<LockOwner>? _wounded;
+    private LockOwner? _passedOver;
 
-    /// <summary>Whether <see cref="TakeGranted"/> or <see cref="TakeWounded"/> has anything.</summary>
-    public bool HasNews => _granted is not null || _wounded is not null;
+    /// <summary>Whether <see cref="TakeGranted"/>, <see cref="TakeWounded"/> or <see cref="TakePassedOver"/> has anything.</summary>
+    public bool HasNews => _granted is not null || _wounded is not null || _passedOver is not null;
 
     /// <summary>Whether the owner holds the item at least so.</summary>
     public bool Holds(LockOwner owner, string item, bool exclusive) =>
@@ -42,6 +43,13 @@ internal sealed class LockTable(ParticipantRules rules)
         }
     }
 
+    /// <summary>Looks at all waiters again: an item may be lent no longer.</summary>
+    public void Review()
+    {
+        foreach (var (item, found) in _locks)
+            Settle(item, found);
+    }
+
     /// <summary>Whom the owner waits for: those who hold the item, or stand before it in the queue.</summary>
     public IReadOnlyList<TransactionId> WhoKeeps(LockOwner owner, string item) => _locks.TryGetValue(item, out var found)
         ? [.. found.Holders.Keys.Concat(found.Waiters.TakeWhile(waiter => waiter.Owner != owner).Select(waiter => waiter.Owner)).Where(other => other != owner).Select(other => other.Transaction).Distinct()]
@@ -61,6 +69,9 @@ internal sealed class LockTable(ParticipantRules rules)
     /// <summary>Owners whose sessions must end, since an older transaction waits for them. They hold on until they are released.</summary>
     public LockOwner[] TakeWounded() => Take(ref _wounded);
 
+    /// <summary>The oldest owner that was found waiting for a lent item since the last call.</summary>
+    public LockOwner? TakePassedOver() => Interlocked.Exchange(ref _passedOver, null);
+
     private static T[] Take<T>(ref List<T>? list)
     {
         var taken = list?.ToArray() ?? [];
@@ -70,9 +81,18 @@ internal sealed class LockTable(ParticipantRules rules)
 
     private void Settle(string item, ItemLock found)
     {
-        while (found.Waiters.Count > 0)
+        var isForBorrowers = found.Waiters.Count > 0 && isLent?.Invoke(item) == true;
+        for (var next = 0; next < found.Waiters.Count;)
         {
-            var (owner, exclusive) = found.Waiters[0];
+            var (owner, exclusive) = found.Waiters[next];
+            if (isForBorrowers && !owner.CanBorrow)
+            {
+                if (_passedOver is null || owner.Transaction.IsOlderThan(_passedOver.Transaction))
+                    _passedOver = owner;
+                next++;
+                continue;
+            }
+
             var isBlocked = false;
             foreach (var (holder, holdsExclusive) in found.Holders)
             {
@@ -85,12 +105,12 @@ internal sealed class LockTable(ParticipantRules rules)
 
             if (isBlocked)
                 return;
-            found.Waiters.RemoveAt(0);
+            found.Waiters.RemoveAt(next);
             found.Holders[owner] = exclusive || found.Holders.GetValueOrDefault(owner);
             (_granted ??= []).Add((owner, item));
         }
 
-        if (found.Holders.Count == 0)
+        if (found.Holders.Count == 0 && found.Waiters.Count == 0)
             _locks = _locks.Without(item);
     }
 

@@ -25,5 +25,9 @@ internal sealed record SyncEffect(long Attempt, RecordStamp Expected, Participan
 /// <summary>Tell whoever looks for deadlocks that a transaction has waited for an item for a while.</summary>
 internal sealed record SuspectEffect : ParticipantEffect;
 
+/// <summary>Ask the sequencer to return what it has borrowed; the request may get lost.</summary>
+/// <param name="StartedAt">The age of the transaction that waits.</param>
+internal sealed record RecallEffect(long StartedAt) : ParticipantEffect;
+
 /// <summary>Set the decision register of a transaction in doubt to aborted unless it is set, and call <see cref="TransactionParticipant.Decided"/>.</summary>
 internal sealed record AbortDecisionEffect(TransactionId Transaction, SessionId Session) : ParticipantEffect;

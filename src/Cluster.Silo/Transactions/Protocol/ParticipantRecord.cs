@@ -22,6 +22,30 @@ internal sealed record ParticipantRecord
     /// <summary>Of sessions up to here a commit may have been forgotten that the coordinator has not acknowledged.</summary>
     public SessionId ForgottenThrough { get; init; }
 
+    /// <summary>Whether an item is lent, or is promised to be.</summary>
+    public bool HasLoans
+    {
+        get
+        {
+            foreach (var (_, item) in Items)
+            {
+                if (Loan.IsMark(item.Value))
+                    return true;
+            }
+
+            foreach (var (_, prepared) in Prepared)
+            {
+                foreach (var (_, value) in prepared.Writes)
+                {
+                    if (Loan.IsMark(value))
+                        return true;
+                }
+            }
+
+            return false;
+        }
+    }
+
     /// <summary>The record under a new activation, to be written over the one that was read.</summary>
     /// <param name="owner">Belongs to the activation alone.</param>
     public ParticipantRecord TakeOver(long owner) => this with { Stamp = new RecordStamp(Stamp.Epoch + 1, owner, 0) };

@@ -33,6 +33,9 @@ internal sealed record ParticipantSettings
     /// <summary>How long it goes on waiting before that is looked at again, from the beginning.</summary>
     public TimeSpan SuspectAgainAfter { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long a transaction waits for a lent item before the sequencer is asked again.</summary>
+    public TimeSpan RecallAgainAfter { get; init; } = TimeSpan.FromMilliseconds(200);
+
     /// <summary>How long an unanswered write of the record waits before it is tried again.</summary>
     public TimeSpan SyncPatience { get; init; } = TimeSpan.FromSeconds(1);
 }

@@ -16,7 +16,7 @@ internal sealed partial class TransactionParticipant
         }
 
         session.HeardAt = _now;
-        session.IsBrief = request.IsBrief;
+        (session.IsBrief, session.Owner.CanBorrow) = (request.IsBrief, request.CanBorrow);
         if (session.Results.TryGetValue(request.Number, out var result))
         {
             if (result is not null)
@@ -55,16 +55,20 @@ internal sealed partial class TransactionParticipant
 
     private void Perform(Session session, OperationRequest request, object from)
     {
-        var promised = _rules.ShowsPromises && _promised.TryGetValue(request.Item, out var promises) ? promises[^1].Prepared : null;
+        var latest = Latest(request.Item, out var promised);
+        if (Loan.IsMark(latest) && !request.CanBorrow)
+        {
+            // The lock was granted in the same step in which the item's return was aborted.
+            End(session, AbortCause.Refused);
+            return;
+        }
+
         if (promised is not null && _rules.WaitsForWhatItSaw)
             session.After.Add(promised.Session);
         if (request.Access == Access.Write)
             session.Writes = session.Writes.With(request.Item, request.Value);
-        var value = request.Access == Access.Write ? null
-            : session.Writes.TryGetValue(request.Item, out var own) ? own
-            : promised is not null ? promised.Writes[request.Item]
-            : _record.Items.GetValueOrDefault(request.Item).Value;
-        var reply = new OperationReply(request.Transaction, _name, session.Id, request.Number, value);
+        var value = request.Access == Access.Write ? null : session.Writes.TryGetValue(request.Item, out var own) ? own : latest;
+        var reply = new OperationReply(request.Transaction, _name, session.Id, request.Number, value) { CanLend = request.CanBorrow };
         session.Results[request.Number] = reply;
         Reply(from, reply);
     }
@@ -93,6 +97,9 @@ internal sealed partial class TransactionParticipant
                 if (_sessions.TryGetValue(owner.Transaction, out var session) && session.Owner == owner)
                     End(session, AbortCause.Wounded);
             }
+
+            if (_locks.TakePassedOver() is { } passedOver)
+                Recall(passedOver.Transaction);
         }
     }
 }

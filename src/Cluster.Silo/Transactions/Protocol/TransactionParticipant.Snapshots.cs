@@ -12,6 +12,13 @@ internal sealed partial class TransactionParticipant
     private void Read(object from, SnapshotRequest request)
     {
         var item = _record.Items.GetValueOrDefault(request.Item);
+        if (Loan.IsMark(item.Value))
+        {
+            Recall(request.Transaction);
+            Reply(from, new SessionEndedReply(request.Transaction, _name, null, AbortCause.Overtaken));
+            return;
+        }
+
         Reply(from, new SnapshotReply(request.Transaction, _name, request.Number, request.Item, item.Value, item.Version));
     }
 

@@ -154,6 +154,8 @@ internal sealed partial class TransactionParticipant
         _record = _record.Abort(promise.Prepared.Session);
         WriteLazily();
         Settle(promise, isCommitted: false);
+        if (promise.Prepared.Writes.Values.Any(Loan.IsMark))
+            _locks.Review();
     }
 
     /// <summary>Makes the promises of a record stand again, each behind those that it stands after.</summary>

@@ -42,7 +42,7 @@ internal sealed partial class TransactionParticipant
     {
         _watch = watch;
         (_name, _record, _settings, _rules, _now) = (name, record, settings, rules ?? ParticipantRules.Standard, now);
-        _locks = new LockTable(_rules);
+        _locks = new LockTable(_rules, IsLent);
         _held = record;
         Restore(record);
         foreach (var committed in record.Committed.Values)
@@ -92,7 +92,7 @@ internal sealed partial class TransactionParticipant
 
             foreach (var (_, session) in _sessions)
                 at = Min(at, _now + IdleTimeoutOf(session));
-            at = Min(Min(at, _suspectAt), _confirmAt);
+            at = Min(Min(at, _suspectAt), Min(_confirmAt, _recallAt));
             return at == TimeSpan.MaxValue ? null : at;
 
             static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
@@ -158,6 +158,7 @@ internal sealed partial class TransactionParticipant
 
         FindOutcomes();
         FindForgettable();
+        TickLoans();
         FollowLocks();
         TickDeadlocks();
         TickSync();

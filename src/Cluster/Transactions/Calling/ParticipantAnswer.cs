@@ -55,6 +55,10 @@ internal sealed record ParticipantAnswer
     [Id(13)]
     public string? Silo { get; init; }
 
+    /// <summary>See <see cref="OperationReply.CanLend"/>.</summary>
+    [Id(14)]
+    public bool CanLend { get; init; }
+
     public static ParticipantAnswer Of(ParticipantReply reply, string? asker)
     {
         var answer = new ParticipantAnswer { Participant = reply.Participant, Transaction = reply.Transaction, Session = reply.Session, Asker = asker };
@@ -62,7 +66,7 @@ internal sealed record ParticipantAnswer
         {
             VoteReply vote => answer with { Vote = vote.Vote, Cause = vote.Cause },
             AppliedReply => answer with { IsApplied = true },
-            OperationReply operation => answer with { Operation = operation.Number, Value = operation.Value },
+            OperationReply operation => answer with { Operation = operation.Number, Value = operation.Value, CanLend = operation.CanLend },
             SessionEndedReply ended => answer with { IsEnded = true, Cause = ended.Cause },
             InquiryReply inquiry => answer with { Standing = inquiry.Standing },
             _ => throw new ArgumentException($"A {reply.GetType().Name} does not travel.", nameof(reply)),
@@ -73,7 +77,7 @@ internal sealed record ParticipantAnswer
     {
         { Vote: { } vote } => new VoteReply(Transaction, Participant, Session, vote, Cause),
         { Standing: { } standing } => new InquiryReply(Transaction, Participant, Session, standing),
-        { Operation: { } operation, Refusal: null } => new OperationReply(Transaction, Participant, Session, operation, Value),
+        { Operation: { } operation, Refusal: null } => new OperationReply(Transaction, Participant, Session, operation, Value) { CanLend = CanLend },
         { IsEnded: true } => new SessionEndedReply(Transaction, Participant, Session, Cause ?? AbortCause.SessionLost),
         { IsApplied: true } => new AppliedReply(Transaction, Participant, Session),
         _ => throw new InvalidOperationException($"An answer of {Participant} tells nothing."),

@@ -65,6 +65,10 @@ internal sealed record ParticipantCall
     [Id(11)]
     public int Number { get; init; }
 
+    /// <summary>See <see cref="OperationRequest.CanBorrow"/>.</summary>
+    [Id(18)]
+    public bool CanBorrow { get; init; }
+
     /// <summary>What is written.</summary>
     [Id(12)]
     public KeyValuePair<string, byte[]?>[]? Values { get; init; }
@@ -90,7 +94,13 @@ internal sealed record ParticipantCall
                 IsPart = !prepare.IsWhole,
                 Values = prepare.Values is null ? null : [.. prepare.Values],
             },
-            OperationRequest { Access: not Access.Write } operate => Call(ParticipantCallKind.Operate, operate.Session) with { Item = operate.Item, Access = operate.Access, Number = operate.Number },
+            OperationRequest { Access: not Access.Write } operate => Call(ParticipantCallKind.Operate, operate.Session) with
+            {
+                Item = operate.Item,
+                Access = operate.Access,
+                Number = operate.Number,
+                CanBorrow = operate.CanBorrow,
+            },
             CommitRequest commit => Call(ParticipantCallKind.Commit, commit.Session) with { IsAwaited = commit.IsAwaited },
             AbortRequest abort => Call(ParticipantCallKind.Abort, abort.Session),
             AbandonRequest abandon => Call(ParticipantCallKind.Abandon, abandon.Session),
@@ -107,7 +117,7 @@ internal sealed record ParticipantCall
         ParticipantCallKind.Prepare => new PrepareRequest(Transaction, Named(), Operations, Rule, Writers ?? [], Values?.ToDictionary(StringComparer.Ordinal), !IsPart),
         ParticipantCallKind.Operate => new OperationRequest(
             Transaction, Session, Number, Item ?? throw new InvalidOperationException("An operation names an item."), Access, null)
-        { IsBrief = true },
+        { IsBrief = true, CanBorrow = CanBorrow },
         ParticipantCallKind.Commit => new CommitRequest(Transaction, Named(), IsAwaited),
         ParticipantCallKind.Abort => new AbortRequest(Transaction, Named()),
         ParticipantCallKind.Abandon => new AbandonRequest(Transaction, Session),

@@ -13,7 +13,7 @@ internal sealed record SendEffect(string Participant, ParticipantRequest Request
 internal sealed record SetDecisionEffect(TransactionId Transaction, Decision Decision) : CoordinatorEffect;
 
 /// <summary>An operation is done.</summary>
-internal sealed record OperationDoneEffect(int Operation, byte[]? Value) : CoordinatorEffect;
+internal sealed record OperationDoneEffect(int Operation, byte[]? Value, bool CanLend = false) : CoordinatorEffect;
 
 /// <summary>The caller can be told; given once.</summary>
 internal sealed record OutcomeEffect(TransactionOutcome Outcome, AbortCause? Cause) : CoordinatorEffect;

@@ -5,7 +5,11 @@ internal abstract record ParticipantReply(TransactionId Transaction, string Part
 
 /// <summary>An operation was carried out.</summary>
 internal sealed record OperationReply(TransactionId Transaction, string Participant, SessionId? Session, int Number, byte[]? Value)
-    : ParticipantReply(Transaction, Participant, Session);
+    : ParticipantReply(Transaction, Participant, Session)
+{
+    /// <summary>Whether the sender may borrow the item in this session. Participants of version 0.1.0 never say so.</summary>
+    public bool CanLend { get; init; }
+}
 
 /// <summary>The session is over and was not prepared: the attempt can only be aborted.</summary>
 internal sealed record SessionEndedReply(TransactionId Transaction, string Participant, SessionId? Session, AbortCause Cause)

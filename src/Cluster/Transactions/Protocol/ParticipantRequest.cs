@@ -17,6 +17,9 @@ internal sealed record OperationRequest(TransactionId Transaction, SessionId? Se
     /// <summary>Whoever asks does not pause before it asks to prepare: a session that is silent for a moment has lost its coordinator.</summary>
     public bool IsBrief { get; init; }
 
+    /// <summary>Whether the sender is a sequencer that can find the value of a lent item. Other senders wait until the item is returned.</summary>
+    public bool CanBorrow { get; init; }
+
     /// <summary>Where the transaction's code runs, for finding deadlocks.</summary>
     public TransactionOrigin? Origin { get; init; }
 }

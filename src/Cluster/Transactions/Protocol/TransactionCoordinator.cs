@@ -47,7 +47,7 @@ internal sealed partial class TransactionCoordinator
     public bool IsOver => _phase == Phase.Over;
 
     /// <summary>Begins an operation; its result comes as an <see cref="OperationDoneEffect"/> with the number that is returned.</summary>
-    public int Operate(string participant, string item, Access access, byte[]? value = null)
+    public int Operate(string participant, string item, Access access, byte[]? value = null, bool canBorrow = false)
     {
         if (_phase != Phase.Active)
             throw new InvalidOperationException($"Transaction {_id} takes no operation any more: it is {Outcome}.");
@@ -58,7 +58,7 @@ internal sealed partial class TransactionCoordinator
             _parts.Add(participant, part = new Part(participant));
         part.Writes |= access == Access.Write;
         var number = ++part.Operations;
-        ParticipantRequest request = _isSnapshot ? new SnapshotRequest(_id, number, item) : new OperationRequest(_id, part.Session, number, item, access, value);
+        ParticipantRequest request = _isSnapshot ? new SnapshotRequest(_id, number, item) : new OperationRequest(_id, part.Session, number, item, access, value) { CanBorrow = canBorrow };
         part.Pending.Add(number, (++_operations, request));
         Send(participant, request);
         return _operations;
@@ -207,7 +207,7 @@ internal sealed partial class TransactionCoordinator
 
         part.Session = reply.Session;
         if (part.Pending.Remove(reply.Number, out var pending))
-            _effects.Add(new OperationDoneEffect(pending.Operation, reply.Value));
+            _effects.Add(new OperationDoneEffect(pending.Operation, reply.Value, reply.CanLend));
     }
 
     private void Receive(SnapshotReply reply, Part part)

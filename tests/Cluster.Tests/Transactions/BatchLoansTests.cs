@@ -1,0 +1,62 @@
+using Cluster.Silo.Transactions.Durability;
+using Cluster.Silo.Transactions.Protocol;
+
+namespace Cluster.Tests.Transactions;
+
+public sealed class BatchLoansTests
+{
+    private static readonly DeclaredItem X = new("p1", "x");
+    private static readonly DeclaredItem Y = new("p2", "y");
+    private static readonly DeclaredItem Home = new("home", BatchLoans.Item);
+
+    private readonly BorrowingPolicy _policy = new(new BorrowingSettings { Uses = 1, MaxItems = 1, MaxItemBytes = 5 }) { IsAllowed = true };
+
+    [Fact]
+    public void HotItems_AreBorrowed_UpToTheLimit()
+    {
+        var writes = Settle(canLend: true, (X, [1]), (Y, [2]));
+
+        Assert.Equal(Loan.Mark, writes[X]);
+        Assert.Equal([2], writes[Y]);
+        Assert.Equal([1], Assert.Single(BorrowedItemsCodec.Decode(writes[Home])).Value);
+    }
+
+    [Fact]
+    public void HotItem_OfAParticipantThatCannotLend_IsWrittenThere() => Assert.Equal([1], Settle(canLend: false, (X, [1]))[X]);
+
+    [Fact]
+    public void HotItem_ThatIsTooLarge_IsWrittenAtItsParticipant() => Assert.Equal([1, 2, 3], Settle(canLend: true, (X, [1, 2, 3]))[X]);
+
+    [Fact]
+    public void BorrowedItem_ThatGrowsTooLarge_MakesTheBatchBeginAgain()
+    {
+        var (loans, values) = (new BatchLoans(_policy, new HashSet<DeclaredItem> { X }, DeclaredRules.Standard), new Dictionary<DeclaredItem, byte[]?>());
+        Assert.True(loans.TryFill(BorrowedItemsCodec.Encode(new() { [X] = [1] }), values));
+
+        Assert.False(loans.TrySettle(Home, values, new() { [X] = [1, 2, 3] }));
+    }
+
+    [Fact]
+    public void Policy_WhenBorrowingIsNotAllowed_ReturnsAllButWhatWasRefused()
+    {
+        _policy.Use([X, Y]);
+        _policy.Borrowed = [X, Y];
+        Assert.Empty(_policy.TakeDue(TimeSpan.Zero));
+
+        _policy.IsAllowed = false;
+        _policy.Refuse(Y);
+
+        Assert.Equal([X], _policy.TakeDue(TimeSpan.Zero));
+    }
+
+    private Dictionary<DeclaredItem, byte[]?> Settle(bool canLend, params (DeclaredItem Item, byte[]? Value)[] written)
+    {
+        var loans = new BatchLoans(_policy, new HashSet<DeclaredItem>(), DeclaredRules.Standard);
+        var (values, writes) = (written.ToDictionary(write => write.Item, _ => (byte[]?)null), written.ToDictionary());
+        _policy.Use(values.Keys);
+        foreach (var item in values.Keys)
+            loans.Read(item, null, canLend, TimeSpan.Zero);
+        Assert.True(loans.TryFill(null, values) && loans.TrySettle(Home, values, writes));
+        return writes;
+    }
+}

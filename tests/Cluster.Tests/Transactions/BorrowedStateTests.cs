@@ -1,0 +1,94 @@
+using Cluster.Silo.Transactions.Durability;
+using Cluster.Silo.Transactions.Hosting;
+using Cluster.Tests.Hosting;
+using Cluster.Tests.Registers;
+using Cluster.Transactions;
+using Cluster.Transactions.Declared;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Core.Internal;
+
+namespace Cluster.Tests.Transactions;
+
+/// <summary>States that the sequencer has borrowed, as a program sees them, over three silos.</summary>
+[Collection(SharedTransactions.Name)]
+public sealed class BorrowedStateTests(RegisterCluster cluster)
+{
+    private static readonly TransactionOptions Patient = new() { Timeout = TimeSpan.FromMinutes(1) };
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    private ClusterTransactions Transactions => cluster.Client.Transactions;
+
+    [Fact]
+    public async Task OrdinaryTransaction_OverALentState_GetsItsValue_InOneAttempt()
+    {
+        var (from, to) = (Account("lent/written/a"), Account("lent/written/b"));
+        var moved = await LendAsync(from, to);
+
+        var attempts = 0;
+        var seen = await Transactions.RunAsync(
+            async _ =>
+            {
+                attempts++;
+                await to.AddAsync(5);
+                return await to.BalanceAsync();
+            },
+            Patient,
+            Token);
+
+        Assert.Equal((moved + 5, 1), (seen, attempts));
+        Assert.Equal(moved + 4, await Transactions.RunDeclaredAsync(new DeclaredTransfer(to, from, 1), Patient, Token));
+    }
+
+    [Fact]
+    public async Task Snapshot_AfterTheSequencerAndTheGrainHaveGone_GetsTheLentValue()
+    {
+        var (from, to) = (Account("lent/orphan/a"), Account("lent/orphan/b"));
+        var moved = await LendAsync(from, to);
+
+        await cluster.Client.Grains.GetGrain<IDeclaredSequencer>(0).AsReference<IGrainManagementExtension>().DeactivateOnIdle(Token);
+        await to.DeactivateAsync();
+
+        Assert.Equal(moved, await Transactions.ReadAsync(_ => to.BalanceAsync(), Patient, Token));
+    }
+
+    [Fact]
+    public async Task State_ThatNobodyUsesAnyMore_IsReturned()
+    {
+        var (from, to) = (Account("lent/idle/a"), Account("lent/idle/b"));
+        var moved = await LendAsync(from, to);
+
+        await Eventually.TrueAsync(async () => !await IsLentAsync(to), "the state is returned");
+
+        Assert.Equal(moved, await Transactions.ReadAsync(_ => to.BalanceAsync(), Patient, Token));
+    }
+
+    /// <summary>Transfers until the target's record says that it is lent, and once more.</summary>
+    /// <returns>The target's balance.</returns>
+    private async Task<long> LendAsync(IAccountGrain from, IAccountGrain to)
+    {
+        await Transactions.RunAsync(_ => from.AddAsync(1_000_000), Patient, Token);
+        var moved = 0L;
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                await TransferAsync(20);
+                return await IsLentAsync(to);
+            },
+            "the state is lent");
+        await TransferAsync(1);
+        return moved;
+
+        async Task TransferAsync(int times)
+        {
+            for (; times > 0; times--, moved++)
+                await Transactions.RunDeclaredAsync(new DeclaredTransfer(from, to, 1), Patient, Token);
+        }
+    }
+
+    private async Task<bool> IsLentAsync(IAccountGrain account) =>
+        (await cluster.Silos[0].Services.GetRequiredService<ParticipantStore>().ReadAsync(account.GetGrainId().ToString())).Value is { } record
+        && ParticipantRecordCodec.Decode(record).HasLoans;
+
+    private IAccountGrain Account(string name) => cluster.Client.Grains.GetGrain<IAccountGrain>(name);
+}
