@@ -12,8 +12,10 @@ internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan w
 {
     private const int PipeWidth = 170;
 
-    /// <summary>The first workload has had the code compiled.</summary>
-    private static readonly TimeSpan LaterWarmUp = TimeSpan.FromSeconds(6);
+    /// <summary>
+    /// Cluster stores some changes up to 3 s after a transfer. So each run begins with unmeasured transfers: then it pays for its own late writes, and not for those of the contender before it.
+    /// </summary>
+    private static readonly TimeSpan LeadIn = TimeSpan.FromSeconds(3.5);
 
     /// <summary>What there is to write down, a line for each contender and workload.</summary>
     public List<object> Figures { get; } = [];
@@ -21,9 +23,9 @@ internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan w
     public async Task RunAsync(TransferWorkload workload, IReadOnlyList<TransferContender> contenders)
     {
         var measured = contenders.ToDictionary(contender => contender, _ => new List<TransferRun>());
-        foreach (var contender in contenders)
+        foreach (var contender in Figures.Count == 0 ? contenders : [])
         {
-            await workload.RunAsync(contender, Figures.Count == 0 || warmUp < LaterWarmUp ? warmUp : LaterWarmUp);
+            await workload.RunAsync(contender, warmUp);
         }
 
         for (var run = 0; run < runs; run++)
@@ -31,6 +33,7 @@ internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan w
             foreach (var contender in contenders)
             {
                 GC.Collect();
+                await workload.RunAsync(contender, warmUp < LeadIn ? warmUp : LeadIn);
                 measured[contender].Add(await workload.RunAsync(contender, duration));
             }
         }

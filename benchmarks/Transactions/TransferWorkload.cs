@@ -26,7 +26,7 @@ internal sealed record TransferWorkload(string Title, int Callers, int Accounts,
 
     private async Task<(List<long> Ticks, long Attempts)> CallAsync(TransferContender contender, int caller, long start, TimeSpan duration)
     {
-        var (random, ticks, attempts) = (new Random(caller), new List<long>(), 0L);
+        var (random, ticks, attempts) = (new Random(), new List<long>(), 0L);
         for (var began = start; Stopwatch.GetElapsedTime(start, began) < duration;)
         {
             var (from, to) = (Draw(random), Draw(random));
