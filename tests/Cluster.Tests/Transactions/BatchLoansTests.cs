@@ -1,5 +1,6 @@
 using Cluster.Silo.Transactions.Durability;
 using Cluster.Silo.Transactions.Protocol;
+using Cluster.Transactions.Protocol;
 
 namespace Cluster.Tests.Transactions;
 
@@ -47,6 +48,38 @@ public sealed class BatchLoansTests
         _policy.Refuse(Y);
 
         Assert.Equal([X], _policy.TakeDue(TimeSpan.Zero));
+    }
+
+    [Fact]
+    public void Recall_WhenOneParticipantIsLateAndOneNeverAnswers_ReturnsTheLateOnesItem()
+    {
+        var sequencer = new BatchSequencer(1, Home.Participant, new BatchSequencerSettings());
+        var home = new Dictionary<string, byte[]?> { [Home.Item] = BorrowedItemsCodec.Encode(new() { [X] = [1], [Y] = [2] }) };
+        byte[]? returned = null;
+
+        sequencer.Recall(startedAt: 0, TimeSpan.Zero);
+        for (var now = TimeSpan.Zero; now < TimeSpan.FromSeconds(2); now += TimeSpan.FromMilliseconds(1))
+        {
+            foreach (var (to, request, _) in sequencer.TakeEffects().OfType<SendEffect>())
+            {
+                if (to == Y.Participant || (to == X.Participant && now < TimeSpan.FromMilliseconds(100)))
+                    continue;
+                if (request is OperationRequest read)
+                    sequencer.Receive(new OperationReply(read.Transaction, to, new SessionId(1, 1), read.Number, to == X.Participant ? Loan.Mark : home.GetValueOrDefault(read.Item)), now);
+                if (request is not PrepareRequest { Values: { } values } prepare)
+                    continue;
+                if (to == X.Participant)
+                    returned = values[X.Item];
+                else
+                    home = values.ToDictionary();
+                sequencer.Receive(new VoteReply(prepare.Transaction, to, prepare.Session, Vote.Yes), now);
+            }
+
+            sequencer.Tick(now);
+        }
+
+        Assert.Equal([1], returned);
+        Assert.Equal([Y], BorrowedItemsCodec.Decode(home[Home.Item]).Keys);
     }
 
     private Dictionary<DeclaredItem, byte[]?> Settle(bool canLend, params (DeclaredItem Item, byte[]? Value)[] written)

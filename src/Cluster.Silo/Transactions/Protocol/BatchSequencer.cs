@@ -6,7 +6,8 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// Puts declared transactions into an order and commits them in batches, each batch as one transaction: it locks and reads all items at once,
 /// runs the transactions one after the other in memory, and writes what is left in the end. What came while a batch was under way makes the next. Transactions that wait for what others hold
 /// for long make batches of their own, which the rest goes past. It keeps nothing:
-/// when it dies its callers ask again, here or elsewhere, and what was committed is known by the results that were written with it. Items that batch after batch uses are borrowed (<see cref="BatchLoans"/>). Not safe for concurrent calls.
+/// when it dies its callers ask again, here or elsewhere, and what was committed is known by the results that were written with it.
+/// It borrows the items that most batches use (<see cref="BatchLoans"/>). Not safe for concurrent calls.
 /// </summary>
 /// <param name="id">Belongs to this object, for ever.</param>
 /// <param name="home">The participant that keeps the callers' results; the same for every sequencer that a caller may turn to.</param>
@@ -229,10 +230,14 @@ internal sealed class BatchSequencer(
     /// <summary>A batch waits for long: what does not need the same participants goes on without what does.</summary>
     private void LetOthersPass(BatchRun run, TimeSpan now)
     {
-        if (run.IsAside)
+        if (run.IsAside && !run.Batch.IsReturn)
             return;
         var awaited = run.Awaited;
         var slow = run.Batch.Requests.Where(request => request.Transaction?.Items.Any(item => awaited.Contains(item.Participant)) == true).ToList();
+
+        // No caller gives a return up. So it is split again and again, and a participant that never answers keeps only its own items lent.
+        if (run.IsAside && slow.Count == run.Batch.Requests.Count)
+            return;
         Without(run, slow, now);
         var aside = RunOf(slow, now);
         aside.WaitFirstFor(awaited);
