@@ -36,6 +36,8 @@ build() {
   # One compiler for all projects: a new one for each takes twice as long.
   UseSharedCompilation=true dotnet build Cluster.sln --no-restore -warnaserror
   dotnet build-server shutdown --vbcscompiler
+  echo "== precompile what silos and clients load"
+  .ci/precompile || echo "Precompiling failed. The tests run all the same, and take longer."
 }
 
 # Prints what failed and "N passed, N failed, N skipped" from the result files, and ends the script with 0 if all passed.
