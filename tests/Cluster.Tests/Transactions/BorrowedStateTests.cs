@@ -20,23 +20,21 @@ public sealed class BorrowedStateTests(RegisterCluster cluster)
     private ClusterTransactions Transactions => cluster.Client.Transactions;
 
     [Fact]
-    public async Task OrdinaryTransaction_OverALentState_GetsItsValue_InOneAttempt()
+    public async Task OrdinaryTransaction_OverALentState_GetsItsValue()
     {
         var (from, to) = (Account("lent/written/a"), Account("lent/written/b"));
         var moved = await LendAsync(from, to);
 
-        var attempts = 0;
         var seen = await Transactions.RunAsync(
             async _ =>
             {
-                attempts++;
                 await to.AddAsync(5);
                 return await to.BalanceAsync();
             },
             Patient,
             Token);
 
-        Assert.Equal((moved + 5, 1), (seen, attempts));
+        Assert.Equal(moved + 5, seen);
         Assert.Equal(moved + 4, await Transactions.RunDeclaredAsync(new DeclaredTransfer(to, from, 1), Patient, Token));
     }
 

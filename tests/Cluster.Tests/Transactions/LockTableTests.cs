@@ -11,6 +11,24 @@ public sealed class LockTableTests
     private readonly LockOwner _youngest = new(new TransactionId(3, 1, 3, 1));
 
     [Fact]
+    public void LentItem_GoesToABorrowerFirst_AndToTheOlderWaiterWhenItIsReturned()
+    {
+        var isLent = true;
+        var locks = new LockTable(ParticipantRules.Standard, _ => isLent);
+        var borrower = new LockOwner(_oldest.Transaction with { StartedAt = long.MaxValue }) { CanBorrow = true };
+
+        locks.Acquire(_oldest, "x", exclusive: true);
+        Assert.Same(_oldest, locks.TakePassedOver());
+        locks.Acquire(borrower, "x", exclusive: true);
+        Assert.Equal([(borrower, "x")], locks.TakeGranted());
+        Assert.Empty(locks.TakeWounded());
+
+        isLent = false;
+        locks.Release(borrower);
+        Assert.Equal([(_oldest, "x")], locks.TakeGranted());
+    }
+
+    [Fact]
     public void Older_WhoNeedsWhatAYoungerHolds_WoundsIt_AndGetsItWhenItLetsGo()
     {
         _locks.Acquire(_youngest, "x", exclusive: true);
