@@ -53,9 +53,12 @@ report() {
     echo "$missing run(s) of test projects left no result file"
     failed=$((failed + missing))
   fi
+  # The names come once more at the end, for whoever sees only the last lines.
   files | xargs -r cat | awk '
-    /<UnitTestResult / { failed = /outcome="Failed"/; if (failed && match($0, /testName="[^"]*"/)) print "failed: " substr($0, RSTART + 10, RLENGTH - 11) }
-    failed && /<Message>/, /<\/Message>/ { if (lines++ < 200) print "  " $0 }' || true
+    /<UnitTestResult / { failed = /outcome="Failed"/; lines = 0 }
+    /<UnitTestResult / && failed && match($0, /testName="[^"]*"/) { name = "failed: " substr($0, RSTART + 10, RLENGTH - 11); print name; names = names name "\n" }
+    failed && /<Message>/, /<\/ErrorInfo>/ { if (lines++ < 60) print "  " substr($0, 1, 300) }
+    END { printf "%s", names }' || true
   if [ "$status" -ne 0 ] && [ "$failed" -eq 0 ]; then
     echo "dotnet test ended with exit code $status"
     failed=1

@@ -11,9 +11,9 @@ public sealed partial class RabbitMqLockTests(RabbitMqLockTests.Provider setting
     public async Task Broker_KilledAndStartedAgain_TakesTheLockFromItsHolder_AndRemembersTheToken()
     {
         var mine = await LockAsync();
+        await (await mine.AcquireAsync(Patience, Cancellation)).DisposeAsync();
+        await Setting.Broker.SaveQueuesAsync();
         var held = await mine.AcquireAsync(Patience, Cancellation);
-        if (Setting.Broker.Version >= 4)
-            await Setting.Broker.SaveQueuesAsync();
 
         await Setting.Broker.KillAsync();
         await Eventually.TrueAsync(() => held.Lost.IsCancellationRequested, "the holder learns that its lock is lost");

@@ -114,8 +114,11 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         _server = null;
     }
 
-    /// <summary>Has the broker write down which quorum queues it has. It does so by itself once none was declared or looked for in half a second; docs/locks.md says what else a crash does.</summary>
-    public Task SaveQueuesAsync() => ControlAsync("eval", "#{names := #{directory_rev := Queues}} = ra_system:fetch(quorum_queues), ok = dets:sync(Queues).");
+    /// <summary>Has the broker write down which queues it has. By itself it does so only some moments after a queue was declared, and docs/locks.md says what a crash before then does.</summary>
+    /// <remarks>RabbitMQ 3 syncs Mnesia's log before Mnesia has logged that the declaration is committed. That entry can stay in a buffer for two seconds.</remarks>
+    public Task SaveQueuesAsync() => ControlAsync("eval", Version < 4
+        ? "ok = mnesia_recover:sync(), ok = mnesia:sync_log()."
+        : "#{names := #{directory_rev := Queues}} = ra_system:fetch(quorum_queues), ok = dets:sync(Queues).");
 
     /// <summary>As a crash does before the queues were written down. The broker must not be running.</summary>
     public void LoseQueues() => File.Delete(Path.Combine(_folder.File("mnesia"), Name, "quorum", Name, "names.dets"));
@@ -135,8 +138,12 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         Assert.True(control.ExitCode == 0, $"rabbitmqctl {string.Join(' ', command)} failed:\n{await LogAsync()}");
     }
 
-    /// <summary>What the broker has logged since its first start.</summary>
-    public async Task<string> LogAsync() => File.Exists(_folder.File("broker.log")) ? await File.ReadAllTextAsync(_folder.File("broker.log")) : "";
+    /// <summary>The last lines of the broker's log, without those that every start has.</summary>
+    public async Task<string> LogAsync()
+    {
+        var lines = File.Exists(_folder.File("broker.log")) ? await File.ReadAllLinesAsync(_folder.File("broker.log")) : [];
+        return string.Join('\n', lines.Where(line => !line.Contains("Feature flag", StringComparison.Ordinal) && !line.Contains("boot step", StringComparison.Ordinal)).TakeLast(40));
+    }
 
     public async ValueTask DisposeAsync()
     {
