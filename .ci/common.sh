@@ -1,5 +1,5 @@
 # What .ci/run and .ci/full share. Sourced by them, from the repository's root.
-export CI=true CLUSTER_TESTS=all DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
+export CI=true DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
 results=$(mktemp -d)
 trap 'rm -rf "$results"' EXIT
 status=0
@@ -13,7 +13,7 @@ install_servers() {
   local wanted=()
   command -v redis-server >/dev/null || command -v valkey-server >/dev/null || wanted+=(redis-server)
   ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || command -v initdb >/dev/null || wanted+=(postgresql)
-  command -v chromium >/dev/null || wanted+=(chromium)
+  command -v chromium-headless-shell >/dev/null || wanted+=(chromium-headless-shell)
   # The tests start a broker of their own; the service that Debian's package may start beside it does not matter.
   [ -e /usr/lib/rabbitmq/bin/rabbitmq-server ] || command -v rabbitmq-server >/dev/null || wanted+=(rabbitmq-server)
   [ "${#wanted[@]}" -gt 0 ] || return 0

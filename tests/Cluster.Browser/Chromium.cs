@@ -8,7 +8,8 @@ namespace Cluster.Browser;
 /// <summary>The Chromium of this machine, without a window, one for all tests. They skip where there is none.</summary>
 public sealed class Chromium : IAsyncLifetime
 {
-    private static readonly string[] Names = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
+    /// <summary>The headless shell comes first: it needs half the processor time of the whole browser.</summary>
+    private static readonly string[] Names = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
     private static readonly (int Width, int Height, ColorScheme Prefers)[] AllWays =
         [(390, 844, ColorScheme.Dark), (390, 844, ColorScheme.Light), (1280, 820, ColorScheme.Light), (1280, 820, ColorScheme.Dark)];
 

@@ -8,7 +8,7 @@ namespace Cluster.Faults.Locks;
 
 /// <summary>
 /// Silos and clients as processes, killed and paused at random; what the clients did is checked afterwards. The size is small unless the environment
-/// says otherwise, as <c>.ci/run</c> does: CLUSTER_LOCK_FAULTS_CLIENTS (16 for the full size) and CLUSTER_LOCK_FAULTS_SECONDS (60), and CLUSTER_FAULTS=full for both stores and every silo. CLUSTER_HISTORY=history.jsonl keeps the histories as history.locks.jsonl
+/// says otherwise, as <c>.ci/full</c> does: CLUSTER_LOCK_FAULTS_CLIENTS (16 for the full size) and CLUSTER_LOCK_FAULTS_SECONDS (60), and CLUSTER_FAULTS=full for both stores and every silo. CLUSTER_HISTORY=history.jsonl keeps the histories as history.locks.jsonl
 /// and the like.
 /// </summary>
 [Collection(ThreeSilos.Name)]
@@ -42,7 +42,7 @@ public sealed class LockFaultTests(ThreeSilos silos, ITestOutputHelper output) :
         await RunAsync(cluster, "locks-servers", StrikeAtRandomAsync);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task EachSiloKilledInTurn_WithAllClientsAlive_NoLockIsLost()
     {
         var cluster = await silos.StandAsync();

@@ -14,7 +14,7 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
 
     public ValueTask DisposeAsync() => silos.LeaveAsync();
 
-    [LongFact]
+    [LongestFact]
     public async Task EachSiloKilledInTurn_NothingThatWasAcknowledgedIsForgotten_AndEverybodyGetsOn()
     {
         var cluster = await silos.StandAsync();

@@ -158,7 +158,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Minority_CutOffInANetworkOfItsOwn_RefusesStrongOperations_GoesOnWithEventualOnes_AndConvergesAfterwards()
     {
         var (network, reason) = await SiloNetwork.TryCreateAsync(Three);

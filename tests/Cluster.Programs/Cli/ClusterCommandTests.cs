@@ -29,7 +29,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Cluster_FromUpToDown_CountsScalesMakesClientsElsewhereAndLeavesNothingBehind()
     {
         // Locks whose holders are killed, or lose the cluster, are waited for below.
@@ -72,7 +72,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         Assert.Contains("cluster up", error);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("INT")]
     [InlineData("TERM")]
     public async Task Up_OnATerminal_EndsWithAllItStartedWhenAsked(string signal)

@@ -30,7 +30,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         Directory.Delete(_folder, recursive: true);
     }
 
-    [LongTheory(Timeout = 240_000)]
+    [LongestTheory(Timeout = 240_000)]
     [InlineData(Strike.KillWorker)]
     [InlineData(Strike.KillDriver)]
     [InlineData(Strike.StopDriver)]
@@ -76,7 +76,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         Assert.Equal([output], Directory.GetFiles(_folder));
     }
 
-    [LongTheory(Timeout = 240_000)]
+    [LongestTheory(Timeout = 240_000)]
     [InlineData(Strike.KillWorker)]
     [InlineData(Strike.KillDriver)]
     public async Task Pipeline_WhileASiloIsKilled_YieldsWhatLinqYields(Strike strike)

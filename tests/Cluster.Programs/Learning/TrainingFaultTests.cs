@@ -9,7 +9,7 @@ public sealed class TrainingFaultTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact(Timeout = 600_000)]
+    [LongestFact(Timeout = 600_000)]
     public async Task Model_WithASiloKilledInEachPhase_HasTheSameBits()
     {
         await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Token, new Dictionary<string, string> { ["Cluster__Learning__BlockBytes"] = "32768" });

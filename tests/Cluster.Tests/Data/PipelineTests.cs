@@ -15,7 +15,7 @@ public sealed class PipelineTests(DataCluster cluster) : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [LongFact]
+    [LongestFact]
     public Task WordCount_AsPipeline_HasTheHashOfTheJob_ForAllTexts() => Assert.AllAsync(Golden.Texts, async text =>
     {
         var file = Path.Combine(_folder, text + ".json");

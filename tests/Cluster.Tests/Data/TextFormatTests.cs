@@ -77,7 +77,7 @@ public sealed class TextFormatTests : IDisposable
     public void Utf8_WithNulsInIt_StaysUtf8(string text) =>
         Assert.Equal(text.Split(' ').Order(StringComparer.Ordinal), Count(Encoding.UTF8.GetBytes(text)).Top.Select(entry => entry.Key));
 
-    [LongFact]
+    [LongestFact]
     public void Text_InAnyEncoding_IsCountedAlike_WhateverTheSplits()
     {
         var word = Gen.OneOfConst("a", "the", "é", "ß", "word", "\u0A0A", "詩", "\n", "\n", "\r\n", "  ");

@@ -14,7 +14,7 @@ public sealed class WordCountCoreTests : IDisposable
 
     public static TheoryData<string, WordDefinition> Cases() => WordCountGoldenTests.Cases();
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(Cases))]
     public void Count_OfABundledText_IsTheGoldenOne_WhateverTheSplits(string text, WordDefinition words)
     {

@@ -70,7 +70,7 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
         }
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Table_LargerThanMemory_GivesTheSameBits()
     {
         // 19 MB as numbers, and as much again when they are scaled.

@@ -14,7 +14,7 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
 
     public ValueTask DisposeAsync() => _appHost.DisposeAsync();
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("iris")]
     [InlineData("wine")]
     [InlineData("breast_cancer")]

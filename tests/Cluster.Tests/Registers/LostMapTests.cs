@@ -28,7 +28,7 @@ public sealed class LostMapTests : IAsyncDisposable
         _folder.Dispose();
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(true, false)]
     [InlineData(false, true)]
     public async Task Registers_WhoseMapIsLost_AreNeverAbsent_ThoughAnEmptySiloStartsFirst(bool sharesFolder, bool keepsMembership)
@@ -66,7 +66,7 @@ public sealed class LostMapTests : IAsyncDisposable
         await AssertKeptAsync();
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Registers_OfTwoMaps_AreBothRefused_UntilOnesAreGivenUp()
     {
         await FillAsync(sharesFolder: false);

@@ -20,7 +20,7 @@ public sealed class ClusterSqlTests(SqlCluster cluster)
 
     private sealed record ByDistance(int Distance, long Flights, double? AverageDelay);
 
-    [LongFact]
+    [LongestFact]
     public Task WordCount_AsSql_HasTheHashOfTheJob_ForAllTexts() => Assert.AllAsync(Golden.Texts, async text =>
     {
         var file = Golden.PathOf(text);
