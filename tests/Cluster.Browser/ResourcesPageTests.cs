@@ -10,10 +10,13 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
     [Fact]
     public async Task Log_OfASilo_ShowsItsLinesAndClosesByEscape()
     {
+        await cluster.HealthyAsync();
         await using var dashboard = await cluster.AnotherDashboardAsync([]);
         await using var tab = await chromium.OpenAsync(dashboard.Url);
         await tab.GoAsync("/resources");
 
+        // A banner that goes away during the click would move the button.
+        await Expect(tab.Page.Locator(".banner")).ToHaveCountAsync(0);
         await Row(tab, "silo-1").GetByRole(AriaRole.Button, new() { Name = "Log" }).ClickAsync();
         var log = tab.Page.GetByRole(AriaRole.Dialog, new() { Name = "Log of silo-1" });
         await Expect(log.Locator(".log-line").First).ToBeVisibleAsync();

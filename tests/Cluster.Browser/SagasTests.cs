@@ -1,4 +1,5 @@
 using System.Net.Http.Json;
+using System.Text.Json;
 using Cluster.Sagas;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -11,6 +12,34 @@ namespace Cluster.Browser;
 public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [LongFact]
+    public async Task List_WhoseBrowserIsAway_AsksTheSilosNothing_UntilItIsBack()
+    {
+        await cluster.HealthyAsync();
+        var id = $"Away-{Guid.NewGuid():N}";
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync($"/sagas?search={id}");
+        await Patience.UntilAsync(RecentSearchesAsync, searches => searches > 0, "the page to look for sagas");
+
+        await tab.GoOfflineAsync();
+        await Patience.UntilAsync(RecentSearchesAsync, searches => searches == 0, "the page to stop looking");
+        using (var started = await cluster.Http.PostAsJsonAsync("api/sagas", new { kind = "TripSaga", id, state = new { traveller = "Ada", destination = "Rome", budget = 1000 } }, Cancel))
+        {
+            started.EnsureSuccessStatusCode();
+        }
+
+        await tab.GoOnlineAsync();
+        await Expect(tab.Page.Locator($"a[href$='sagas/{id}']")).ToBeVisibleAsync();
+
+        // Orleans' dashboard counts the calls of each method, second by second.
+        async Task<int> RecentSearchesAsync()
+        {
+            const string Grain = "Cluster.Silo.Sagas.Hosting.SagaShardGrain";
+            var methods = await cluster.Http.GetFromJsonAsync<JsonElement>($"orleans/GrainStats/{Grain}", Cancel);
+            return methods.TryGetProperty($"{Grain}.FindAsync", out var seconds) ? seconds.EnumerateObject().TakeLast(6).Sum(second => second.Value.GetProperty("count").GetInt32()) : 0;
+        }
+    }
 
     [Fact]
     public async Task Page_OfAStuckSaga_LetsAnOperatorRetryAndSkipItsSteps_WithAReason()

@@ -6,6 +6,9 @@ namespace Cluster.Browser;
 /// <summary>A browser's tab on the dashboard, which takes note of what a page must never do: load from outside, or fail in its script.</summary>
 public sealed class Tab : IAsyncDisposable
 {
+    /// <summary>In pixels. A list of 500 rows is ten times as tall on a phone, and painting all of it starves the silos for seconds.</summary>
+    private const int TallestShot = 5000;
+
     private readonly IBrowserContext _context;
     private readonly ConcurrentQueue<string> _sins = new();
 
@@ -47,11 +50,21 @@ public sealed class Tab : IAsyncDisposable
     /// <summary>Writes a screenshot for people, and checks what holds for each: nothing from outside, no script error, nothing wider than the screen.</summary>
     public async Task ShootAsync(string name, bool fullPage = true)
     {
-        await Page.ScreenshotAsync(new PageScreenshotOptions { Path = Repository.Screenshot(name), FullPage = fullPage });
+        var top = new Clip { Width = Page.ViewportSize!.Width, Height = TallestShot };
+        await Page.ScreenshotAsync(new PageScreenshotOptions { Path = Repository.Screenshot(name), FullPage = fullPage, Clip = top });
         var overflow = await Page.EvaluateAsync<int>("document.documentElement.scrollWidth - document.documentElement.clientWidth");
         Assert.True(overflow <= 0, $"{name} is {overflow} px wider than the screen.");
         Assert.Empty(_sins);
     }
+
+    /// <summary>Cuts the page off from the dashboard without a goodbye, as a laptop that goes to sleep does.</summary>
+    public async Task GoOfflineAsync()
+    {
+        await _context.SetOfflineAsync(true);
+        await Page.EvaluateAsync("Blazor._internal.forceCloseConnection()");
+    }
+
+    public Task GoOnlineAsync() => _context.SetOfflineAsync(false);
 
     public async ValueTask DisposeAsync() => await _context.DisposeAsync();
 }

@@ -69,7 +69,7 @@ public abstract class FindingComponent<T> : FilteredComponent
                 StateHasChanged();
             }
 
-            await Task.WhenAny(_changed.Task, Task.Delay(Period, Time, ended));
+            await Task.WhenAny(_changed.Task, PauseAsync(Period, ended));
         }
     }
 

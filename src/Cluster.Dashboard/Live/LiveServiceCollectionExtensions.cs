@@ -1,3 +1,5 @@
+using Microsoft.AspNetCore.Components.Server.Circuits;
+
 namespace Cluster.Dashboard.Live;
 
 internal static class LiveServiceCollectionExtensions
@@ -9,6 +11,8 @@ internal static class LiveServiceCollectionExtensions
         services.AddSingleton<LocalEngine>();
         services.AddSingleton<ClusterConnection>();
         services.AddSingleton<LiveState>();
+        services.AddScoped<BrowserConnection>();
+        services.AddScoped<CircuitHandler>(provider => provider.GetRequiredService<BrowserConnection>());
         services.AddSingleton<JobSubscriptions>();
         services.AddHostedService<ResourceWatch>();
         services.AddHostedService<SiloWatch>();
