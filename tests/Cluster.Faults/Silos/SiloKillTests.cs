@@ -12,7 +12,7 @@ public sealed class SiloKillTests(ThreeSilos silos, ITestOutputHelper output) : 
 
     public ValueTask DisposeAsync() => silos.LeaveAsync();
 
-    [LongFact]
+    [LongestFact]
     public async Task EachSiloKilledInTurn_OverTheEmbeddedDatabase_NoCallFailsOrOutlastsItsDeadline()
         => await KillEachInTurnAsync(await silos.StandAsync());
 

@@ -138,7 +138,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         Assert.Equal(shared.ExpectedFile, await File.ReadAllBytesAsync(output, Ended));
     }
 
-    [LongFact(Timeout = 240_000)]
+    [LongestFact(Timeout = 240_000)]
     public async Task Job_WhileTheWholeClusterIsKilledAndStartedAgain_EndsOnce()
     {
         var cluster = await _silos.ConnectAsync(Ended);

@@ -27,7 +27,7 @@ public sealed class SiloDeathTests
         }
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Model_WhenASiloDiesDuringTheTraining_HasTheSameBits_AndDoesNotBeginAnew(bool isDriver)

@@ -122,7 +122,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         Assert.DoesNotContain('\n', failure.Message);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task RunningCluster_ChangesItsIssuer_WithoutARestart()
     {
         var old = _certificates.Issue("silo");

@@ -6,7 +6,7 @@ public sealed class RandomQueryTests(SplittingCluster cluster)
 {
     private static readonly bool IsFull = Environment.GetEnvironmentVariable("CLUSTER_FAULTS") == "full";
 
-    [LongFact]
+    [LongestFact]
     public async Task RandomQueries_GiveTheAnswersOfOneDuckDb()
     {
         var both = new SplitAndWhole(cluster);
