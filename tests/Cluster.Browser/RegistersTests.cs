@@ -179,9 +179,11 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
     [Fact]
     public async Task PartitionDrill_OfOneSilo_CanBeFollowedByEye()
     {
+        // The drill stands below the list, which other tests have made long.
+        const string Path = "/registers?search=partition";
         await cluster.HealthyAsync();
         await using var tab = await chromium.OpenAsync(cluster.Url);
-        await tab.GoAsync("/registers");
+        await tab.GoAsync(Path);
         var drill = tab.Page.GetByRole(AriaRole.Region, new() { Name = "Partition drill" });
         await Expect(drill.GetByLabel("silo-3")).ToBeCheckedAsync();
         await drill.GetByRole(AriaRole.Button, new() { Name = "Start" }).ClickAsync();
@@ -198,7 +200,7 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         var report = await cluster.Http.GetFromJsonAsync<JsonElement>("api/register-drill", Cancel);
         Assert.Equal("Ended", report.GetProperty("phase").GetString());
         Assert.True(report.GetProperty("agreedSeconds").GetDouble() >= report.GetProperty("healedSeconds").GetDouble());
-        await chromium.ShootAllAsync(cluster.Url, "/registers", "drill", tab => Expect(tab.Page.Locator(".timeline .agreed")).ToBeAttachedAsync());
+        await chromium.ShootAllAsync(cluster.Url, Path, "drill", tab => Expect(tab.Page.Locator(".timeline .agreed")).ToBeAttachedAsync());
     }
 
     private Task<JsonElement> AgreeAsync(string url, int count) => Patience.UntilAsync(
