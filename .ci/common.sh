@@ -5,6 +5,8 @@ trap 'rm -rf "$results"' EXIT
 status=0
 runs=0 # Runs of test projects that must leave a result file each.
 
+test_projects() { grep -L "<IsTestProject>false" tests/*/*.csproj | wc -l; }
+
 as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo -n "$@"; fi; }
 
 # Debian packages of what the tests use beyond the .NET SDK.

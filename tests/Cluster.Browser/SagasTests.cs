@@ -13,7 +13,7 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task List_WhoseBrowserIsAway_AsksTheSilosNothing_UntilItIsBack()
     {
         await cluster.HealthyAsync();

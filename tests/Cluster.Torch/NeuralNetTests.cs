@@ -88,7 +88,7 @@ public sealed class NeuralNetTests : IDisposable
         Assert.Single(hashes.Distinct());
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Training_WhenASiloDies_GoesOnFromItsStep_ToTheSameBits(bool isDriver)

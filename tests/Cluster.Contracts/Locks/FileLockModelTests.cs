@@ -12,7 +12,7 @@ public sealed class FileLockModelTests
     private const int Rounds = 2;
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(10);
 
-    [LongFact]
+    [LongestFact]
     public void FileLock_WithDriftWithinTheBound_ExcludesAndTokensRise() =>
         Schedule.Any.Sample(choices => Run(choices, [0.99, 1, 1.01], new Folder()), iter: Schedule.Times(300));
 

@@ -119,7 +119,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         Assert.Equal(await File.ReadAllBytesAsync(calm, Ended), await File.ReadAllBytesAsync(disturbed, Ended));
     }
 
-    [LongFact(Timeout = 240_000)]
+    [LongestFact(Timeout = 240_000)]
     public async Task Job_WhoseClientIsGone_AndWhoseDriverIsKilled_EndsAllTheSame()
     {
         var cluster = await _silos.ConnectAsync(Ended);

@@ -18,7 +18,7 @@ public sealed class StreamSimulationTests(ITestOutputHelper output)
         Assert.True(summary["deaths"] > 0 && summary["late"] > 0 && summary["views"] > 0, summary.ToString());
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("reads on before alignment")]
     [InlineData("publishes before the commit")]
     [InlineData("takes what belongs to an earlier run")]

@@ -53,7 +53,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
         output.WriteLine(summary.ToString());
     }
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(Faults))]
     public void PlantedFault_IsFound(string fault)
     {

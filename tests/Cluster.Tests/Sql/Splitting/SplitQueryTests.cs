@@ -163,7 +163,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         { "pretty.json", Lines(i => $"{{\n  \"id\": {i}\n}}"), "unexpected" },
     };
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(Files))]
     public async Task File_OfLines_IsDividedWhereALineBegins(string name, string content, string? obstacle)
     {
