@@ -30,12 +30,13 @@ internal static class TransactionsCommand
         };
         var kinds = new Option<string>("--kinds") { Description = "Which kinds of Cluster's transactions: calls, declared.", DefaultValueFactory = _ => "calls,declared" };
         var variants = new Option<bool>("--variants") { Description = "Also Cluster without its journal for people, and with accounts in any order." };
+        var apart = new Option<bool>("--apart") { Description = "Let each contender reach its steady state before a run, and finish its late work after it. Orleans.Transactions needs a minute for either." };
         var only = new Option<string[]>("--only") { Description = $"Which workloads: {string.Join(", ", AllWorkloads)}. All by default.", DefaultValueFactory = _ => AllWorkloads, AllowMultipleArgumentsPerToken = true };
         only.AcceptOnlyFromAmong(AllWorkloads);
         var json = new Option<FileInfo?>("--json") { Description = "Write the figures to this file." };
-        var command = new Command("transactions", "Transfers beside Orleans.Transactions and PostgreSQL.") { runs, seconds, warmUp, callers, peers, kinds, variants, only, json };
+        var command = new Command("transactions", "Transfers beside Orleans.Transactions and PostgreSQL.") { runs, seconds, warmUp, callers, peers, kinds, variants, apart, only, json };
         command.SetAction((arguments, cancellationToken) => RunAsync(
-            new TransferComparison(arguments.GetValue(runs), TimeSpan.FromSeconds(arguments.GetValue(seconds)), TimeSpan.FromSeconds(arguments.GetValue(warmUp))),
+            new TransferComparison(arguments.GetValue(runs), TimeSpan.FromSeconds(arguments.GetValue(seconds)), TimeSpan.FromSeconds(arguments.GetValue(warmUp)), arguments.GetValue(apart)),
             arguments.GetValue(callers),
             arguments.GetRequiredValue(peers).Split(','),
             arguments.GetRequiredValue(kinds).Split(','),

@@ -8,14 +8,13 @@ namespace Cluster.Benchmarks.Transactions;
 /// Runs contenders in turns, after one run each that is long enough for just-in-time compilers to settle and is not measured, and prints medians. Ratios are how many times as fast the first one is. Refuses a contender
 /// whose accounts do not add up in the end.
 /// </summary>
-internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan warmUp)
+/// <param name="runs">Measured runs of each contender.</param>
+/// <param name="duration">How long a run is.</param>
+/// <param name="warmUp">How long each contender runs before the first workload.</param>
+/// <param name="isApart">Whether each contender pays for all of its <see cref="TransferContender.LateWork"/>, and for nobody else's. That takes two minutes for each run of Orleans.Transactions.</param>
+internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan warmUp, bool isApart)
 {
     private const int PipeWidth = 170;
-
-    /// <summary>
-    /// Cluster stores some changes up to 3 s after a transfer. So each run begins with unmeasured transfers: then it pays for its own late writes, and not for those of the contender before it.
-    /// </summary>
-    private static readonly TimeSpan LeadIn = TimeSpan.FromSeconds(3.5);
 
     /// <summary>What there is to write down, a line for each contender and workload.</summary>
     public List<object> Figures { get; } = [];
@@ -26,6 +25,7 @@ internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan w
         foreach (var contender in Figures.Count == 0 ? contenders : [])
         {
             await workload.RunAsync(contender, warmUp);
+            await FinishAsync(contender);
         }
 
         for (var run = 0; run < runs; run++)
@@ -33,8 +33,9 @@ internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan w
             foreach (var contender in contenders)
             {
                 GC.Collect();
-                await workload.RunAsync(contender, warmUp < LeadIn ? warmUp : LeadIn);
+                await workload.RunAsync(contender, LeadInOf(contender));
                 measured[contender].Add(await workload.RunAsync(contender, duration));
+                await FinishAsync(contender);
             }
         }
 
@@ -49,6 +50,11 @@ internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan w
 
         Print(workload, contenders, measured);
     }
+
+    /// <summary>A run begins with unmeasured transfers, so that their late work falls into it.</summary>
+    private TimeSpan LeadInOf(TransferContender contender) => isApart ? contender.LateWork : warmUp < TransferContender.LeastLateWork ? warmUp : TransferContender.LeastLateWork;
+
+    private Task FinishAsync(TransferContender contender) => isApart ? Task.Delay(contender.LateWork) : Task.CompletedTask;
 
     private void Print(TransferWorkload workload, IReadOnlyList<TransferContender> contenders, Dictionary<TransferContender, List<TransferRun>> measured)
     {

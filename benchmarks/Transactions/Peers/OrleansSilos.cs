@@ -2,6 +2,7 @@ using Cluster.Benchmarks.Servers;
 using Cluster.Programs.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Orleans.Configuration;
 using Orleans.Transactions;
 
 namespace Cluster.Benchmarks.Transactions.Peers;
@@ -60,7 +61,11 @@ internal sealed class OrleansSilos : IAsyncDisposable
                         await grains.GetGrain<IPeerAccount>(second).AddAsync(-amount);
                     }));
             },
-            async accounts => (await Task.WhenAll(Enumerable.Range(0, accounts).Select(account => grains.GetGrain<IPeerAccount>(account).BalanceAsync()))).Sum());
+            async accounts => (await Task.WhenAll(Enumerable.Range(0, accounts).Select(account => grains.GetGrain<IPeerAccount>(account).BalanceAsync()))).Sum())
+        {
+            // A transaction sets timers at its accounts, and they fire although it has ended. This one is the last.
+            LateWork = new TransactionalStateOptions().RemoteTransactionPingFrequency + TimeSpan.FromSeconds(1),
+        };
     }
 
     public async ValueTask DisposeAsync()
