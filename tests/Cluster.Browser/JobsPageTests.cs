@@ -10,7 +10,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task WordCount_StartedFromThePage_ShowsStagesPartitionsAndTheTopWords()
     {
         var book = Repository.Text("austen-emma.txt");
@@ -42,7 +42,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await tab.ShootAsync("jobs-filled-1280");
     }
 
-    [Fact]
+    [LongFact]
     public async Task WordCount_OfTextInALegacyEncoding_ShowsAWarning_UntilTheEncodingIsNamed()
     {
         var text = Path.Combine(cluster.Folder, "legacy.txt");
@@ -72,7 +72,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task OwnMapperAndReducer_StartedFromThePage_GiveTheirResult()
     {
         var jobs = Directory.CreateDirectory(Path.Combine(cluster.Folder, "data", "jobs", "own"));
@@ -102,7 +102,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         Assert.True(await tab.Page.Locator(".bars li").CountAsync() > 0);
     }
 
-    [Fact]
+    [LongFact]
     public async Task OwnMapper_ThatIsNowhere_IsRefusedAtItsField()
     {
         await using var tab = await chromium.OpenAsync(cluster.Url);
@@ -117,7 +117,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.GetByText("No class My.NoSuchMapper is found")).ToBeVisibleAsync();
     }
 
-    [Fact]
+    [LongFact]
     public async Task BookOffered_Chosen_IsCounted()
     {
         await using var tab = await chromium.OpenAsync(cluster.Url);
@@ -130,7 +130,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.Locator(".bars li").First).ToContainTextAsync("the", new() { Timeout = Patience.Milliseconds });
     }
 
-    [Fact]
+    [LongFact]
     public async Task WordCount_WithoutAPathOrWithARelativeOne_SaysWhatWouldBeRight()
     {
         await using var tab = await chromium.OpenAsync(cluster.Url);
@@ -144,7 +144,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await tab.ShootAsync("new-job-error");
     }
 
-    [Fact]
+    [LongFact]
     public async Task WordCount_OfAFileThatIsNotThere_IsRefusedAtItsField()
     {
         var missing = Path.Combine(cluster.Folder, "no-such-book.txt");
@@ -165,7 +165,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.GetByText("Make it first.")).ToBeVisibleAsync();
     }
 
-    [Fact]
+    [LongFact]
     public async Task Job_RunAgain_IsANewJobWithTheSameResult_UntilItsInputIsGone()
     {
         var text = Path.Combine(cluster.Folder, "again.txt");
@@ -187,7 +187,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await tab.ShootAsync("job-not-again");
     }
 
-    [Fact]
+    [LongFact]
     public async Task Jobs_NarrowedDown_ShowWhatIsAskedFor_AndTheAddressKeepsIt()
     {
         var text = Path.Combine(cluster.Folder, "filtered.txt");
@@ -223,7 +223,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await Expect(rows.Nth(1)).ToBeVisibleAsync();
     }
 
-    [Fact]
+    [LongFact]
     public async Task Job_Unknown_SaysSo()
     {
         await using var tab = await chromium.OpenAsync(cluster.Url);

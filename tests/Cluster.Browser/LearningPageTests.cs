@@ -10,7 +10,7 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task Model_IsTrained_Published_AndAsked()
     {
         await chromium.ShootAllAsync(cluster.Url, "/learning", "learning-model", async tab =>

@@ -28,7 +28,7 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task Page_OfLocksHeldAndWaitedFor_ShowsThemAndBreaksOne()
     {
         await cluster.HealthyAsync();
@@ -72,7 +72,7 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         await Expect(tab.Page.Locator(".wait-for .wait")).ToHaveCountAsync(2);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Page_OfMoreLocksThanItLists_SaysSo_AndFindsTheLastOfThem()
     {
         await cluster.HealthyAsync();
@@ -119,7 +119,7 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         Assert.Equal(holder.GetProperty("fencingToken").GetString(), record.GetProperty("through").GetString());
     }
 
-    [Fact]
+    [LongFact]
     public async Task Users_WithRoles_DoWhatTheirRolesAllow_AndAreNamedInTheAuditTrail()
     {
         const string viewers = "the-token-of-a-viewer";

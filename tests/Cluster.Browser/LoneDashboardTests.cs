@@ -48,7 +48,7 @@ public sealed class LoneDashboardTests(LoneDashboard dashboard, Chromium chromiu
         Assert.Contains("No silo has answered yet", health.GetProperty("entries").GetProperty("cluster").GetProperty("description").GetString(), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Browser_SignsInOnce_AndSeesWhatIsMissing()
     {
         await using var tab = await chromium.OpenAsync(dashboard.Url);

@@ -125,7 +125,7 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         Assert.Contains("no silo silo-9", await DetailAsync(noDrill, HttpStatusCode.Conflict), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Page_OfRegisters_ShowsTheirReplicasAndWhatEachLevelCosts()
     {
         await cluster.HealthyAsync();
@@ -156,7 +156,7 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         await chromium.ShootAllAsync(cluster.Url, "/registers?name=orders%2Flimit", "register", tab => Expect(tab.Page.Locator("[data-replica='silo-3']")).ToBeVisibleAsync());
     }
 
-    [Fact]
+    [LongFact]
     public async Task Page_OfMoreRegistersThanItLists_SaysSo_AndFindsTheLastOfThem()
     {
         await cluster.HealthyAsync();
@@ -176,7 +176,7 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         await host.StopAsync(Cancel);
     }
 
-    [Fact]
+    [LongFact]
     public async Task PartitionDrill_OfOneSilo_CanBeFollowedByEye()
     {
         // The drill stands below the list, which other tests have made long.

@@ -7,7 +7,7 @@ namespace Cluster.Browser;
 [Collection(ClusterCollection.Name)]
 public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium)
 {
-    [Fact]
+    [LongFact]
     public async Task Log_OfASilo_ShowsItsLinesAndClosesByEscape()
     {
         await cluster.HealthyAsync();
@@ -28,7 +28,7 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         await Expect(log).ToHaveCountAsync(0);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Scale_UpAndDown_StartsAndDrainsASilo()
     {
         await cluster.HealthyAsync();
@@ -46,7 +46,7 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         await cluster.HealthyAsync(silos: 3);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Silo_StoppedAndStartedFromThePage_LeavesAndComesBack()
     {
         await cluster.HealthyAsync();
@@ -66,7 +66,7 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         await cluster.HealthyAsync();
     }
 
-    [Fact]
+    [LongFact]
     public async Task Silo_Killed_ShowsInABannerThatHealsByItself()
     {
         await cluster.HealthyAsync();
@@ -87,7 +87,7 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         Assert.True((await cluster.ResourceAsync("silo-2")).Restarts > silo.Restarts);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Cluster_WithoutAnySilo_ShowsInABannerThatHealsByItself()
     {
         await cluster.HealthyAsync();
@@ -110,7 +110,7 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         await cluster.HealthyAsync();
     }
 
-    [Fact]
+    [LongFact]
     public async Task UnderAspire_ThePageLeadsToItsDashboard_AndDoesNotRepeatIt()
     {
         const string Aspire = "http://127.0.0.1:18888/login?t=secret";

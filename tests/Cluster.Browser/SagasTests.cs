@@ -41,7 +41,7 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task Page_OfAStuckSaga_LetsAnOperatorRetryAndSkipItsSteps_WithAReason()
     {
         await cluster.HealthyAsync();
@@ -70,7 +70,7 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         await Expect(flight).ToContainTextAsync("skipped");
     }
 
-    [Fact]
+    [LongFact]
     public async Task List_IsNarrowedDownByTheAddress_AndLeadsBack()
     {
         await cluster.HealthyAsync();
@@ -100,7 +100,7 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         Assert.Equal(["2"], answer.Headers.GetValues("Total-Count"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Page_OfASagaThatTurnedBack_ShowsItsHistory_AndParallelStepsBesideEachOther()
     {
         await cluster.HealthyAsync();
@@ -133,7 +133,7 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         });
     }
 
-    [Fact]
+    [LongFact]
     public async Task Form_OffersTheFieldsOfTheFirstState_AndStartsTheSaga()
     {
         await cluster.HealthyAsync();

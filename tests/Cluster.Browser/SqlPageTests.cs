@@ -11,7 +11,7 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task Query_RunByKey_ShowsRowsAsText_AChart_AndWhoRanIt()
     {
         var note = new string('n', 300);
@@ -44,7 +44,7 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         await Expect(result).ToHaveCountAsync(0);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Result_OnDeskAndPhone_Fits()
     {
         await WriteSalesAsync("a note");
@@ -53,7 +53,7 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
             cluster.Url, "/sql", "sql-time", tab => RunAsync(tab, "SELECT DATE '2026-01-01' + range::INT AS day, 50 + 40 * sin(range / 9) AS load FROM range(60)"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Query_OverALargeFile_ShowsWhatEachSiloRead()
     {
         // A little more than what one silo reads alone.
@@ -77,7 +77,7 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task Fault_InTheQuery_IsShownAndMarkedWhereItIs()
     {
         await using var tab = await chromium.OpenAsync(cluster.Url);
@@ -90,7 +90,7 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         await tab.ShootAsync("sql-fault");
     }
 
-    [Fact]
+    [LongFact]
     public async Task Cancel_EndsTheQuery()
     {
         await using var endless = await EndlessFile.CreateAsync(cluster.Folder);

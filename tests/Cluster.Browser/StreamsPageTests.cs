@@ -13,7 +13,7 @@ public sealed class StreamsPageTests(RunningCluster cluster, Chromium chromium)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task Stream_IsShownWhileItRuns_AndStoppedFromThePage()
     {
         await cluster.HealthyAsync();

@@ -12,7 +12,7 @@ public sealed class TransactionsTests(RunningCluster cluster, Chromium chromium)
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task Page_AfterTransactions_ShowsThem_WhyOneWasRunAgain_AndTheTimelineOfEach()
     {
         await cluster.HealthyAsync();

@@ -69,7 +69,7 @@ public sealed class NeuralNetTests : IDisposable
         Assert.Equal(golden.RootElement.GetProperty("scores").Deserialize<double[][]>()!.SelectMany(row => row), answers.SelectMany(answer => answer.Scores), IsNear);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("images")]
     [InlineData("residual")]
     public async Task Model_OfAnyNumberOfSilos_HasTheSameBits(string network)

@@ -58,7 +58,7 @@ public sealed partial class RabbitMqLockTests
         await using var held = await (await LockAsync()).AcquireAsync(Patience, Cancellation);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Holder_BrokerOutOfMemory_KeepsItsLock_AndOthersLearnWhyTheyGetNone(bool isReplicated)
@@ -100,7 +100,7 @@ public sealed partial class RabbitMqLockTests
     }
 
     /// <summary>As one does that lacks its majority: the broker then reads no further from the channel that has published to it.</summary>
-    [Fact]
+    [LongFact]
     public async Task Acquire_QueueOfAnotherLockHangs_IsNotHeldUp()
     {
         await using var locks = new RabbitMqLocks(Setting.Broker.Address, new RabbitMqLocksOptions { Replicated = true });

@@ -12,7 +12,7 @@ public sealed class TokenTurnModelTests
     private const int Clients = 3;
     private const int Rounds = 3;
 
-    [Fact]
+    [LongFact]
     public void TokenTurn_WithKillsCutsAndRestarts_ExcludesAndTokensRise() =>
         Schedule.Any.Sample(choices => Run(choices, new ModelBroker()), iter: Schedule.Times(300));
 

@@ -39,7 +39,7 @@ public sealed class RedisKillTests
         Assert.Empty(history.Calls.Where(call => call.Failure is not null).Select(call => call.Failure!.ToString()));
     }
 
-    [Fact]
+    [LongFact]
     public async Task RedisRestartedEmpty_SilosEndAndMeetAgainInOneCluster()
     {
         await using var redis = await RedisServer.TryStartAsync();

@@ -14,7 +14,7 @@ public sealed class ServerFaultTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [LongTheory]
     [InlineData(AppHostProcess.Terminate)]
     [InlineData(AppHostProcess.Kill)]
     public async Task Restart_OverTheSameData_FindsWhatWasWritten(int signal)
@@ -42,7 +42,7 @@ public sealed class ServerFaultTests : IDisposable
         Assert.Equal("in pg", await ExecuteAsync(grainsAgain, "select value from kept"));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("redis")]
     [InlineData("pg")]
     public async Task Kill9_OfAServer_IsAnsweredByOneAtTheSameAddress(string server)

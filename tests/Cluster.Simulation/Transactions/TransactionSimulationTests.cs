@@ -35,7 +35,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
         }
     }
 
-    [Fact]
+    [LongFact]
     public void Transactions_OverBorrowedItems_UnderAllFaults_AreStrictlySerializable_AndAllIsReturned()
     {
         var summary = Seeds.Run(UsualSeeds / 2, world => TransactionWorld.Run(world, new TransactionFault { Borrows = true }), oneIn: 2);

@@ -78,7 +78,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         Assert.True(await IsAcceptedAsync(silo.SiloPort, certificate));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Client_OfAnotherIssuer_IsToldWhoseCertificateWasRefused()
     {
         await StartSiloAsync();
@@ -90,7 +90,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         Assert.Contains("CN=billing, issued by CN=Cluster issuer", failure, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Client_ThatTrustsAnotherIssuer_IsToldWhoseCertificateItRefused()
     {
         await StartSiloAsync();

@@ -159,7 +159,7 @@ public sealed class QueryWorkersTests : IDisposable
     }
 
     /// <summary>By default rows are only exchanged between silos where reading them takes longer than that.</summary>
-    [Theory]
+    [LongTheory]
     [InlineData("SELECT carrier, count(*) FROM 'trips' GROUP BY carrier", "each part aggregates")]
     [InlineData("SELECT carrier, median(delay) FROM 'trips' GROUP BY carrier", "keeps the rows of its keys")]
     [InlineData("SELECT rank() OVER (PARTITION BY carrier ORDER BY id) FROM 'trips'", "keeps the rows of its keys")]

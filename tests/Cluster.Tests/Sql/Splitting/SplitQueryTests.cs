@@ -85,7 +85,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         Assert.True(plan.Parts.Select(part => part.Silo).Distinct().Count() <= 2);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("SELECT carrier, count(*) FROM 'trips' GROUP BY carrier", "these results are merged")]
     [InlineData("SELECT id, count(*), sum(big) FROM 'trips' GROUP BY id ORDER BY id DESC LIMIT 9", "divided by key")]
     [InlineData("SELECT count(*), max(n) FROM (SELECT id, is_late, count(*) AS n FROM 'trips' GROUP BY ALL)", "divided by key")]
