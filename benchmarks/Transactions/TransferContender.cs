@@ -7,8 +7,9 @@ namespace Cluster.Benchmarks.Transactions;
 /// <param name="Total">What the first so many accounts hold together, when nothing is under way.</param>
 internal sealed record TransferContender(string Name, Func<int, Task> Open, Func<int, int, Task<int>> Transfer, Func<int, Task<long>> Total)
 {
-    /// <summary>How long its servers go on working after a transfer has returned. Cluster stores some changes up to 3 s later, and no contender counts less.</summary>
+    /// <summary>How long its servers go on working after a transfer has returned.</summary>
     public TimeSpan LateWork { get; init; } = LeastLateWork;
 
+    /// <summary>Cluster stores some changes up to 3 s after a transfer.</summary>
     public static TimeSpan LeastLateWork => TimeSpan.FromSeconds(3.5);
 }

@@ -63,7 +63,7 @@ internal sealed class OrleansSilos : IAsyncDisposable
             },
             async accounts => (await Task.WhenAll(Enumerable.Range(0, accounts).Select(account => grains.GetGrain<IPeerAccount>(account).BalanceAsync()))).Sum())
         {
-            // A transaction sets timers at its accounts, and they fire although it has ended. This one is the last.
+            // The timers of a transaction still fire after it has ended. The ping timer fires last.
             LateWork = new TransactionalStateOptions().RemoteTransactionPingFrequency + TimeSpan.FromSeconds(1),
         };
     }
