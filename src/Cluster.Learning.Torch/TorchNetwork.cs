@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
+using Cluster.Formats;
 using Cluster.Learning.Onnx;
 using Cluster.Learning.Training;
 using TorchSharp.PyBridge;

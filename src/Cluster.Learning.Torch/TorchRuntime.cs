@@ -1,3 +1,4 @@
+using Cluster.Formats;
 using Cluster.Learning.Training;
 using static TorchSharp.torch;
 

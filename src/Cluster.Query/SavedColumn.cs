@@ -1,8 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using Cluster.Learning.Training;
-using Cluster.Silo.Data.Pipelines;
+using Cluster.Formats;
 
 namespace Cluster.Query;
 

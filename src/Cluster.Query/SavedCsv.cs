@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using System.Text;
 using System.Text.Unicode;
-using Cluster.Learning.Training;
+using Cluster.Formats;
 
 namespace Cluster.Query;
 
@@ -48,7 +48,7 @@ internal sealed class SavedCsv
         using var text = Open(_path, _start.Offset, out _);
         using var writer = new StreamWriter(copy);
         writer.WriteLine(string.Join(',', _dialect.Names.Select((name, column) => Quoted(_dialect.HasHeader ? name : $"column{column}"))));
-        for (var row = new CsvReader(text, _dialect.Separator, _start.Line); row.Read(); writer.WriteLine())
+        for (var row = new CsvTokenizer(text, _dialect.Separator, _start.Line); row.Read(); writer.WriteLine())
         {
             if (!Fits(row))
             {
@@ -95,7 +95,7 @@ internal sealed class SavedCsv
     private bool InspectRows(byte[] sample)
     {
         using var text = Open(_path, _start.Offset, out _);
-        var row = new CsvReader(text, _dialect.Separator, _start.Line);
+        var row = new CsvTokenizer(text, _dialect.Separator, _start.Line);
         var header = sample.AsSpan(0, (int)_start.Offset);
 
         // DuckDB skips a title by itself, unless a spreadsheet has filled its row with separators.
@@ -138,11 +138,11 @@ internal sealed class SavedCsv
         }
     }
 
-    private bool Fits(CsvReader row) => row.Count == _columns.Length || (row.Count > _columns.Length && Enumerable.Range(_columns.Length, row.Count - _columns.Length).All(column => row[column].IsEmpty));
+    private bool Fits(CsvTokenizer row) => row.Count == _columns.Length || (row.Count > _columns.Length && Enumerable.Range(_columns.Length, row.Count - _columns.Length).All(column => row[column].IsEmpty));
 
-    private ReadOnlySpan<byte> Field(CsvReader row, int column) => row[column] is var field && Utf8.IsValid(field)
+    private ReadOnlySpan<byte> Field(CsvTokenizer row, int column) => row[column] is var field && Utf8.IsValid(field)
         ? field
         : throw Unfit(row, $"the text is not UTF-8. Save the file as \"CSV UTF-8\", or give its encoding: FROM read_csv({Database.Quoted(_path)}, encoding = 'latin-1').");
 
-    private QueryException Unfit(CsvReader row, string reason) => new($"{_path}, line {row.Line}: {reason}");
+    private QueryException Unfit(CsvTokenizer row, string reason) => new($"{_path}, line {row.Line}: {reason}");
 }

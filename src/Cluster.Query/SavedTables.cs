@@ -1,4 +1,4 @@
-using Cluster.Learning.Training;
+using Cluster.Formats;
 using DuckDB.NET.Data;
 
 namespace Cluster.Query;

@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Formats;
 
 namespace Cluster.Learning.Training;
 

@@ -9,7 +9,7 @@ public sealed class ProtocolCoreTests
     [Theory]
     [InlineData("Cluster.Messaging")]
     [InlineData("Cluster.Silo.Data.Blocks")]
-    [InlineData("Cluster.Silo.Data.Input")]
+    [InlineData("Cluster.Silo.Files")]
     [InlineData("Cluster.Silo.Data.Pairs")]
     [InlineData("Cluster.Silo.Data.Planning")]
     [InlineData("Cluster.Silo.Data.Results")]

@@ -1,5 +1,5 @@
 using System.Text;
-using Cluster.Silo.Data.Input;
+using Cluster.Silo.Files;
 using CsCheck;
 
 namespace Cluster.Tests.Data;

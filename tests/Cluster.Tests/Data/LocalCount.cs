@@ -1,10 +1,10 @@
 using Cluster.Data;
 using Cluster.Silo;
 using Cluster.Silo.Data.Blocks;
-using Cluster.Silo.Data.Input;
 using Cluster.Silo.Data.Jobs;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Data.Results;
+using Cluster.Silo.Files;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Tests.Data;

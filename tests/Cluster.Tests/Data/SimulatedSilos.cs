@@ -1,7 +1,7 @@
 using Cluster.Data;
-using Cluster.Silo.Data.Input;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Planning;
+using Cluster.Silo.Files;
 
 namespace Cluster.Tests.Data;
 

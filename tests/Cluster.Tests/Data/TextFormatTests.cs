@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using System.Text;
 using Cluster.Data;
-using Cluster.Silo.Data.Input;
+using Cluster.Silo.Files;
 using CsCheck;
 
 namespace Cluster.Tests.Data;

@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using Cluster.Silo.Data.Input;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Data.Results;
+using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Data.Hosting;
 

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using Cluster.Data;
 using Cluster.Silo.Data.Hosting;
-using Cluster.Silo.Data.Input;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Results;
+using Cluster.Silo.Files;
 using Orleans.Storage;
 
 namespace Cluster.Silo.Data.Jobs;

@@ -1,9 +1,9 @@
 using Cluster.Data;
 using Cluster.Silo.Data.Hosting;
-using Cluster.Silo.Data.Input;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Results;
+using Cluster.Silo.Files;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Data.Jobs;

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Cluster.Data;
-using Cluster.Silo.Data.Input;
 using Cluster.Silo.Data.Messages;
+using Cluster.Silo.Files;
 using Cluster.Silo.Storage;
 
 namespace Cluster.Silo.Data.Jobs;

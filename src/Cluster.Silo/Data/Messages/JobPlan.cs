@@ -1,4 +1,4 @@
-using Cluster.Silo.Data.Input;
+using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Data.Messages;
 

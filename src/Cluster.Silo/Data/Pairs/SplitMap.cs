@@ -1,8 +1,8 @@
 using Cluster.Data;
 using Cluster.Silo.Data.Blocks;
-using Cluster.Silo.Data.Input;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pipelines;
+using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Data.Pairs;
 

@@ -1,6 +1,7 @@
 using Cluster.Data.Pipelines;
-using Cluster.Silo.Data.Input;
 using Cluster.Silo.Data.Messages;
+using Cluster.Silo.Files;
+using Cluster.Silo.Files.Records;
 
 namespace Cluster.Silo.Data.Pipelines;
 

@@ -1,7 +1,8 @@
 using Cluster.Data;
 using Cluster.Data.Pipelines;
-using Cluster.Silo.Data.Input;
 using Cluster.Silo.Data.Pairs;
+using Cluster.Silo.Files;
+using Cluster.Silo.Files.Records;
 
 namespace Cluster.Silo.Data.Pipelines;
 

@@ -1,5 +1,6 @@
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Data.Pairs;
+using Cluster.Silo.Files.Records;
 
 namespace Cluster.Silo.Data.Pipelines;
 
@@ -57,7 +58,7 @@ internal sealed class StageFlow(PipelineCode code, int stage, int maxLineBytes) 
 
         Readers.Add(code.IndexOf(source), (code.OriginOf(source), source switch
         {
-            TextNode => new TextReader((Receiver<string>)(object)next),
+            TextNode => new LineRecordReader((Receiver<string>)(object)next),
             CsvNode<T> => new CsvReader<T>(next, source.Settings.Csv!, maxLineBytes),
             ParquetNode<T> => new ParquetRecords<T>(next),
             JsonNode<T> => new JsonReader<T>(next, maxLineBytes),

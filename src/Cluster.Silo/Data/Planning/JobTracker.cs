@@ -1,5 +1,5 @@
-using Cluster.Silo.Data.Input;
 using Cluster.Silo.Data.Messages;
+using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Data.Planning;
 

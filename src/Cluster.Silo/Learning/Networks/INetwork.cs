@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cluster.Formats;
 using Cluster.Learning.Onnx;
 
 namespace Cluster.Learning.Training;

@@ -3,6 +3,8 @@ using System.Collections.Immutable;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using Cluster.Formats;
 
 namespace Cluster.Learning.Training;
 
@@ -14,7 +16,8 @@ namespace Cluster.Learning.Training;
 /// </remarks>
 internal static class Pack
 {
-    private static readonly Guid Version = typeof(Pack).Module.ModuleVersionId;
+    private static readonly Guid Version = new(SHA256.HashData(
+        [.. typeof(Pack).Module.ModuleVersionId.ToByteArray(), .. typeof(CsvDialect).Module.ModuleVersionId.ToByteArray()]).AsSpan(0, 16));
 
     /// <summary>The bytes of a value.</summary>
     /// <param name="value">The value.</param>
@@ -297,7 +300,8 @@ internal sealed class CollectionForm(Type element, Func<object, object> toArray,
 internal sealed class ObjectForm(Type declared) : PackForm
 {
     private static readonly ConcurrentDictionary<Type, FieldInfo[]> KnownFields = [];
-    private static readonly string[] Namespaces = [typeof(ObjectForm).Namespace!, "Cluster.Learning.Running", "Cluster.Silo.Data.Input"];
+    private static readonly Assembly Formats = typeof(CsvDialect).Assembly;
+    private static readonly string[] Namespaces = [typeof(ObjectForm).Namespace!, "Cluster.Learning.Running", "Cluster.Silo.Files"];
 
     private enum Mark : byte
     {
@@ -362,7 +366,9 @@ internal sealed class ObjectForm(Type declared) : PackForm
     });
 
     private static bool IsAllowed(Type type) =>
-        (type.Assembly == typeof(ObjectForm).Assembly && Namespaces.Contains(type.Namespace)) || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(KeyValuePair<,>));
+        type.Assembly == Formats
+        || (type.Assembly == typeof(ObjectForm).Assembly && Namespaces.Contains(type.Namespace))
+        || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(KeyValuePair<,>));
 
     // A generic type is its definition and its arguments, all of them types of trainings.
     private static void WriteType(PackWriter writer, Type type)
@@ -378,7 +384,7 @@ internal sealed class ObjectForm(Type declared) : PackForm
         var name = reader.Text();
         var arguments = new Type[reader.Byte()];
         for (var i = 0; i < arguments.Length; i++) arguments[i] = ReadType(reader);
-        var type = typeof(ObjectForm).Assembly.GetType(name);
+        var type = typeof(ObjectForm).Assembly.GetType(name) ?? Formats.GetType(name);
         if (type is null || !IsAllowed(type)) throw new InvalidDataException($"The packed data name a type that is none of a training: {name}.");
         return arguments.Length == 0 ? type : type.MakeGenericType(arguments);
     }

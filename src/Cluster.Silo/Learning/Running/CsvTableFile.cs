@@ -1,5 +1,6 @@
+using Cluster.Formats;
 using Cluster.Learning.Training;
-using Cluster.Silo.Data.Input;
+using Cluster.Silo.Files;
 
 namespace Cluster.Learning.Running;
 
@@ -41,7 +42,7 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
     public override string PlaceOf(RowRange range, long row)
     {
         using var text = OpenText(File, range.Position);
-        var reader = new CsvReader(text, Dialect.Separator, range.Line);
+        var reader = new CsvTokenizer(text, Dialect.Separator, range.Line);
         for (var next = 0; next <= row && reader.Read(); next++)
         {
         }

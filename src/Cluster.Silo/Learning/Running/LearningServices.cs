@@ -1,7 +1,8 @@
+using Cluster.Formats;
 using Cluster.Learning.Training;
 using Cluster.Silo;
 using Cluster.Silo.Data.Blocks;
-using Cluster.Silo.Data.Input;
+using Cluster.Silo.Files;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 

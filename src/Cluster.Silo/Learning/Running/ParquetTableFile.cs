@@ -1,7 +1,8 @@
 using System.Globalization;
+using Cluster.Formats;
 using Cluster.Learning.Training;
-using Cluster.Silo.Data.Input;
-using Cluster.Silo.Data.Pipelines;
+using Cluster.Silo.Files;
+using Cluster.Silo.Files.Records;
 using Parquet;
 using Parquet.Schema;
 

@@ -1,3 +1,4 @@
+using Cluster.Formats;
 using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Formats;
 using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;

@@ -1,3 +1,4 @@
+using Cluster.Formats;
 using Cluster.Learning.Protocol;
 using Cluster.Learning.Training;
 

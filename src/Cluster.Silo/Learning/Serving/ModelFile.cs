@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Cluster.Formats;
 using Cluster.Learning.Onnx;
 using Cluster.Learning.Running;
 using Cluster.Learning.Training;

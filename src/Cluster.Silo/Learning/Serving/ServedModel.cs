@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cluster.Formats;
 using Cluster.Learning.Running;
 using Cluster.Learning.Training;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Formats;
 
 namespace Cluster.Learning.Training;
 
@@ -71,9 +72,9 @@ internal sealed record CsvBlock(Stream Text, string Path, CsvDialect Dialect, Cs
     private static ReadOnlySpan<char> Decode(ReadOnlySpan<byte> field, Span<char> text) =>
         field.Length <= text.Length ? text[..Encoding.UTF8.GetChars(field, text)] : Encoding.UTF8.GetString(field);
 
-    private CsvReader Open() => new(Text, Dialect.Separator, FirstLine);
+    private CsvTokenizer Open() => new(Text, Dialect.Separator, FirstLine);
 
-    private void Next(CsvReader reader)
+    private void Next(CsvTokenizer reader)
     {
         if (!reader.Read()) throw Changed();
         var width = Dialect.Names.Length;

@@ -1,3 +1,5 @@
+using Cluster.Formats;
+
 namespace Cluster.Learning.Training;
 
 /// <summary>Some consecutive rows of a text.</summary>
@@ -18,7 +20,7 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
     /// <param name="cancellationToken">Stops the reading.</param>
     public static List<CsvPart> Cut(Stream text, byte separator, CsvStart start, long? bytes, CancellationToken cancellationToken = default)
     {
-        var reader = new CsvReader(text, separator, start.Line);
+        var reader = new CsvTokenizer(text, separator, start.Line);
         var parts = new List<CsvPart>();
         var part = default(CsvPart);
         while (reader.Read())

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Reflection;
 using Cluster.Data.Pipelines;
-using Cluster.Silo.Data.Pipelines;
+using Cluster.Silo.Files.Records;
 
 namespace Cluster.Silo.Streams.Outputs;
 

@@ -2,7 +2,7 @@ using System.IO.Compression;
 using System.Text;
 using Cluster.Data;
 using Cluster.Silo;
-using Cluster.Silo.Data.Input;
+using Cluster.Silo.Files;
 using Cluster.Silo.Streams.Inputs;
 using Cluster.Streams;
 using Cluster.Tests.Hosting;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Cluster.Silo.Data.Input;
+using Cluster.Silo.Files;
 using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Inputs.Files;

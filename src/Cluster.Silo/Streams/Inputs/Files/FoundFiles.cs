@@ -1,7 +1,7 @@
 using System.IO.Hashing;
 using System.Text;
 using Cluster.Data;
-using Cluster.Silo.Data.Input;
+using Cluster.Silo.Files;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Streams.Inputs.Files;

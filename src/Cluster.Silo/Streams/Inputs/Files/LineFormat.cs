@@ -1,7 +1,7 @@
 using Cluster.Data;
 using Cluster.Data.Pipelines;
-using Cluster.Silo.Data.Input;
-using Cluster.Silo.Data.Pipelines;
+using Cluster.Silo.Files;
+using Cluster.Silo.Files.Records;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
 
@@ -26,7 +26,7 @@ internal sealed class TextLines : LineFormat<string>
 {
     public override bool NeedsBeginning => false;
 
-    public override RecordReader CreateReader(Receiver<string> next, int maxLineBytes) => new Data.Pipelines.TextReader(next);
+    public override RecordReader CreateReader(Receiver<string> next, int maxLineBytes) => new LineRecordReader(next);
 }
 
 /// <summary>A JSON value a line.</summary>

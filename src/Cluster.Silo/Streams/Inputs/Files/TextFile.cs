@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Cluster.Data;
-using Cluster.Silo.Data.Input;
+using Cluster.Silo.Files;
 using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Silo.Streams.Inputs.Files;

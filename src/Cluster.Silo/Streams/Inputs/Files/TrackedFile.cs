@@ -2,8 +2,8 @@ using System.Buffers;
 using System.IO.Hashing;
 using System.Text;
 using Cluster.Data.Pipelines;
-using Cluster.Silo.Data.Input;
-using Cluster.Silo.Data.Pipelines;
+using Cluster.Silo.Files;
+using Cluster.Silo.Files.Records;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
 

@@ -1,5 +1,5 @@
 using Cluster.Data.Pipelines;
-using Cluster.Silo.Data.Pipelines;
+using Cluster.Silo.Files.Records;
 using Microsoft.Extensions.Configuration;
 using Npgsql;
 

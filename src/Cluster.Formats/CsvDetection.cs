@@ -1,0 +1,146 @@
+using System.Globalization;
+using System.Text;
+
+namespace Cluster.Formats;
+
+/// <summary>Finds out from the first rows of a file how it is written.</summary>
+internal static class CsvDetection
+{
+    /// <summary>How many bytes of a text are looked at.</summary>
+    public const int SampleBytes = 1 << 18;
+
+    private const int SampleRows = 1000;
+    private static readonly byte[] Separators = [(byte)',', (byte)';', (byte)'\t', (byte)'|'];
+
+    /// <summary>How the text is written, and where the rows with data begin.</summary>
+    /// <param name="sample">The first bytes of the text, at most <see cref="SampleBytes"/>.</param>
+    /// <param name="settings">What the user says of it.</param>
+    /// <param name="path">The file, for errors.</param>
+    /// <exception cref="TableException">The text has no rows, or may be read in two ways.</exception>
+    public static (CsvDialect Dialect, CsvStart Start) Detect(ReadOnlySpan<byte> sample, CsvSettings settings, string path)
+    {
+        var (skipped, declared) = DeclaredSeparator(sample);
+        var text = sample[skipped..].ToArray();
+        var isCut = sample.Length >= SampleBytes;
+        var firstLine = skipped > 0 ? 2 : 1;
+        var separators = (settings.Separator ?? declared) is { } given ? [given] : Separators;
+        var (separator, rows) = separators.Select(candidate => (candidate, Rows: Read(text, candidate, firstLine, isCut))).MaxBy(read => Clarity(read.Rows, settings));
+        if (rows.Count == 0) throw new TableException($"{path} has no rows.");
+
+        // Some programs end every row with a separator.
+        var width = Math.Min(Width(rows), rows.Max(row => Array.FindLastIndex(row.Fields, field => field.Length > 0) + 1));
+        // A title above the table fills a field or two. Of a header the first field may be empty.
+        var first = rows.FindIndex(row => row.Fields.Length >= width && row.Fields[1..width].Append(row.Fields[width - 1]).Count(field => field.Length > 0) > width / 2);
+        if (first < 0) throw new TableException($"{path} is no table: no row has a value in most of its {width} columns. Give the separator if it is another than {Name(separator)}.");
+
+        var data = rows[(first + 1)..];
+        var decimalComma = settings.DecimalComma ?? DecimalComma(data, path);
+        var hasHeader = settings.HasHeader ?? HasHeader(rows[first].Fields, data, decimalComma, settings);
+        var start = hasHeader ? rows[first].Next : rows[first].Start;
+        var names = hasHeader ? Names(rows[first].Fields, width) : [.. Enumerable.Range(1, width).Select(number => number.ToString(CultureInfo.InvariantCulture))];
+        return (new CsvDialect(separator, decimalComma, hasHeader, names), start with { Offset = start.Offset + skipped });
+    }
+
+    /// <summary>The name of a separator for a person.</summary>
+    public static string Name(byte separator) => separator == '\t' ? "tab" : $"'{(char)separator}'";
+
+    // Excel reads a first line such as "sep=;".
+    private static (int Length, byte? Separator) DeclaredSeparator(ReadOnlySpan<byte> text) =>
+        text.StartsWith("sep="u8) && text.IndexOf((byte)'\n') is var end and >= 5 ? (end + 1, text[4]) : (0, null);
+
+    private static List<Row> Read(byte[] text, byte separator, int firstLine, bool isCut)
+    {
+        var reader = new CsvTokenizer(new MemoryStream(text), separator, firstLine);
+        var rows = new List<Row>();
+        while (rows.Count < SampleRows && reader.Read())
+        {
+            // The last row of a sample may be cut.
+            if (isCut && reader.End == text.Length) break;
+            var fields = new byte[reader.Count][];
+            for (var i = 0; i < fields.Length; i++) fields[i] = reader[i].ToArray();
+            rows.Add(new Row(fields, new CsvStart(reader.Start, reader.Line), new CsvStart(reader.End, reader.NextLine)));
+        }
+        return rows;
+    }
+
+    // The right separator gives rows of one width with clear values in their fields.
+    private static double Clarity(List<Row> rows, CsvSettings settings)
+    {
+        var width = Width(rows);
+        if (width < 2) return 0;
+        var (clear, fields) = (0, 0);
+        foreach (var row in rows)
+        {
+            foreach (var field in row.Fields)
+            {
+                fields++;
+                if (settings.IsMissing(field) || NumberText.TryParse(field, false, out _) || NumberText.TryParse(field, true, out _)) clear++;
+            }
+        }
+        return (double)rows.Count(row => row.Fields.Length == width) / rows.Count + (double)clear / fields + width * 1e-6;
+    }
+
+    // The most frequent number of fields; of several the largest.
+    private static int Width(List<Row> rows) =>
+        rows.Count == 0 ? 0 : rows.GroupBy(row => row.Fields.Length).OrderByDescending(group => group.Count()).ThenByDescending(group => group.Key).First().Key;
+
+    private static bool DecimalComma(List<Row> rows, string path)
+    {
+        var (commas, points) = (0, 0);
+        (Row Row, byte[] Field)? ambiguous = null;
+        foreach (var row in rows)
+        {
+            foreach (var field in row.Fields)
+            {
+                if (NumberText.DecimalComma(field, out var isAmbiguous) is { } comma) _ = comma ? commas++ : points++;
+                // 1.234 has a point; only 1,234 is written in both ways.
+                else if (isAmbiguous && field.Contains((byte)',')) ambiguous ??= (row, field);
+            }
+        }
+
+        if (commas == 0 && points == 0 && ambiguous is { } found)
+        {
+            throw new TableException(
+                $"{path} has '{Encoding.UTF8.GetString(found.Field)}' in line {found.Row.Start.Line}, and no other number tells whether its comma is a decimal sign. Say which sign is: a comma or a point.");
+        }
+        return commas > points;
+    }
+
+    private static bool HasHeader(byte[][] first, List<Row> data, bool decimalComma, CsvSettings settings)
+    {
+        if (data.Count == 0) return true;
+        var isSame = false;
+        for (var column = 0; column < first.Length; column++)
+        {
+            var values = data.Where(row => row.Fields.Length > column && !settings.IsMissing(row.Fields[column])).Select(row => IsNumber(row.Fields[column])).ToArray();
+            if (values.Count(isNumber => isNumber) * 2 <= values.Length || first[column].Length == 0) continue;
+            // A text above numbers is their name.
+            if (!IsNumber(first[column]) && !settings.IsMissing(first[column])) return true;
+            isSame = true;
+        }
+        return !isSame;
+
+        bool IsNumber(byte[] field) => NumberText.TryParse(field, decimalComma, out _);
+    }
+
+    private static string[] Names(byte[][] header, int width)
+    {
+        var names = new List<string>(width);
+        for (var column = 0; column < width; column++)
+        {
+            var name = Encoding.UTF8.GetString(header[column]).Trim();
+            var unique = name;
+            // As in pandas: a second "x" is "x.1". The first column of R and pandas has no name and holds row numbers.
+            for (var i = 1; names.Contains(unique) && name.Length > 0; i++) unique = $"{name}.{i}";
+            names.Add(unique);
+        }
+        return [.. names];
+    }
+
+    private sealed record Row(byte[][] Fields, CsvStart Start, CsvStart Next);
+}
+
+/// <summary>Where rows begin.</summary>
+/// <param name="Offset">How many bytes of the text lie before them.</param>
+/// <param name="Line">The number of their first line.</param>
+internal readonly record struct CsvStart(long Offset, long Line);

@@ -1,0 +1,40 @@
+using System.Text;
+
+namespace Cluster.Formats;
+
+/// <summary>How the files of a table are written.</summary>
+/// <param name="Separator">What stands between fields.</param>
+/// <param name="DecimalComma">Whether numbers have a decimal comma.</param>
+/// <param name="HasHeader">Whether a row with the names of the columns comes first.</param>
+/// <param name="Names">The names of the columns; those of a table without a header are 1, 2, 3 and so on.</param>
+internal sealed record CsvDialect(byte Separator, bool DecimalComma, bool HasHeader, string[] Names);
+
+/// <summary>What a user says of the files of a table. What is null is guessed.</summary>
+/// <param name="Separator">What stands between fields.</param>
+/// <param name="DecimalComma">Whether numbers have a decimal comma.</param>
+/// <param name="HasHeader">Whether a row with the names of the columns comes first.</param>
+/// <param name="Missing">Texts that stand for a missing value, beside the usual ones.</param>
+/// <param name="Categories">The names of columns whose numbers are categories.</param>
+internal sealed record CsvSettings(byte? Separator = null, bool? DecimalComma = null, bool? HasHeader = null, string[]? Missing = null, string[]? Categories = null)
+{
+    // Those of pandas, and the question mark of the UCI repository.
+    private static readonly string[] Usual =
+    [
+        "", "#N/A", "#N/A N/A", "#NA", "#DIV/0!", "#NUM!", "#VALUE!", "-1.#IND", "-1.#QNAN", "-NaN", "-nan", "1.#IND", "1.#QNAN", "<NA>", "N/A", "NA", "NULL", "NaN", "None", "n/a", "nan", "null", "?",
+    ];
+
+    private readonly byte[][] _missing = [.. Usual.Concat(Missing ?? []).Where(text => text.Length > 0).Select(Encoding.UTF8.GetBytes)];
+
+    /// <summary>Whether a field has no value.</summary>
+    public bool IsMissing(ReadOnlySpan<byte> field)
+    {
+        if (field.IsEmpty) return true;
+        // Few fields end as one of these texts does, and none of the usual ones ends in a digit.
+        var last = field[^1];
+        if (char.IsAsciiDigit((char)last) && _missing.Length < Usual.Length) return false;
+        foreach (var missing in _missing)
+            if (missing[^1] == last && field.SequenceEqual(missing))
+                return true;
+        return false;
+    }
+}

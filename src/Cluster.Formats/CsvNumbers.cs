@@ -1,0 +1,118 @@
+using System.Buffers;
+using System.Globalization;
+using System.Numerics;
+
+namespace Cluster.Formats;
+
+/// <summary>Reads numbers as people, spreadsheets and accounting programs write them: 1234.5, 1,234.5, 1.234,5 and 1 234,5; -5, 5- and (5).</summary>
+/// <param name="decimalComma">Whether the comma is the decimal mark; null when that is to be told from each number.</param>
+/// <param name="separator">What separates values. Spreadsheets that write a semicolon write decimal commas.</param>
+internal readonly struct CsvNumbers(bool? decimalComma, char separator)
+{
+    private const int LongestNumber = 128;
+    private const int GroupDigits = 3;
+
+    /// <summary>The typographic minus sign.</summary>
+    private const char Minus = '\u2212';
+
+    private const string Signs = "+-()\u2212";
+
+    private static readonly SearchValues<char> Plain = SearchValues.Create("0123456789-");
+
+    /// <summary>Thousands may also be set apart by a space, of whichever width, or an apostrophe.</summary>
+    private static readonly SearchValues<char> Spaces = SearchValues.Create(" \u00A0\u202F\u2009'\u2019");
+
+    /// <summary>True for 1,234 and, between semicolons, 1.234: a thousand or one and a fraction.</summary>
+    public bool IsAmbiguous(ReadOnlySpan<char> text)
+    {
+        if (decimalComma is not null)
+        {
+            return false;
+        }
+
+        text = text.Trim(Signs);
+        var mark = text.IndexOfAny('.', ',');
+        return mark > 0 && (text[mark] == ',' || separator == ';') && text.LastIndexOfAny('.', ',') == mark && IsGrouped(text, text[mark]);
+    }
+
+    public bool TryParse<T>(ReadOnlySpan<char> text, out T value)
+        where T : struct, INumber<T>
+    {
+        if (text is not [.., '-'] && !text.ContainsAnyExcept(Plain))
+        {
+            return T.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out value);
+        }
+
+        value = default;
+        var isNegative = text is ['(', .., ')'] or [.., '-' or Minus];
+        text = text is ['(', .., ')'] ? text[1..^1] : isNegative ? text[..^1] : text;
+        Span<char> plain = stackalloc char[LongestNumber];
+        var length = 0;
+        var point = DecimalMark(text);
+        var space = text.IndexOfAny(Spaces);
+        var group = space >= 0 ? text[space] : point == ',' ? '.' : ',';
+        var end = text.LastIndexOf(point);
+        var whole = end < 0 ? text : text[..end];
+        if (text.Length > LongestNumber || (whole.Contains(group) && !IsGrouped(whole, group)) || (end >= 0 && (text[(end + 1)..].Contains(group) || whole.Contains(point))))
+        {
+            return false;
+        }
+
+        foreach (var letter in text)
+        {
+            if (letter != group)
+            {
+                plain[length++] = letter == point ? '.' : letter == Minus ? '-' : letter;
+            }
+        }
+
+        var isRead = T.TryParse(plain[..length], NumberStyles.Float, CultureInfo.InvariantCulture, out value);
+        if (isNegative && isRead)
+        {
+            // Greater than zero is what had two signs, or has a type without any.
+            value = T.Zero - value;
+            isRead = value <= T.Zero;
+        }
+
+        return isRead;
+    }
+
+    /// <summary>The last mark, unless it can only set thousands apart.</summary>
+    private char DecimalMark(ReadOnlySpan<char> text)
+    {
+        if (decimalComma is { } isComma)
+        {
+            return isComma ? ',' : '.';
+        }
+
+        var last = text.LastIndexOfAny('.', ',');
+        if (last < 0)
+        {
+            return '.';
+        }
+
+        var other = text[last] == ',' ? '.' : ',';
+        return text[..last].Contains(text[last]) ? other : text[last];
+    }
+
+    /// <summary>Whether a mark stands before each three digits, as in 1,234,567.</summary>
+    private static bool IsGrouped(ReadOnlySpan<char> text, char mark)
+    {
+        text = text.TrimStart(Signs);
+        var first = text.IndexOf(mark);
+        if (first is < 1 or > GroupDigits || text[0] == '0' || text[..first].ContainsAnyExceptInRange('0', '9'))
+        {
+            return false;
+        }
+
+        for (text = text[first..]; !text.IsEmpty; text = text[(GroupDigits + 1)..])
+        {
+            if (text.Length < GroupDigits + 1 || text[0] != mark || text.Slice(1, GroupDigits).ContainsAnyExceptInRange('0', '9'))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,202 @@
+using System.Numerics;
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics;
+using System.Text;
+
+namespace Cluster.Formats;
+
+/// <summary>
+/// Reads rows of separated fields from text in UTF-8. Fields may be quoted, with line breaks and doubled quotes in them; lines end as on any system. Spaces around
+/// fields do not count, nor do rows without any content. A quote in the middle of a field is a character like others.
+/// </summary>
+/// <param name="text">The text, from the beginning of a row on.</param>
+/// <param name="separator">What stands between fields.</param>
+/// <param name="firstLine">The number of the first line, for errors.</param>
+internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine = 1)
+{
+    /// <summary>The longest row, in bytes. A longer one has a quote that nobody closed.</summary>
+    public const int LongestRow = 16 << 20;
+
+    private const byte Quote = (byte)'"';
+    private readonly List<Field> _fields = [];
+    private readonly byte[] _ends = [separator, (byte)'\n', (byte)'\r'];
+    private byte[] _buffer = new byte[1 << 16];
+    private byte[] _unquoted = new byte[256];
+    private int _next;
+    private int _length;
+    private long _discarded;
+    private bool _isEnd;
+
+    /// <summary>How many fields the row has.</summary>
+    public int Count => _fields.Count;
+
+    /// <summary>How many bytes of the text lie before the row.</summary>
+    public long Start { get; private set; }
+
+    /// <summary>How many bytes of the text lie before the next row.</summary>
+    public long End => _discarded + _next;
+
+    /// <summary>The number of the line that the row begins in.</summary>
+    public long Line { get; private set; }
+
+    /// <summary>The number of the line after the row.</summary>
+    public long NextLine { get; private set; } = firstLine;
+
+    /// <summary>The text of a field, without its quotes. Valid until the next call.</summary>
+    public ReadOnlySpan<byte> this[int index]
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get
+        {
+            var field = _fields[index];
+            var content = _buffer.AsSpan(field.Start, field.Length);
+            return field.HasQuotes ? Unquote(content) : content;
+        }
+    }
+
+    /// <summary>The text of a field.</summary>
+    public string Text(int index) => Encoding.UTF8.GetString(this[index]);
+
+    /// <summary>Reads the next row that has any content; false at the end of the text.</summary>
+    /// <exception cref="TableException">A row is too long.</exception>
+    public bool Read()
+    {
+        while (true)
+        {
+            Start = End;
+            Line = NextLine;
+            if (!ReadRow()) return false;
+            foreach (var field in _fields)
+                if (field.Length > 0)
+                    return true;
+        }
+    }
+
+    private bool ReadRow()
+    {
+        while (true)
+        {
+            if (_next < _length && Parse() is { } end)
+            {
+                var row = _buffer.AsSpan(_next, end - _next);
+                // Lines of old Macintosh files end in a carriage return alone.
+                NextLine += Math.Max(row.Count((byte)'\n'), row is [.., (byte)'\r'] ? 1 : 0);
+                _next = end;
+                return true;
+            }
+            if (_isEnd) return false;
+            Fill();
+        }
+    }
+
+    // Reads more of the text; what was read of the present row moves to the front.
+    private void Fill()
+    {
+        var rest = _length - _next;
+        if (rest >= LongestRow)
+            throw new TableException($"The row in line {Line} is longer than {LongestRow >> 20} MiB. A quote that opens a field there is not closed.");
+        var buffer = rest > _buffer.Length / 2 ? new byte[2 * _buffer.Length] : _buffer;
+        _buffer.AsSpan(_next, rest).CopyTo(buffer);
+        _buffer = buffer;
+        _discarded += _next;
+        (_next, _length) = (0, rest);
+        var read = text.Read(_buffer.AsSpan(_length));
+        _isEnd = read == 0;
+        _length += read;
+    }
+
+    // Finds the fields of the row at _next. Returns where the next row begins, or null if the buffer ends before this one does.
+    private int? Parse()
+    {
+        _fields.Clear();
+        var all = _buffer.AsSpan(0, _length);
+        for (var place = AddSimple(all); ; place++)
+        {
+            while (place < _length && all[place] == ' ' && separator != ' ') place++;
+            if (place < _length && all[place] == Quote)
+            {
+                if (ParseQuoted(place) is not { } after) return null;
+                place = after;
+            }
+            else
+            {
+                place = AddPlain(place);
+            }
+
+            if (place == _length) return _isEnd ? place : null;
+            if (all[place] == separator) continue;
+            if (all[place] == '\n') return place + 1;
+            // A carriage return and a line feed are one end of a line.
+            if (place + 1 == _length && !_isEnd) return null;
+            return place + 1 < _length && all[place + 1] == '\n' ? place + 2 : place + 1;
+        }
+    }
+
+    // Adds the fields that end before the row's first quote, space or line end, many bytes at a time. Returns where the next field begins.
+    private int AddSimple(ReadOnlySpan<byte> all)
+    {
+        var start = _next;
+        for (var at = start; Vector128.IsHardwareAccelerated && at + Vector128<byte>.Count <= all.Length; at += Vector128<byte>.Count)
+        {
+            var bytes = Vector128.Create(all[at..]);
+            var separators = Vector128.Equals(bytes, Vector128.Create(separator)).ExtractMostSignificantBits();
+            var others = Vector128.LessThanOrEqual(bytes, Vector128.Create(Quote)).ExtractMostSignificantBits() & ~separators;
+            for (separators &= others ^ (others - 1); separators != 0; separators &= separators - 1)
+            {
+                var end = at + BitOperations.TrailingZeroCount(separators);
+                _fields.Add(new Field(start, end - start, false));
+                start = end + 1;
+            }
+            if (others != 0) break;
+        }
+        return start;
+    }
+
+    // Returns where the field ends.
+    private int AddPlain(int start)
+    {
+        var length = _buffer.AsSpan(start, _length - start).IndexOfAny(_ends);
+        if (length < 0) length = _length - start;
+        _fields.Add(new Field(start, _buffer.AsSpan(start, length).TrimEnd((byte)' ').Length, false));
+        return start + length;
+    }
+
+    private int? ParseQuoted(int start)
+    {
+        var hasQuotes = false;
+        for (var place = start + 1; ; place++)
+        {
+            var quote = _buffer.AsSpan(place, _length - place).IndexOf(Quote);
+            // At the end of the text, a quote without a partner is a character like others.
+            if (quote < 0) return _isEnd ? AddPlain(start) : null;
+            place += quote;
+            if (place + 1 < _length && _buffer[place + 1] == Quote)
+            {
+                hasQuotes = true;
+                place++;
+                continue;
+            }
+
+            var after = place + 1;
+            while (after < _length && _buffer[after] == ' ') after++;
+            if (after == _length && !_isEnd) return null;
+            if (after < _length && !_ends.AsSpan().Contains(_buffer[after])) return AddPlain(start);
+            _fields.Add(new Field(start + 1, place - start - 1, hasQuotes));
+            return after;
+        }
+    }
+
+    private ReadOnlySpan<byte> Unquote(ReadOnlySpan<byte> content)
+    {
+        if (_unquoted.Length < content.Length) _unquoted = new byte[content.Length];
+        var length = 0;
+        for (var i = 0; i < content.Length; i++)
+        {
+            _unquoted[length++] = content[i];
+            if (content[i] == Quote) i++;
+        }
+        return _unquoted.AsSpan(0, length);
+    }
+
+    private readonly record struct Field(int Start, int Length, bool HasQuotes);
+}

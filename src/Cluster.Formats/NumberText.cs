@@ -1,0 +1,79 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text.Unicode;
+
+namespace Cluster.Formats;
+
+/// <summary>Numbers in the bytes of a file, with a decimal point or comma. What is written in another way than most numbers is read by the rules of <see cref="CsvNumbers"/>.</summary>
+internal static class NumberText
+{
+    private const int Longest = 64;
+
+    /// <summary>The first byte of the typographic minus sign.</summary>
+    private const byte FirstOfMinus = 0xE2;
+
+    private const int MostDigits = 19;
+    private const long LargestWhole = 1L << 53;
+
+    // All of these are exact.
+    private static readonly double[] Powers =
+        [1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19];
+
+    /// <summary>Reads a number.</summary>
+    /// <param name="text">The text, in UTF-8.</param>
+    /// <param name="decimalComma">Whether the decimal sign is a comma.</param>
+    /// <param name="number">The number.</param>
+    public static bool TryParse(ReadOnlySpan<byte> text, bool decimalComma, out double number) =>
+        TryParseShort(text, decimalComma ? (byte)',' : (byte)'.', out number) || TryParseOther(text, decimalComma, out number);
+
+    private static bool TryParseOther(ReadOnlySpan<byte> text, bool decimalComma, out double number)
+    {
+        number = 0;
+        // What begins with a letter is no number: "Infinity" may be a name.
+        if (text.IsEmpty || text.Length > Longest || !(text[0] is >= (byte)'0' and <= (byte)'9' or (byte)'-' or (byte)'+' or (byte)'.' or (byte)',' or (byte)'(' or FirstOfMinus)) return false;
+        if (!decimalComma && double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out number)) return double.IsFinite(number);
+
+        Span<char> letters = stackalloc char[Longest];
+        return Utf8.ToUtf16(text, letters, out _, out var length, replaceInvalidSequences: false) == OperationStatus.Done
+            && new CsvNumbers(decimalComma, ';').TryParse(letters[..length], out number) && double.IsFinite(number);
+    }
+
+    /// <summary>What a text says of the decimal sign: true for a comma, false for a point, null for nothing.</summary>
+    /// <param name="text">The text, in UTF-8.</param>
+    /// <param name="isAmbiguous">Whether it is one number with a comma and another one with a point, such as 1,234.</param>
+    public static bool? DecimalComma(ReadOnlySpan<byte> text, out bool isAmbiguous)
+    {
+        isAmbiguous = false;
+        if (!text.ContainsAny((byte)',', (byte)'.')) return null;
+        var (asPoint, asComma) = (TryParse(text, false, out var point), TryParse(text, true, out var comma));
+        if (asPoint == asComma)
+        {
+            isAmbiguous = asPoint && point != comma;
+            return null;
+        }
+        return asComma;
+    }
+
+    // Most numbers have few digits. Then both the digits and the power of ten are exact, and one division rounds as it must.
+    private static bool TryParseShort(ReadOnlySpan<byte> text, byte sign, out double number)
+    {
+        number = 0;
+        if (text.IsEmpty) return false;
+
+        // Without a branch for the minus sign, which could not be foreseen.
+        var minus = text[0] == '-' ? 1 : 0;
+        text = text[(minus + (text[0] == '+' ? 1 : 0))..];
+        var (digits, point) = (0UL, -1);
+        for (var i = 0; i < text.Length; i++)
+        {
+            var digit = (uint)text[i] - '0';
+            if (digit <= 9) digits = digits * 10 + digit;
+            else if (text[i] == sign && point < 0) point = i;
+            else return false;
+        }
+        var count = point < 0 ? text.Length : text.Length - 1;
+        if (count is 0 or > MostDigits || digits > LargestWhole) return false;
+        number = (long)digits / Powers[point < 0 ? 0 : count - point] * (1 - 2 * minus);
+        return true;
+    }
+}

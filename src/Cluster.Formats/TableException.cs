@@ -1,0 +1,4 @@
+namespace Cluster.Formats;
+
+/// <summary>Thrown when a table cannot be read as it was asked for. The message names the place and the remedy.</summary>
+internal sealed class TableException(string message, Exception? innerException = null) : Exception(message, innerException);

@@ -1,0 +1,138 @@
+using System.IO.Hashing;
+using System.Text;
+
+namespace Cluster.Silo.Files;
+
+/// <summary>A file as it was when the job was planned. What it had then is read; what is appended later is not.</summary>
+/// <param name="Path">Absolute.</param>
+/// <param name="Length">In bytes.</param>
+/// <param name="ModifiedTicks">
+/// The time of its last change, in UTC ticks; negative when the file must be decoded. Silos of version 0.1 cannot decode: they find another time
+/// than this and refuse the file, in place of counting its bytes as words.
+/// </param>
+[GenerateSerializer, Immutable, Alias("Cluster.Data.InputFile")]
+internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)] long Length, [property: Id(2)] long ModifiedTicks)
+{
+    private const int SampleBytes = TextDetection.HeadBytes;
+
+    /// <summary>How its text is stored; null for bytes that are taken as they are.</summary>
+    [Id(3)]
+    public TextFormat? Format { get; init; }
+
+    /// <summary>A hash of its beginning and its end, which tells a file that has grown from one that was written anew; null when it was not taken.</summary>
+    [Id(4)]
+    public long? Fingerprint { get; init; }
+
+    /// <summary>The sources of a pipeline that read it, a bit each; null for all.</summary>
+    [Id(5)]
+    public uint? Sources { get; init; }
+
+    /// <summary>Whether it is read as Parquet, not as text. A range of it owns the row groups that begin there.</summary>
+    [Id(6)]
+    public bool IsParquet { get; init; }
+
+    public bool IsReadBy(int source) => Sources is not { } sources || (sources & (1u << source)) != 0;
+
+    /// <summary>Reads a file's length and time of change, following links.</summary>
+    /// <exception cref="InputException">There is no such file.</exception>
+    public static InputFile Of(string path)
+    {
+        try
+        {
+            FileSystemInfo info = new FileInfo(path);
+            if (info.LinkTarget is { } target)
+            {
+                info = info.ResolveLinkTarget(returnFinalTarget: true) is FileInfo { Exists: true } file
+                    ? file
+                    : throw new InputException($"The input file {path} is a link to {target}, which is not a file. Mend the link or take it away.");
+            }
+
+            return info.Exists
+                ? new InputFile(path, ((FileInfo)info).Length, info.LastWriteTimeUtc.Ticks)
+                : throw new InputException($"The input file {path} does not exist.");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw Unreadable(path, e);
+        }
+    }
+
+    /// <summary>Looks into the file and returns it with its format and fingerprint.</summary>
+    /// <param name="declared">The encoding of a file without a mark, or null.</param>
+    /// <param name="refusal">Why the file is not read, or null.</param>
+    /// <exception cref="InputException">It cannot be read.</exception>
+    public InputFile Inspect(Encoding? declared, out (string Name, string Remedy)? refusal)
+    {
+        try
+        {
+            Span<byte> sample = stackalloc byte[2 * SampleBytes];
+            var fingerprint = Sample(sample, out var head);
+            var isGzip = TextDetection.IsGzip(head);
+            if (isGzip)
+            {
+                using var text = TextStream.Decompress(this);
+                head = sample[..text.ReadAtLeast(sample[..SampleBytes], SampleBytes, throwOnEndOfStream: false)];
+            }
+
+            refusal = TextDetection.IsGzip(head) ? ("compressed with gzip twice", "Decompress it once first: gunzip.") : TextDetection.Refusal(head);
+            var (encoding, markBytes) = TextDetection.EncodingOf(head, declared);
+            var format = TextFormat.Of(encoding, markBytes, isGzip) with { LooksUtf8 = declared is not null && encoding == declared && TextDetection.LooksUtf8(head, declared) };
+            return this with
+            {
+                ModifiedTicks = format.IsUtf8 ? ModifiedTicks : -ModifiedTicks,
+                Format = format == TextFormat.Plain ? null : format,
+                Fingerprint = fingerprint,
+            };
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw Unreadable(Path, e);
+        }
+    }
+
+    /// <summary>
+    /// Throws unless the file still begins with what it had when the job was planned. A log may have grown since.
+    /// </summary>
+    public void ThrowIfChanged()
+    {
+        var now = Of(Path);
+        if (now.Length < Length || (now.Length > Length && !StillBegins()))
+        {
+            throw new InputException(
+                $"The input file {Path} changed while the job ran: it had {Length:N0} bytes and has {now.Length:N0} now. Run the job again once the file rests.");
+        }
+
+        if (now.Length == Length && now.ModifiedTicks != Math.Abs(ModifiedTicks))
+        {
+            throw new InputException($"The input file {Path} was written to while the job ran. Run the job again once the file rests.");
+        }
+    }
+
+    /// <summary>Reads the first and the last bytes of what the file had when it was planned, and returns their hash.</summary>
+    private long Sample(Span<byte> sample, out Span<byte> head)
+    {
+        using var file = File.OpenHandle(Path);
+        head = sample[..RandomAccess.Read(file, sample[..(int)Math.Min(Length, SampleBytes)], 0)];
+        var tail = Length <= SampleBytes ? 0 : RandomAccess.Read(file, sample.Slice(head.Length, (int)Math.Min(Length - SampleBytes, SampleBytes)), Math.Max(SampleBytes, Length - SampleBytes));
+        return (long)XxHash3.HashToUInt64(sample[..(head.Length + tail)]);
+    }
+
+    private bool StillBegins()
+    {
+        try
+        {
+            return Fingerprint is { } planned && Sample(stackalloc byte[2 * SampleBytes], out _) == planned;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw Unreadable(Path, e);
+        }
+    }
+
+    public static InputException Unreadable(string path, Exception e) => e switch
+    {
+        FileNotFoundException or DirectoryNotFoundException => new InputException($"The input file {path} does not exist any more.", e),
+        UnauthorizedAccessException => new InputException($"The input file {path} cannot be read: the silo lacks the permission, or it is no file.", e),
+        _ => new InputException($"The input file {path} cannot be read: {e.Message}", e),
+    };
+}

@@ -1,0 +1,81 @@
+using System.Text;
+using Parquet;
+
+namespace Cluster.Silo.Files.Records;
+
+/// <summary>Recognises and opens Parquet files.</summary>
+internal static class ParquetFiles
+{
+    private const string Mark = "PAR1";
+
+    private static readonly ParquetOptions Options = new() { UseDateOnlyTypeForDates = true };
+
+    /// <summary>The files of a path. Those of a folder whose names begin with <c>_</c> are notes of the program that wrote the others, and are left out.</summary>
+    /// <exception cref="InputException">A file is no Parquet file, or there is none.</exception>
+    public static IReadOnlyList<InputFile> Inspect(IReadOnlyList<InputFile> listed, string path)
+    {
+        var files = listed.Where(file => file.Path == path || !Path.GetFileName(file.Path).StartsWith('_')).ToList();
+        if (files.Count == 0)
+        {
+            throw new InputException($"No file of {path} is a Parquet file: their names all begin with _.");
+        }
+
+        foreach (var file in files)
+        {
+            ThrowIfOther(file);
+        }
+
+        return files.ConvertAll(file => file with { IsParquet = true });
+    }
+
+    /// <summary>Whether a file is named as Parquet, or begins and ends as Parquet does. A CSV file may have a first column named PAR1.</summary>
+    public static bool IsParquet(InputFile file) =>
+        file.Path.EndsWith(".parquet", StringComparison.OrdinalIgnoreCase) || (MarkAt(file, 0) == Mark && MarkAt(file, file.Length - Mark.Length) == Mark);
+
+    /// <exception cref="InputException">The file has changed or cannot be opened.</exception>
+    public static FileStream Open(InputFile file)
+    {
+        file.ThrowIfChanged();
+        try
+        {
+            return new FileStream(file.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw InputFile.Unreadable(file.Path, e);
+        }
+    }
+
+    /// <summary>Reads the schema and the list of row groups. The stream stays the caller's.</summary>
+    public static ParquetReader ReaderOf(InputFile file, Stream stream, CancellationToken cancellationToken) =>
+        Guard(file, null, () => ParquetReader.CreateAsync(stream, Options, leaveStreamOpen: true, cancellationToken).GetAwaiter().GetResult());
+
+    /// <summary>Names the file and column in the library's errors, which have many types and all mean a damaged file.</summary>
+    public static T Guard<T>(InputFile file, string? column, Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (Exception e) when (e is not (OperationCanceledException or OutOfMemoryException or InputException or ParquetTypeException))
+        {
+            var place = column is null ? "" : $", column '{column}',";
+            throw new InputException($"The input file {file.Path}{place} cannot be read as Parquet: {e.Message}", e);
+        }
+    }
+
+    private static void ThrowIfOther(InputFile file)
+    {
+        if (MarkAt(file, 0) is not Mark and var mark)
+        {
+            throw new InputException($"The input file {file.Path} is no Parquet file{(mark == "PARE" ? " that can be read: it is encrypted" : "")}. Read text with ReadText, ReadCsv or ReadJson.");
+        }
+    }
+
+    private static string MarkAt(InputFile file, long offset)
+    {
+        using var stream = Open(file);
+        Span<byte> mark = stackalloc byte[Mark.Length];
+        return Encoding.ASCII.GetString(mark[..RandomAccess.Read(stream.SafeFileHandle, mark, offset)]);
+    }
+}

@@ -1,0 +1,161 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+using System.Text.Unicode;
+using Cluster.Data;
+
+namespace Cluster.Silo.Files;
+
+/// <summary>Recognises by its first bytes how a text is stored: the one place that knows of marks, compressions and archives.</summary>
+internal static class TextDetection
+{
+    /// <summary>How many bytes of a file's beginning it takes.</summary>
+    public const int HeadBytes = 4096;
+
+    private const int TarMagicAt = 257;
+
+    /// <summary>Behind <c>BZh</c> and the size of the blocks.</summary>
+    private const int Bzip2MagicAt = 4;
+
+    /// <summary>Control characters that no text in UTF-8 has.</summary>
+    private static readonly SearchValues<byte> Controls = SearchValues.Create([1, 2, 3, 4, 5, 6, 7, 8, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25]);
+
+    /// <summary>Longer marks first: that of UTF-32 begins with that of UTF-16.</summary>
+    private static readonly (byte[] Mark, int CodePage)[] Marks =
+    [
+        ([0xFF, 0xFE, 0x00, 0x00], 12000),
+        ([0x00, 0x00, 0xFE, 0xFF], 12001),
+        ([0xEF, 0xBB, 0xBF], TextEncodings.Utf8),
+        ([0xFF, 0xFE], 1200),
+        ([0xFE, 0xFF], 1201),
+        ([0x84, 0x31, 0x95, 0x33], 54936),
+    ];
+
+    private static readonly (byte[] Magic, int At, string Name, string Remedy)[] Refused =
+    [
+        ([0x50, 0x4B, 0x03, 0x04], 0, "a zip archive (.zip, .docx, .xlsx, .epub and others are)", "Extract its text first."),
+        ([0x50, 0x4B, 0x05, 0x06], 0, "a zip archive", "Extract its text first."),
+        ([0x28, 0xB5, 0x2F, 0xFD], 0, "compressed with zstd", "Decompress it first: zstd -d."),
+        ([0xFD, 0x37, 0x7A, 0x58, 0x5A, 0x00], 0, "compressed with xz", "Decompress it first: unxz."),
+        ([0x31, 0x41, 0x59, 0x26, 0x53, 0x59], Bzip2MagicAt, "compressed with bzip2", "Decompress it first: bunzip2."),
+        ([0x17, 0x72, 0x45, 0x38, 0x50, 0x90], Bzip2MagicAt, "compressed with bzip2", "Decompress it first: bunzip2."),
+        ([0x37, 0x7A, 0xBC, 0xAF, 0x27, 0x1C], 0, "a 7z archive", "Extract its text first: 7z x."),
+        ([0x52, 0x61, 0x72, 0x21, 0x1A, 0x07], 0, "a rar archive", "Extract its text first: unrar x."),
+        ([0x04, 0x22, 0x4D, 0x18], 0, "compressed with lz4", "Decompress it first: unlz4."),
+        ([0x4C, 0x5A, 0x49, 0x50, 0x01], 0, "compressed with lzip", "Decompress it first: lzip -d."),
+        ([0x1F, 0x9D], 0, "compressed with compress (.Z)", "Decompress it first: uncompress."),
+        ([0xFF, 0x06, 0x00, 0x00, 0x73, 0x4E, 0x61, 0x50, 0x70, 0x59], 0, "compressed with snappy", "Decompress it first."),
+        ([0x75, 0x73, 0x74, 0x61, 0x72], TarMagicAt, "a tar archive", "Extract its text first: tar xf."),
+    ];
+
+    /// <summary>Whether a file begins as one that gzip has compressed.</summary>
+    public static bool IsGzip(ReadOnlySpan<byte> head) => head.StartsWith((ReadOnlySpan<byte>)[0x1F, 0x8B, 0x08]);
+
+    /// <summary>What a file is that is not read and what to do about it, or null for one that is.</summary>
+    public static (string Name, string Remedy)? Refusal(ReadOnlySpan<byte> head)
+    {
+        foreach (var (magic, at, name, remedy) in Refused)
+        {
+            if (head.Length >= at + magic.Length && head[at..].StartsWith(magic))
+            {
+                return (name, remedy);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// The encoding of a text and the length of its mark. A mark goes before what was declared, and that before what the bytes look like:
+    /// UTF-16 and UTF-32 are recognised without a mark, everything else is UTF-8.
+    /// </summary>
+    /// <param name="head">The text's first bytes, at most <see cref="HeadBytes"/>.</param>
+    /// <param name="declared">The encoding that the user named, or null.</param>
+    public static (Encoding Encoding, int MarkBytes) EncodingOf(ReadOnlySpan<byte> head, Encoding? declared)
+    {
+        foreach (var (mark, codePage) in Marks)
+        {
+            if (head.StartsWith(mark))
+            {
+                return (TextEncodings.Get(codePage)!, mark.Length);
+            }
+        }
+
+        return (declared ?? WideEncodingOf(head) ?? Encoding.UTF8, 0);
+    }
+
+    /// <summary>Whether a text is UTF-8 beyond ASCII although another encoding was declared: bytes of legacy encodings are hardly ever valid UTF-8.</summary>
+    public static bool LooksUtf8(ReadOnlySpan<byte> head, Encoding declared)
+    {
+        // The last character of a sample may be cut.
+        var text = head.Length < HeadBytes ? head : head[..(head.LastIndexOfAnyInRange((byte)0x00, (byte)0x7F) + 1)];
+        return !TextEncodings.IsUtf8(declared) && !TextEncodings.IsWide(declared) && !Ascii.IsValid(text) && Utf8.IsValid(text);
+    }
+
+    /// <summary>
+    /// UTF-16 or UTF-32 that has no mark, or null. Text in UTF-8 has no NUL; in these two each ASCII character has some, always at the same
+    /// places. The rest must decode to characters that occur in text.
+    /// </summary>
+    private static Encoding? WideEncodingOf(ReadOnlySpan<byte> head)
+    {
+        if (!head.Contains((byte)0))
+        {
+            return null;
+        }
+
+        foreach (var codePage in (ReadOnlySpan<int>)[12000, 12001])
+        {
+            if (TextEncodings.Get(codePage)! is var utf32 && head.Length >= 4 && IsText(utf32, head[..(head.Length & ~3)]))
+            {
+                return utf32;
+            }
+        }
+
+        var even = head[..(head.Length & ~1)];
+        var (low, high) = CountNuls(even);
+        return (low, high) switch
+        {
+            (0, > 0) when LooksWide(1200, even, high) => TextEncodings.Get(1200),
+            ( > 0, 0) when LooksWide(1201, even, low) => TextEncodings.Get(1201),
+            _ => null,
+        };
+    }
+
+    /// <summary>How many bytes at even and at odd places are NUL.</summary>
+    private static (int Even, int Odd) CountNuls(ReadOnlySpan<byte> text)
+    {
+        var (even, odd) = (0, 0);
+        for (var i = 0; i + 1 < text.Length; i += 2)
+        {
+            even += text[i] == 0 ? 1 : 0;
+            odd += text[i + 1] == 0 ? 1 : 0;
+        }
+
+        return (even, odd);
+    }
+
+    /// <summary>
+    /// Fields that are separated by NULs (<c>find -print0</c>) may decode as UTF-16, too. They have few NULs, and are UTF-8 without control characters;
+    /// UTF-16 with few ASCII characters is not: its other characters give invalid UTF-8 or, in Cyrillic and Arabic, control characters.
+    /// </summary>
+    private static bool LooksWide(int codePage, ReadOnlySpan<byte> text, int nuls) =>
+        (nuls * 3 >= text.Length || text.ContainsAny(Controls) || !Utf8.IsValid(text)) && IsText(TextEncodings.Get(codePage)!, text);
+
+    private static bool IsText(Encoding encoding, ReadOnlySpan<byte> bytes)
+    {
+        // A pair of surrogates may be cut at the end of the sample.
+        var text = encoding.GetString(bytes).AsSpan();
+        text = text is [.., '\uFFFD'] ? text[..^1] : text;
+        foreach (var rune in text.EnumerateRunes())
+        {
+            if (rune == Rune.ReplacementChar
+                || Rune.GetUnicodeCategory(rune) is UnicodeCategory.OtherNotAssigned or UnicodeCategory.PrivateUse
+                || (Rune.IsControl(rune) && !Rune.IsWhiteSpace(rune) && rune.Value is not (0x1A or 0x1B)))
+            {
+                return false;
+            }
+        }
+
+        return !text.IsEmpty;
+    }
+}

@@ -1,0 +1,40 @@
+using Cluster.Data;
+
+namespace Cluster.Silo.Files;
+
+/// <summary>Looks into listed files before they are read: how each is stored, and whether it is text at all.</summary>
+internal static class TextInspection
+{
+    private const int MostNamed = 3;
+
+    /// <summary>
+    /// The files with their formats. Those that cannot be split come last: silos of version 0.1 would split them, and number the splits before them alike.
+    /// </summary>
+    /// <param name="files">As <see cref="InputListing"/> gives them.</param>
+    /// <param name="encoding">The name of the encoding of files without a byte-order mark, or null.</param>
+    /// <param name="cancellationToken">Stops the looking.</param>
+    /// <exception cref="InputException">A file is an archive, is compressed in a way that is not read, or cannot be read.</exception>
+    public static IReadOnlyList<InputFile> Inspect(IReadOnlyList<InputFile> files, string? encoding, CancellationToken cancellationToken = default)
+    {
+        var declared = encoding is null ? null : TextEncodings.Find(encoding) ?? throw new InputException($"This silo does not know the encoding '{encoding}'.");
+        var inspected = new List<InputFile>(files.Count);
+        var refused = new List<(InputFile File, string Name, string Remedy)>();
+        foreach (var file in files)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            inspected.Add(file.Inspect(declared, out var refusal));
+            if (refusal is var (name, remedy))
+            {
+                refused.Add((file, name, remedy));
+            }
+        }
+
+        if (refused.Count > 0)
+        {
+            var all = string.Join(" ", refused.Take(MostNamed).Select(file => $"The input file {file.File.Path} is {file.Name}. {file.Remedy}"));
+            throw new InputException(refused.Count > MostNamed ? $"{all} {refused.Count - MostNamed:N0} more files are no text either." : all);
+        }
+
+        return [.. inspected.OrderBy(file => file.Format is { CanSplit: false })];
+    }
+}
