@@ -1,0 +1,34 @@
+using System.Diagnostics;
+using System.Text.Json;
+
+namespace Cluster.Referees;
+
+/// <summary>Runs scripts in the Python that <c>CLUSTER_PYTHON</c> names. Without one, the calling test is skipped.</summary>
+internal static class Python
+{
+    private static readonly string? Program = Environment.GetEnvironmentVariable("CLUSTER_PYTHON");
+
+    public static bool IsInstalled => !string.IsNullOrEmpty(Program);
+
+    public static void SkipIfMissing() =>
+        Assert.SkipUnless(IsInstalled, "It needs CLUSTER_PYTHON: a Python with the packages of .ci/referees.txt, as .ci/run installs it.");
+
+    /// <summary>Runs a script and returns the JSON that it printed, if any. A script that fails, fails the test.</summary>
+    public static async Task<JsonElement> RunAsync(string script, params string[] arguments)
+    {
+        SkipIfMissing();
+        var token = TestContext.Current.CancellationToken;
+        var start = new ProcessStartInfo(Program!, ["-X", "utf8", "-c", script, .. arguments])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        using var python = Process.Start(start)!;
+        using var stop = token.Register(python.Kill);
+        var output = python.StandardOutput.ReadToEndAsync(token);
+        var errors = await python.StandardError.ReadToEndAsync(token);
+        await python.WaitForExitAsync(token);
+        Assert.True(python.ExitCode == 0, errors);
+        return await output is { Length: > 0 } json ? JsonSerializer.Deserialize<JsonElement>(json) : default;
+    }
+}
