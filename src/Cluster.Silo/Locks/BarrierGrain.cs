@@ -12,6 +12,7 @@ namespace Cluster.Silo.Locks;
 /// has participants; after a crash the first call of one of them, who each ask every two seconds, brings it back.
 /// </summary>
 [Reentrant]
+[GrainType("barrier")]
 internal sealed class BarrierGrain([FromKeyedServices("Default")] IGrainStorage storage, LifeWatch lives) : Grain, IBarrierGrain
 {
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);

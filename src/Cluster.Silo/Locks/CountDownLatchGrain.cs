@@ -8,6 +8,7 @@ namespace Cluster.Silo.Locks;
 
 /// <summary>A latch's grain: writes the record, and keeps who waits waiting. A second activation is told from storage what the first one wrote.</summary>
 [Reentrant]
+[GrainType("countdownlatch")]
 internal sealed class CountDownLatchGrain([FromKeyedServices("Default")] IGrainStorage storage) : Grain, ICountDownLatchGrain
 {
     /// <summary>How long a question waits for something to happen; less than its caller waits for the answer.</summary>

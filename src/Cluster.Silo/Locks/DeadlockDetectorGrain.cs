@@ -13,6 +13,7 @@ namespace Cluster.Silo.Locks;
 /// crashes the shards tell again.
 /// </summary>
 [Reentrant]
+[GrainType("deadlockdetector")]
 internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurtherWaits> further, ILogger<DeadlockDetectorGrain> logger) : Grain, IDeadlockDetectorGrain
 {
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(100);

@@ -14,6 +14,7 @@ namespace Cluster.Silo.Locks;
 /// messages for it may arrive through a neighbour, which Orleans does not see.
 /// </summary>
 [HashBasedPlacement, Reentrant, CollectionAgeLimit(AlwaysActive = true)]
+[GrainType("lockshard")]
 internal sealed class LockShardGrain(LockHost host, Links links, [FromKeyedServices("Default")] IGrainStorage storage) : Grain, ILockShardGrain
 {
     private HostedShard? _shard;

@@ -5,6 +5,7 @@ using Orleans.Runtime;
 namespace Cluster.Silo.Membership;
 
 [StatelessWorker]
+[GrainType("silodirectory")]
 internal sealed class SiloDirectory(IClusterMembershipService membership, ISiloFiguresClient figures, TimeProvider time) : Grain, ISiloDirectory
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);

@@ -8,6 +8,7 @@ namespace Cluster.Silo.Scaling;
 /// <remarks>
 /// The number is stored: when the silo of this grain dies, its successor would take the silos that are left for all that are wanted, and an autoscaler would take one more away.
 /// </remarks>
+[GrainType("scaling")]
 internal sealed class ScalingGrain(
     [PersistentState("scaling", "Default")] IPersistentState<ScalingState> stored,
     IClusterMembershipService membership,

@@ -3,6 +3,7 @@ using Cluster.Sql;
 namespace Cluster.Silo.Sql;
 
 /// <summary>Runs a client's queries on this silo, each for as long as the client asks for its answer.</summary>
+[GrainType("sqlquery")]
 internal sealed class SqlQueryGrain(QueryRunner runner, TimeProvider time) : Grain, ISqlQueryGrain, IDisposable
 {
     /// <summary>For how long a further or repeated call still finds the answer instead of starting the query again.</summary>

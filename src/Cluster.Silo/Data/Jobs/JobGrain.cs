@@ -17,6 +17,7 @@ namespace Cluster.Silo.Data.Jobs;
 /// with the later epoch goes on and the other stops at its next write, or when a silo refuses it.
 /// </summary>
 [Reentrant]
+[GrainType("job")]
 internal sealed partial class JobGrain(
     [PersistentState(JobGrain.StateName, "Default")] IPersistentState<StoredDocument> storage,
     [PersistentState(JobGrain.ProgressName, "Default")] IPersistentState<StoredDocument> progress,

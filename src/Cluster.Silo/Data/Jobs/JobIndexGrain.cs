@@ -7,6 +7,7 @@ using Orleans.Storage;
 namespace Cluster.Silo.Data.Jobs;
 
 /// <summary>The index of jobs. A write that meets another activation's is redone upon what that one wrote.</summary>
+[GrainType("jobindex")]
 internal sealed class JobIndexGrain(
     [PersistentState("jobs", "Default")] IPersistentState<StoredDocument> storage,
     IOptions<ClusterDataOptions> options,

@@ -3,6 +3,7 @@ using Cluster.Learning.Protocol;
 namespace Cluster.Learning.Running;
 
 /// <summary>One task on this silo, for as long as somebody asks for its answer.</summary>
+[GrainType("learning")]
 internal sealed class LearningGrain(LearningServices services) : Grain, ILearningGrain, IDisposable
 {
     /// <summary>Callers ask every second; one that is silent for this long has ended or lost interest.</summary>

@@ -5,6 +5,7 @@ namespace Cluster.Learning.Running;
 
 /// <summary>Asks all silos for their trainings.</summary>
 [StatelessWorker]
+[GrainType("traininglist")]
 internal sealed class TrainingListGrain(LearningServices services) : Grain, ITrainingListGrain
 {
     public async Task<IReadOnlyList<TrainingStatus>> ListAsync(CancellationToken cancellationToken)

@@ -7,6 +7,7 @@ using Orleans.Storage;
 namespace Cluster.Learning.Serving;
 
 /// <summary>The list of published models, with the places of their files.</summary>
+[GrainType("modelcatalog")]
 internal sealed partial class ModelCatalogGrain(
     [PersistentState("models", "Default")] IPersistentState<StoredDocument> storage, TimeProvider time, ILogger<ModelCatalogGrain> logger) : Grain, IModelCatalogGrain
 {

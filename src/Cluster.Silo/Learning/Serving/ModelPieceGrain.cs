@@ -3,6 +3,7 @@ using Cluster.Learning.Protocol;
 namespace Cluster.Learning.Serving;
 
 /// <summary>A piece of a model's file in grain storage.</summary>
+[GrainType("modelpiece")]
 internal sealed class ModelPieceGrain([PersistentState("piece", "Default")] IPersistentState<StoredPiece> storage) : Grain, IModelPieceGrain
 {
     public async Task WriteAsync(byte[] bytes, CancellationToken cancellationToken)

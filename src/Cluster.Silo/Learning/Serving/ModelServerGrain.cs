@@ -8,6 +8,7 @@ namespace Cluster.Learning.Serving;
 
 /// <summary>Answers for a model on this silo, which loads it when it is first asked. The catalog tells the version for each call, so a new one answers at once.</summary>
 [StatelessWorker(1), Reentrant]
+[GrainType("modelserver")]
 internal sealed class ModelServerGrain(IServiceProvider services, NetworkRegistry networks) : Grain, IModelServerGrain
 {
     private readonly IOnnxRuntime? _runtime = services.GetService<IOnnxRuntime>();

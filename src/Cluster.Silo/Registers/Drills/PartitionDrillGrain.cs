@@ -9,6 +9,7 @@ namespace Cluster.Silo.Registers.Drills;
 
 /// <summary>Carries out partition drills. Two at once, after two activations, would do no harm: each cut ends by itself.</summary>
 [Reentrant]
+[GrainType("partitiondrill")]
 internal sealed class PartitionDrillGrain(ReplicaHosts hosts, RegisterLinks links, Serializer serializer, TimeProvider time, ILogger<PartitionDrillGrain> logger)
     : Grain, IPartitionDrillGrain, IDisposable
 {

@@ -9,6 +9,7 @@ namespace Cluster.Silo.Registers.Hosting;
 /// <summary>Takes clients' messages on the silo that they are connected to.</summary>
 /// <remarks>Orleans would look for idle workers twice a second, for each way of each client.</remarks>
 [StatelessWorker(1, removeIdleWorkers: false), Reentrant]
+[GrainType("registergateway")]
 internal sealed class RegisterGateway(RegisterFront front, Links links, ILogger<RegisterGateway> logger) : Grain, IRegisterGateway, IIncomingGrainCallFilter
 {
     /// <summary>How Orleans names the client that a silo has in its own process.</summary>

@@ -11,6 +11,7 @@ namespace Cluster.Silo.Registers.Watching;
 
 /// <summary>Asks all silos what their replicas hold. A cut that somebody makes with a drill does not keep it from asking.</summary>
 [StatelessWorker(1), Reentrant]
+[GrainType("registerinspector")]
 internal sealed class RegisterInspector(
     ReplicaHosts hosts, RegisterConfigurations configurations, RegisterHomes homes, TimeProvider time, ILogger<RegisterInspector> logger) : Grain, IRegisterInspector
 {

@@ -15,6 +15,7 @@ namespace Cluster.Silo.Sagas.Hosting;
 /// took over last goes on and the other stops at its next write.
 /// </summary>
 [Reentrant]
+[GrainType("saga")]
 internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain> logger) : Grain, ISagaGrain, IDisposable
 {
     /// <summary>The largest state, as Orleans' serializer writes it.</summary>

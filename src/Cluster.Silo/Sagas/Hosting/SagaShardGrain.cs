@@ -11,6 +11,7 @@ namespace Cluster.Silo.Sagas.Hosting;
 /// another activation's is redone upon what that one wrote.
 /// </summary>
 [Reentrant]
+[GrainType("sagashard")]
 internal sealed class SagaShardGrain(SagaServices services, ILogger<SagaGrain> logger) : Grain, ISagaShardGrain, IDisposable
 {
     private const int ResumedAtOnce = 32;

@@ -9,6 +9,7 @@ namespace Cluster.Silo.Streams.Driving;
 /// Has the driver of one stream while it runs. Should there be two activations for a moment, the one that stores a record first goes on, and the silos refuse the other.
 /// </summary>
 [Reentrant]
+[GrainType("stream")]
 internal sealed class StreamGrain(StreamServices services, IClusterMembershipService membership) : Grain, IStreamGrain, IDisposable
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);

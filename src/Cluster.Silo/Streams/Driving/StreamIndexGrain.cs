@@ -6,6 +6,7 @@ using Orleans.Storage;
 namespace Cluster.Silo.Streams.Driving;
 
 /// <inheritdoc cref="IStreamIndexGrain"/>
+[GrainType("streamindex")]
 internal sealed class StreamIndexGrain([PersistentState("streams", "Default")] IPersistentState<StoredDocument> storage) : Grain, IStreamIndexGrain
 {
     private IReadOnlyList<string> Names => storage.State.Json is { } json ? JsonSerializer.Deserialize<string[]>(json)! : [];

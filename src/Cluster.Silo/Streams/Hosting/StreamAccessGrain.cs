@@ -8,6 +8,7 @@ namespace Cluster.Silo.Streams.Hosting;
 
 /// <inheritdoc cref="IStreamAccessGrain"/>
 [StatelessWorker(1), Reentrant]
+[GrainType("streamaccess")]
 internal sealed class StreamAccessGrain(StreamServices services, StreamFinder finder, EventKeeper keeper, ViewReader views) : Grain, IStreamAccessGrain
 {
     private const int LargestEvent = 1 << 20;

@@ -5,6 +5,7 @@ namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>Orders declared transactions, and is the participant that keeps their results: so the two are in one silo, and die together.</summary>
 [Reentrant]
+[GrainType("declaredsequencer")]
 internal sealed class DeclaredSequencer : Grain, IDeclaredSequencer, IStateBorrower
 {
     private readonly SequencerServices _services;

@@ -10,6 +10,7 @@ namespace Cluster.Silo.Transactions.Hosting;
 /// <summary>Takes clients' messages on the silo that they are connected to.</summary>
 /// <remarks>Orleans would look for idle workers twice a second, for each way of each client.</remarks>
 [StatelessWorker(1, removeIdleWorkers: false), Reentrant]
+[GrainType("transactiongateway")]
 internal sealed class TransactionGateway(ILocalSiloDetails silo, TransactionRunner runner, Links links, UndecidedTransactions undecided, SiloDeaths deaths)
     : Grain, ITransactionGateway
 {

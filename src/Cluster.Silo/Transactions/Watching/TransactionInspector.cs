@@ -8,6 +8,7 @@ namespace Cluster.Silo.Transactions.Watching;
 
 /// <summary>Asks all silos what they have seen, and puts together what they have seen of the same attempt.</summary>
 [StatelessWorker(1), Reentrant]
+[GrainType("transactioninspector")]
 internal sealed class TransactionInspector(
     IClusterMembershipService membership, ITransactionWatchClient silos, TransactionJournal journal, TimeProvider time, ILogger<TransactionInspector> logger) : Grain, ITransactionInspector
 {
