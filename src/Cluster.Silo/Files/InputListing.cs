@@ -1,4 +1,5 @@
 using System.IO.Enumeration;
+using Cluster.Formats;
 
 namespace Cluster.Silo.Files;
 
@@ -13,14 +14,22 @@ internal static class InputListing
     private static readonly EnumerationOptions Everything = new() { AttributesToSkip = 0, IgnoreInaccessible = false };
 
     /// <exception cref="InputException">A path matches nothing, or cannot be read.</exception>
-    public static IReadOnlyList<InputFile> List(IEnumerable<string> paths, CancellationToken cancellationToken = default)
+    public static IReadOnlyList<InputFile> List(IEnumerable<string> paths, CancellationToken cancellationToken = default) =>
+        List(paths, isTable: false, cancellationToken);
+
+    /// <summary>Lists the files of a table: without those that are no data by the rules of <see cref="DataFiles"/>.</summary>
+    /// <exception cref="InputException">A path matches no data, or cannot be read.</exception>
+    public static IReadOnlyList<InputFile> ListTable(IEnumerable<string> paths, CancellationToken cancellationToken = default) =>
+        List(paths, isTable: true, cancellationToken);
+
+    private static IReadOnlyList<InputFile> List(IEnumerable<string> paths, bool isTable, CancellationToken cancellationToken)
     {
         var files = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var path in paths)
         {
             try
             {
-                files.UnionWith(Files(path, cancellationToken));
+                files.UnionWith(isTable ? TableFiles(path, cancellationToken) : Files(path, cancellationToken));
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
@@ -64,6 +73,14 @@ internal static class InputListing
     private static bool IsLink(string path) => new FileInfo(path).LinkTarget is not null;
 
     private static InputException Unlisted(string path, Exception e) => new($"The input {path} cannot be listed: {e.Message}", e);
+
+    private static List<string> TableFiles(string path, CancellationToken cancellationToken)
+    {
+        var files = Files(path, cancellationToken).Where(file => DataFiles.IsData(Path.GetFullPath(path), file)).ToList();
+        return files.Count > 0
+            ? files
+            : throw new InputException($"{path} has no data: {DataFiles.LeftOut} are left out. Name a file to read it anyway.");
+    }
 
     /// <summary>The files that a path means, looked for as they are asked for.</summary>
     /// <exception cref="InputException">There are none.</exception>
