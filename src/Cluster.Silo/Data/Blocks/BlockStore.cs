@@ -4,4 +4,7 @@ namespace Cluster.Silo.Data.Blocks;
 internal sealed class BlockStore(BlockMemory memory, WorkFolder folder)
 {
     public SegmentSet Create(int segments) => new(segments, memory, folder);
+
+    /// <summary>Opens a new file in the work folder, which is deleted when it is closed.</summary>
+    public Stream CreateScratchFile() => new FileStream(folder.CreateFile(), FileAccess.ReadWrite, bufferSize: 0);
 }

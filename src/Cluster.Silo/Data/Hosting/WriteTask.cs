@@ -37,7 +37,7 @@ internal sealed class WriteTask(HostedJob job, HostedTask task)
     private async Task RunAsync(PipelineCode pipeline)
     {
         using var file = _spec.Output is { } path ? new ResultFile(path, job.Plan.JobId, task.Attempt.Number) : null;
-        using PipelineResult result = file is null ? new RowsResult() : new FileResult(pipeline.Format, file);
+        using PipelineResult result = file is null ? new RowsResult() : new FileResult(pipeline.Format, file, job.Services.Blocks);
         var run = await job.Services.Workers.RunAsync(() => StageRun.Last(pipeline, result, _stopping), _stopping);
         var parts = pipeline.ResultFrom.SelectMany(stage => job.Plan.TasksOf(stage, job.Splits.Count)).Select(source => (source, job.Plan.SegmentOf(pipeline.Shuffles, 0, source)));
         await MergeAsync(parts, PairOrdering.ByKey, run.Take);

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Security.Cryptography;
 using Cluster.Data.Pipelines;
+using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Results;
 
@@ -12,8 +13,7 @@ internal abstract class PipelineResult(string? format) : ResultSink, IDisposable
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private long _count;
 
-    public sealed override Receiver<T> Open<T>() =>
-        format == ItemFormats.Parquet ? new ParquetWriting<T>(Append, () => _count++) : new Writing<T>(this, ItemFormats.Of<T>(format));
+    public override Receiver<T> Open<T>() => new Writing<T>(this, ItemFormats.Of<T>(format));
 
     /// <summary>Call it after the last item.</summary>
     public virtual WrittenResult Finish() => new(_count, _count, 0, [], Convert.ToHexStringLower(_hash.GetHashAndReset()));
@@ -21,6 +21,8 @@ internal abstract class PipelineResult(string? format) : ResultSink, IDisposable
     public virtual void Dispose() => _hash.Dispose();
 
     protected abstract void Write(ReadOnlySpan<byte> text);
+
+    protected Receiver<T> OpenParquet<T>(Lazy<Stream> scratch) => new ParquetWriting<T>(Append, () => _count++, scratch);
 
     private void Add(RowWriter text)
     {
@@ -62,8 +64,23 @@ internal abstract class PipelineResult(string? format) : ResultSink, IDisposable
 }
 
 /// <summary>A result file.</summary>
-internal sealed class FileResult(string? format, ResultFile file) : PipelineResult(format)
+internal sealed class FileResult(string? format, ResultFile file, BlockStore blocks) : PipelineResult(format)
 {
+    private readonly bool _isParquet = format == ItemFormats.Parquet;
+    private readonly Lazy<Stream> _scratch = new(blocks.CreateScratchFile);
+
+    public override Receiver<T> Open<T>() => _isParquet ? OpenParquet<T>(_scratch) : base.Open<T>();
+
+    public override void Dispose()
+    {
+        if (_scratch.IsValueCreated)
+        {
+            _scratch.Value.Dispose();
+        }
+
+        base.Dispose();
+    }
+
     protected override void Write(ReadOnlySpan<byte> text) => file.Writer.Write(text);
 }
 
