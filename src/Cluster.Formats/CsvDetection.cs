@@ -35,7 +35,8 @@ internal static class CsvDetection
 
         var data = rows[(first + 1)..];
         var decimalComma = settings.DecimalComma ?? DecimalComma(data, path);
-        var hasHeader = settings.HasHeader ?? HasHeader(rows[first].Fields, data, decimalComma, settings);
+        var hasHeader = settings.HasHeader ?? HasHeader(rows[first].Fields, data, settings);
+        if (!hasHeader) first = FirstOfData(rows, first, width, path);
         var start = hasHeader ? rows[first].Next : rows[first].Start;
         var names = hasHeader ? Names(rows[first].Fields, width) : [.. Enumerable.Range(1, width).Select(number => number.ToString(CultureInfo.InvariantCulture))];
         return (new CsvDialect(separator, decimalComma, hasHeader, names), start with { Offset = start.Offset + skipped });
@@ -50,7 +51,7 @@ internal static class CsvDetection
 
     private static List<Row> Read(byte[] text, byte separator, int firstLine, bool isCut)
     {
-        var reader = new CsvTokenizer(new MemoryStream(text), separator, firstLine);
+        var reader = new CsvTokenizer(new MemoryStream(text), separator, firstLine) { IsLenient = true };
         var rows = new List<Row>();
         while (rows.Count < SampleRows && reader.Read())
         {
@@ -74,7 +75,7 @@ internal static class CsvDetection
             foreach (var field in row.Fields)
             {
                 fields++;
-                if (settings.IsMissing(field) || NumberText.TryParse(field, false, out _) || NumberText.TryParse(field, true, out _)) clear++;
+                if (settings.IsMissing(field) || NumberText.IsNumber(field)) clear++;
             }
         }
         return (double)rows.Count(row => row.Fields.Length == width) / rows.Count + (double)clear / fields + width * 1e-6;
@@ -106,21 +107,45 @@ internal static class CsvDetection
         return commas > points;
     }
 
-    private static bool HasHeader(byte[][] first, List<Row> data, bool decimalComma, CsvSettings settings)
+    // Without a header, what looks like a title may be a row with few values, or a header that is shorter than the rows.
+    private static int FirstOfData(List<Row> rows, int first, int width, string path)
     {
-        if (data.Count == 0) return true;
+        while (first > 0 && rows[first - 1].Fields is var row && row.Length >= width && row.Any(field => NumberText.IsNumber(field)))
+        {
+            first--;
+        }
+
+        var above = rows[..first].Find(row => row.Fields.Length < width && row.Fields.Count(field => field.Length > 0) > 1);
+        return above is null
+            ? first
+            : throw new TableException(RowFaults.Ragged(path, rows[first].Start.Line, width, above.Fields.Length)) { IsRagged = true };
+    }
+
+    // As in city,2023,2024.
+    private static bool HasYears(byte[][] row)
+    {
+        var years = row.Where(field => NumberText.IsNumber(field)).Select(field => int.TryParse(field, out var year) ? year : 0).ToList();
+        return years is [>= 1900 and <= 2100, _, ..] && years.Index().All(year => year.Item == years[0] + year.Index);
+    }
+
+    private static bool HasHeader(byte[][] first, List<Row> data, CsvSettings settings)
+    {
+        if (data.Count == 0 || (HasYears(first) && !HasYears(data[0].Fields))) return true;
         var isSame = false;
         for (var column = 0; column < first.Length; column++)
         {
-            var values = data.Where(row => row.Fields.Length > column && !settings.IsMissing(row.Fields[column])).Select(row => IsNumber(row.Fields[column])).ToArray();
+            var values = data.Where(row => row.Fields.Length > column && !IsMissing(row.Fields[column]))
+                .Select(row => IsNumber(row.Fields[column])).ToArray();
             if (values.Count(isNumber => isNumber) * 2 <= values.Length || first[column].Length == 0) continue;
             // A text above numbers is their name.
-            if (!IsNumber(first[column]) && !settings.IsMissing(first[column])) return true;
+            if (!IsNumber(first[column]) && !IsMissing(first[column])) return true;
             isSame = true;
         }
         return !isSame;
 
-        bool IsNumber(byte[] field) => NumberText.TryParse(field, decimalComma, out _);
+        bool IsMissing(byte[] field) => settings.IsMissing(field) || MissingValues.Contains(field);
+
+        static bool IsNumber(byte[] field) => NumberText.IsNumber(field) || MissingValues.IsNotFinite(field);
     }
 
     private static string[] Names(byte[][] header, int width)

@@ -30,23 +30,74 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
             return false;
         }
 
-        text = text.Trim(Signs);
+        // Signs and units stand around the digits.
         var mark = text.IndexOfAny('.', ',');
-        return mark > 0 && (text[mark] == ',' || separator == ';') && text.LastIndexOfAny('.', ',') == mark && IsGrouped(text, text[mark]);
-    }
-
-    public bool TryParse<T>(ReadOnlySpan<char> text, out T value)
-        where T : struct, INumber<T>
-    {
-        if (text is not [.., '-'] && !text.ContainsAnyExcept(Plain))
+        if (mark < 0 || text.IndexOfAnyInRange('0', '9') is not (>= 0 and var first))
         {
-            return T.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out value);
+            return false;
         }
 
+        text = text[first..(text.LastIndexOfAnyInRange('0', '9') + 1)];
+        mark -= first;
+        return mark > 0 && mark < text.Length && (text[mark] == ',' || separator == ';')
+            && text.LastIndexOfAny('.', ',') == mark && IsGrouped(text, text[mark]);
+    }
+
+    /// <summary>Reads a number without a unit.</summary>
+    public bool TryParse<T>(ReadOnlySpan<char> text, out T value)
+        where T : struct, INumber<T> =>
+        text is not [.., '-'] && !text.ContainsAnyExcept(Plain)
+            ? T.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out value)
+            : TryParseMarked(text, "", out value);
+
+    /// <summary>Reads a number that may have a unit: 12% is 0.12, and $5, -$5, ($5) and 5 € are amounts.</summary>
+    /// <param name="text">The text.</param>
+    /// <param name="value">The number.</param>
+    /// <param name="unit">The percent or currency sign, or zero. See <see cref="ColumnUnit"/>.</param>
+    public bool TryParse<T>(ReadOnlySpan<char> text, out T value, out char unit)
+        where T : struct, INumber<T>
+    {
+        unit = default;
+        return TryParse(text, out value) || TryParseWithUnit(text, out value, out unit);
+    }
+
+    private bool TryParseWithUnit<T>(ReadOnlySpan<char> text, out T value, out char unit)
+        where T : struct, INumber<T>
+    {
+        (value, unit) = (default, default);
+        var (first, last) = (text.IndexOfAnyInRange('0', '9'), text.LastIndexOfAnyInRange('0', '9'));
+        if (first < 0 || text.Length > LongestNumber)
+        {
+            return false;
+        }
+
+        Span<char> bare = stackalloc char[LongestNumber];
+        var length = 0;
+        for (var i = 0; i < text.Length; i++)
+        {
+            var (letter, isOutside) = (text[i], i < first || i > last);
+            var isUnit = letter == '%' ? i > last : isOutside && char.GetUnicodeCategory(letter) == UnicodeCategory.CurrencySymbol;
+            if (isUnit && unit == default)
+            {
+                unit = letter;
+            }
+            else if (!(isOutside && char.IsWhiteSpace(letter)))
+            {
+                bare[length++] = letter;
+            }
+        }
+
+        // An exponent rounds once; a division by 100 would round twice.
+        return unit != default && TryParseMarked(bare[..length], unit == '%' ? "e-2" : "", out value);
+    }
+
+    private bool TryParseMarked<T>(ReadOnlySpan<char> text, ReadOnlySpan<char> exponent, out T value)
+        where T : struct, INumber<T>
+    {
         value = default;
         var isNegative = text is ['(', .., ')'] or [.., '-' or Minus];
         text = text is ['(', .., ')'] ? text[1..^1] : isNegative ? text[..^1] : text;
-        Span<char> plain = stackalloc char[LongestNumber];
+        Span<char> plain = stackalloc char[LongestNumber + 3];
         var length = 0;
         var point = DecimalMark(text);
         var space = text.IndexOfAny(Spaces);
@@ -66,7 +117,8 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
             }
         }
 
-        var isRead = T.TryParse(plain[..length], NumberStyles.Float, CultureInfo.InvariantCulture, out value);
+        exponent.CopyTo(plain[length..]);
+        var isRead = T.TryParse(plain[..(length + exponent.Length)], NumberStyles.Float, CultureInfo.InvariantCulture, out value);
         if (isNegative && isRead)
         {
             // Greater than zero is what had two signs, or has a type without any.

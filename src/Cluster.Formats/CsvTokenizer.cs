@@ -12,7 +12,8 @@ namespace Cluster.Formats;
 /// <param name="text">The text, from the beginning of a row on.</param>
 /// <param name="separator">What stands between fields.</param>
 /// <param name="firstLine">The number of the first line, for errors.</param>
-internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine = 1)
+/// <param name="path">The file, for errors.</param>
+internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine = 1, string path = "the file")
 {
     /// <summary>The longest row, in bytes. A longer one has a quote that nobody closed.</summary>
     public const int LongestRow = 16 << 20;
@@ -26,6 +27,9 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
     private int _length;
     private long _discarded;
     private bool _isEnd;
+
+    /// <summary>Whether a quote that is not closed is an ordinary character: for a sample, which may be cut.</summary>
+    public bool IsLenient { get; init; }
 
     /// <summary>How many fields the row has.</summary>
     public int Count => _fields.Count;
@@ -57,8 +61,25 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
     /// <summary>The text of a field.</summary>
     public string Text(int index) => Encoding.UTF8.GetString(this[index]);
 
+    /// <summary>Whether the row has a field for each column, and only empty ones beyond them.</summary>
+    public bool Fits(int width)
+    {
+        for (var column = width; column < Count; column++)
+        {
+            if (_fields[column].Length > 0) return false;
+        }
+        return Count >= width;
+    }
+
+    /// <summary>Refuses a row that does not fit the table.</summary>
+    /// <exception cref="TableException">See <see cref="Fits"/>.</exception>
+    public void ThrowIfRagged(int width)
+    {
+        if (!Fits(width)) throw new TableException(RowFaults.Ragged(path, Line, Count, width)) { IsRagged = true };
+    }
+
     /// <summary>Reads the next row that has any content; false at the end of the text.</summary>
-    /// <exception cref="TableException">A row is too long.</exception>
+    /// <exception cref="TableException">A quote is not closed, or a row is too long.</exception>
     public bool Read()
     {
         while (true)
@@ -94,7 +115,7 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
     {
         var rest = _length - _next;
         if (rest >= LongestRow)
-            throw new TableException($"The row in line {Line} is longer than {LongestRow >> 20} MiB. A quote that opens a field there is not closed.");
+            throw new TableException($"Line {Line} of {path} is longer than {LongestRow >> 20} MiB. Look for a quote that is not closed.");
         var buffer = rest > _buffer.Length / 2 ? new byte[2 * _buffer.Length] : _buffer;
         _buffer.AsSpan(_next, rest).CopyTo(buffer);
         _buffer = buffer;
@@ -167,8 +188,7 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
         for (var place = start + 1; ; place++)
         {
             var quote = _buffer.AsSpan(place, _length - place).IndexOf(Quote);
-            // At the end of the text, a quote without a partner is a character like others.
-            if (quote < 0) return _isEnd ? AddPlain(start) : null;
+            if (quote < 0) return _isEnd ? AddUnclosed(start) : null;
             place += quote;
             if (place + 1 < _length && _buffer[place + 1] == Quote)
             {
@@ -180,11 +200,19 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
             var after = place + 1;
             while (after < _length && _buffer[after] == ' ') after++;
             if (after == _length && !_isEnd) return null;
-            if (after < _length && !_ends.AsSpan().Contains(_buffer[after])) return AddPlain(start);
+            if (after < _length && !_ends.AsSpan().Contains(_buffer[after]))
+            {
+                // In "Big" Joe the quotes are characters like others. A quote in a later line opens another field.
+                return _buffer.AsSpan(start, place - start).ContainsAny((byte)'\n', (byte)'\r') ? AddUnclosed(start) : AddPlain(start);
+            }
             _fields.Add(new Field(start + 1, place - start - 1, hasQuotes));
             return after;
         }
     }
+
+    private int AddUnclosed(int start) => IsLenient
+        ? AddPlain(start)
+        : throw new TableException(RowFaults.OpenQuote(path, Line + _buffer.AsSpan(_next, start - _next).Count((byte)'\n')));
 
     private ReadOnlySpan<byte> Unquote(ReadOnlySpan<byte> content)
     {

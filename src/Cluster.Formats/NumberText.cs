@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.Text;
 using System.Text.Unicode;
 
 namespace Cluster.Formats;
@@ -8,9 +9,6 @@ namespace Cluster.Formats;
 internal static class NumberText
 {
     private const int Longest = 64;
-
-    /// <summary>The first byte of the typographic minus sign.</summary>
-    private const byte FirstOfMinus = 0xE2;
 
     private const int MostDigits = 19;
     private const long LargestWhole = 1L << 53;
@@ -26,11 +24,22 @@ internal static class NumberText
     public static bool TryParse(ReadOnlySpan<byte> text, bool decimalComma, out double number) =>
         TryParseShort(text, decimalComma ? (byte)',' : (byte)'.', out number) || TryParseOther(text, decimalComma, out number);
 
+    /// <summary>Whether a text is a number with either decimal sign, perhaps with a unit.</summary>
+    public static bool IsNumber(ReadOnlySpan<byte> text)
+    {
+        if (TryParseShort(text, (byte)'.', out _)) return true;
+        if (text.Length > Longest || !text.ContainsAnyInRange((byte)'0', (byte)'9')) return false;
+        Span<char> letters = stackalloc char[Longest];
+        letters = letters[..Encoding.UTF8.GetChars(text, letters)];
+        return new CsvNumbers(false, ';').TryParse(letters, out double _, out _)
+            || new CsvNumbers(true, ';').TryParse(letters, out double _, out _);
+    }
+
     private static bool TryParseOther(ReadOnlySpan<byte> text, bool decimalComma, out double number)
     {
         number = 0;
         // What begins with a letter is no number: "Infinity" may be a name.
-        if (text.IsEmpty || text.Length > Longest || !(text[0] is >= (byte)'0' and <= (byte)'9' or (byte)'-' or (byte)'+' or (byte)'.' or (byte)',' or (byte)'(' or FirstOfMinus)) return false;
+        if (text.IsEmpty || text.Length > Longest || char.IsAsciiLetter((char)text[0])) return false;
         if (!decimalComma && double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out number)) return double.IsFinite(number);
 
         Span<char> letters = stackalloc char[Longest];

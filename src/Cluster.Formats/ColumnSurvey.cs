@@ -1,0 +1,252 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+
+namespace Cluster.Formats;
+
+/// <summary>Collects what the fields of a column say about its meaning. <see cref="ColumnForm.Decide"/> draws the conclusion.</summary>
+internal sealed class ColumnSurvey
+{
+    /// <summary>No number or date is longer, in bytes.</summary>
+    public const int LongestValue = 128;
+
+    /// <summary>A double holds every integer of so many digits.</summary>
+    private const int SafeDigits = 15;
+
+    private static readonly SearchValues<char> PlainLetters = SearchValues.Create("0123456789.eE+-");
+
+    private ColumnUnit _unit;
+
+    /// <summary>What some field of the column was.</summary>
+    [Flags]
+    public enum Traits
+    {
+        None = 0,
+
+        /// <summary>A value that is not in invariant form, or a marker of a missing value.</summary>
+        NotPlain = 1 << 0,
+        LeadingZero = 1 << 1,
+        BeyondDouble = 1 << 2,
+        BeyondLong = 1 << 3,
+        FractionByPoint = 1 << 4,
+        FractionByComma = 1 << 5,
+
+        /// <summary>A number with a decimal comma that cannot be a list of integers, such as 1.234,5 or 2,05.</summary>
+        ClearComma = 1 << 6,
+
+        /// <summary>A number that is not also an IP address, as 192.168.100.200 is.</summary>
+        NoAddress = 1 << 7,
+        Time = 1 << 8,
+        Offset = 1 << 9,
+
+        /// <summary>A date that settles its order itself, as the day first.</summary>
+        DayFirst = 1 << 10,
+        MonthFirst = 1 << 11,
+    }
+
+    public Traits Seen { get; private set; }
+
+    /// <summary>How many fields are empty or mark a missing value.</summary>
+    public long Missing { get; private set; }
+
+    public long Numbers { get; private set; }
+
+    public long Dates { get; private set; }
+
+    public long Booleans { get; private set; }
+
+    public long Texts { get; private set; }
+
+    /// <summary>The percent or currency sign of the numbers, or zero.</summary>
+    public char Unit => _unit.Sign;
+
+    /// <summary>The first field that is no number.</summary>
+    public Example? NoNumber { get; private set; }
+
+    /// <summary>The first field that is no date.</summary>
+    public Example? NoDate { get; private set; }
+
+    /// <summary>The first number that needs a decimal point.</summary>
+    public Example? OnlyPoint { get; private set; }
+
+    /// <summary>The first number that needs a decimal comma.</summary>
+    public Example? OnlyComma { get; private set; }
+
+    /// <summary>The first number like 1.234.</summary>
+    public Example? UnclearPoint { get; private set; }
+
+    /// <summary>The first number like 1,234.</summary>
+    public Example? UnclearComma { get; private set; }
+
+    /// <summary>The first date that cannot have the month first.</summary>
+    public Example? OnlyDayFirst { get; private set; }
+
+    /// <summary>The first date that cannot have the day first.</summary>
+    public Example? OnlyMonthFirst { get; private set; }
+
+    /// <summary>The first date like 01/02/2024.</summary>
+    public Example? UnclearDate { get; private set; }
+
+    /// <summary>The first number with a unit.</summary>
+    public Example? WithUnit { get; private set; }
+
+    /// <summary>The first number whose unit conflicts with an earlier one.</summary>
+    public Example? OtherUnit { get; private set; }
+
+    /// <summary>Whether a text is a number in invariant form, provided that it is a number.</summary>
+    public static bool IsPlainNumber(ReadOnlySpan<char> text) => !text.ContainsAnyExcept(PlainLetters) && text[^1] != '-';
+
+    /// <summary>Notes a field.</summary>
+    /// <param name="field">Its text in UTF-8, without quotes.</param>
+    /// <param name="line">Its line, for messages.</param>
+    public void See(ReadOnlySpan<byte> field, long line)
+    {
+        if (field.IsEmpty) Missing++;
+        else if (!SeeShortNumber(field, line)) SeeOther(field, line);
+    }
+
+    /// <summary>Adds what another survey has seen in other rows.</summary>
+    public void Merge(ColumnSurvey other)
+    {
+        Seen |= other.Seen;
+        Missing += other.Missing;
+        Numbers += other.Numbers;
+        Dates += other.Dates;
+        Booleans += other.Booleans;
+        Texts += other.Texts;
+        NoNumber = First(NoNumber, other.NoNumber);
+        NoDate = First(NoDate, other.NoDate);
+        OnlyPoint = First(OnlyPoint, other.OnlyPoint);
+        OnlyComma = First(OnlyComma, other.OnlyComma);
+        UnclearPoint = First(UnclearPoint, other.UnclearPoint);
+        UnclearComma = First(UnclearComma, other.UnclearComma);
+        OnlyDayFirst = First(OnlyDayFirst, other.OnlyDayFirst);
+        OnlyMonthFirst = First(OnlyMonthFirst, other.OnlyMonthFirst);
+        UnclearDate = First(UnclearDate, other.UnclearDate);
+        WithUnit = First(WithUnit, other.WithUnit);
+        OtherUnit = First(OtherUnit, other.OtherUnit);
+        if (!_unit.Accepts(other._unit)) OtherUnit ??= other.WithUnit ?? WithUnit;
+    }
+
+    private static Example? First(Example? one, Example? other) => one is null || other?.Line < one.Line ? other : one;
+
+    private static Example At(ReadOnlySpan<byte> field, long line) =>
+        new(line, Encoding.UTF8.GetString(field[..Math.Min(field.Length, LongestValue)]));
+
+    // Most fields are like -12.5, and need not be parsed to know what they say.
+    private bool SeeShortNumber(ReadOnlySpan<byte> field, long line)
+    {
+        var digits = field[(field[0] == '-' ? 1 : 0)..];
+        var point = -1;
+        for (var i = 0; i < digits.Length; i++)
+        {
+            if ((uint)(digits[i] - '0') <= 9) continue;
+            if (digits[i] != '.' || point >= 0) return false;
+            point = i;
+        }
+
+        var whole = point < 0 ? digits.Length : point;
+        if (whole is 0 or > SafeDigits || digits.Length > LongestValue || Unit == '%') return false;
+        if (digits[0] == '0' && whole > 1) Seen |= Traits.LeadingZero;
+        if (point >= 0)
+        {
+            Seen |= Traits.FractionByPoint;
+            if (whole <= 3 && digits.Length == whole + 4 && digits[0] != '0') UnclearPoint ??= At(field, line);
+            else OnlyPoint ??= At(field, line);
+        }
+
+        Numbers++;
+        Seen |= Traits.NoAddress;
+        NoDate ??= At(field, line);
+        _unit.Accepts(default, isZero: digits[0] == '0' && !digits.ContainsAnyInRange((byte)'1', (byte)'9'));
+        return true;
+    }
+
+    private void SeeOther(ReadOnlySpan<byte> field, long line)
+    {
+        var isNotFinite = MissingValues.IsNotFinite(field);
+        if (MissingValues.Contains(field))
+        {
+            Missing++;
+            Seen |= isNotFinite ? Traits.FractionByPoint | Traits.FractionByComma : Traits.NotPlain;
+            return;
+        }
+
+        if (isNotFinite)
+        {
+            Numbers++;
+            Seen |= Traits.FractionByPoint | Traits.FractionByComma;
+            NoDate ??= At(field, line);
+            return;
+        }
+
+        Span<char> buffer = stackalloc char[LongestValue];
+        var hasDigit = field.Length <= LongestValue && field.ContainsAnyInRange((byte)'0', (byte)'9');
+        var text = buffer[..(hasDigit ? Encoding.UTF8.GetChars(field, buffer) : 0)];
+        if (hasDigit && text.ContainsAnyExceptInRange('0', '9') && SeeDate(text, field, line))
+        {
+            NoNumber ??= At(field, line);
+            return;
+        }
+
+        NoDate ??= At(field, line);
+        if (hasDigit && SeeNumber(text, field, line)) return;
+        NoNumber ??= At(field, line);
+        if (Ascii.EqualsIgnoreCase(field, "true"u8) || Ascii.EqualsIgnoreCase(field, "false"u8)) Booleans++;
+        else Texts++;
+    }
+
+    private bool SeeNumber(ReadOnlySpan<char> text, ReadOnlySpan<byte> field, long line)
+    {
+        var byPoint = new CsvNumbers(false, ';').TryParse(text, out double point, out var unit) && double.IsFinite(point);
+        var byComma = new CsvNumbers(true, ';').TryParse(text, out double comma, out var commaUnit) && double.IsFinite(comma);
+        if (!byPoint && !byComma) return false;
+
+        unit = byPoint ? unit : commaUnit;
+        Numbers++;
+        var mark = text.IndexOf(',');
+        if (!byComma) OnlyPoint ??= At(field, line);
+        else if (!byPoint) OnlyComma ??= At(field, line);
+        else if (mark >= 0) UnclearComma ??= At(field, line);
+        else if (text.Contains('.')) UnclearPoint ??= At(field, line);
+
+        var size = Math.Abs(byPoint ? point : comma);
+        if (unit != default) WithUnit ??= At(field, line);
+        if (!_unit.Accepts(unit, size == 0)) OtherUnit ??= At(field, line);
+
+        var isScaled = unit == '%' || text.ContainsAny('e', 'E');
+        if (isScaled || text.Contains('.')) Seen |= Traits.FractionByPoint;
+        if (isScaled || mark >= 0) Seen |= Traits.FractionByComma;
+        if (!IsPlainNumber(text)) Seen |= Traits.NotPlain;
+        if (text is ['0', >= '0' and <= '9', ..]) Seen |= Traits.LeadingZero;
+        if (byPoint || text.Count('.') != 3 || !System.Net.IPAddress.TryParse(text, out _)) Seen |= Traits.NoAddress;
+        if (!byPoint && mark >= 0 && (unit != default || isScaled || text.Contains('.') || text[mark..] is [_, '0', _, ..]))
+        {
+            Seen |= Traits.ClearComma;
+        }
+
+        if (size >= 1L << 53) Seen |= Traits.BeyondDouble;
+        if (size >= long.MaxValue && !long.TryParse(text, CultureInfo.InvariantCulture, out _)) Seen |= Traits.BeyondLong;
+        return true;
+    }
+
+    private bool SeeDate(ReadOnlySpan<char> text, ReadOnlySpan<byte> field, long line)
+    {
+        var isIso = text is [_, _, _, _, '-', _, _, '-', _, _, ..] && char.IsAsciiDigit(text[2]) && char.IsAsciiDigit(text[1]);
+        var asDay = DateText.Parse(text, dayFirst: true);
+        var asMonth = isIso ? asDay : DateText.Parse(text, dayFirst: false);
+        if ((asDay ?? asMonth) is not { } date) return false;
+
+        Dates++;
+        if (!isIso || text[^1] is 'M' or 'm') Seen |= Traits.NotPlain;
+        if (date.HasTime) Seen |= Traits.Time;
+        if (date.Offset is not null) Seen |= Traits.Offset;
+        if (isIso) return true;
+
+        if (asMonth is null) OnlyDayFirst ??= At(field, line);
+        if (asDay is null) OnlyMonthFirst ??= At(field, line);
+        if (DateText.Parse(text, null) is not { } alone) UnclearDate ??= At(field, line);
+        else if (asDay != asMonth) Seen |= alone == asDay ? Traits.DayFirst : Traits.MonthFirst;
+        return true;
+    }
+}

@@ -1,0 +1,40 @@
+namespace Cluster.Formats;
+
+/// <summary>Why the meaning of a column is uncertain.</summary>
+internal enum DoubtKind
+{
+    /// <summary>All numbers are like 1,234, or like 1.234 beside semicolons.</summary>
+    DecimalSign,
+
+    /// <summary>All dates are like 01/02/2024.</summary>
+    DateOrder,
+
+    /// <summary>A comma-separated file has values like "1,2": pairs, or numbers with a decimal comma.</summary>
+    CommaInValue,
+
+    /// <summary>The numbers have different currencies, or only some are percentages.</summary>
+    MixedUnits,
+
+    /// <summary>Most values are numbers or dates of one form, and some are not.</summary>
+    StrayText,
+}
+
+/// <summary>A value and its line in the file.</summary>
+internal sealed record Example(long Line, string Value);
+
+/// <summary>A value that makes the meaning of its column uncertain.</summary>
+internal sealed record Doubt(DoubtKind Kind, long Line, string Value)
+{
+    /// <summary>Whether the column cannot be read without an option. Otherwise it is text, and the reader warns.</summary>
+    public bool IsRefusal => Kind is DoubtKind.DecimalSign or DoubtKind.DateOrder;
+
+    /// <summary>The cause and its place. Each reader adds its own remedy.</summary>
+    public string Describe(string path, string column) => $"Column '{column}' has '{Value}' in line {Line} of {path}" + Kind switch
+    {
+        DoubtKind.DecimalSign => ", and no other number tells whether the decimal sign is a comma or a point.",
+        DoubtKind.DateOrder => ", and no other date tells the order of day, month and year.",
+        DoubtKind.CommaInValue => ". In a comma-separated file that is read as text, not as a number with a decimal comma.",
+        DoubtKind.MixedUnits => ", whose unit differs from that of other numbers. The column is read as text.",
+        _ => ", which does not fit the numbers or dates in its other rows. The column is read as text.",
+    };
+}

@@ -1,0 +1,17 @@
+namespace Cluster.Formats;
+
+/// <summary>The errors of all readers for rows that do not fit their table.</summary>
+internal static class RowFaults
+{
+    /// <summary>A row has more or fewer fields than the table has columns.</summary>
+    public static string Ragged(string path, long line, int fields, int width) =>
+        $"Line {line} of {path} has {fields} {(fields == 1 ? "field" : "fields")}; the table has {width} "
+        + (width == 1 ? "column. " : "columns. ")
+        + (fields > width
+            ? "Put quotes around values that contain the separator."
+            : "Add the missing fields, or remove the line if it is a note.");
+
+    /// <summary>A quote opens a field and nothing closes it.</summary>
+    public static string OpenQuote(string path, long line) =>
+        $"Line {line} of {path} has a quote that is not closed. Close it, or put the value in quotes and double the quotes in it.";
+}
