@@ -46,8 +46,7 @@ internal sealed class Database : IDisposable
             SET allow_persistent_secrets = false;
             SET custom_extension_repository = {Quoted(Path.Combine(folder, "none"))};
             SET GLOBAL TimeZone = 'UTC';
-            {Folders(request.Folders, folder)}
-            SET lock_configuration = true;
+            -- with the allowed paths of version {FileGrants.Version}
             """);
         if (Kept.Find(kept => kept._settings == settings) is { } same)
         {
@@ -57,7 +56,7 @@ internal sealed class Database : IDisposable
         }
 
         var instance = (Interlocked.Exchange(ref _next, null) ?? Task.Run(OpenEmpty)).GetAwaiter().GetResult();
-        Run(instance, settings);
+        Run(instance, $"{settings}\n{FileGrants.Settings(folder)} SET lock_configuration = true;");
         return new Database(instance, settings);
     }
 
@@ -109,8 +108,4 @@ internal sealed class Database : IDisposable
         connection.Open();
         return connection;
     }
-
-    /// <summary>What may be read: some folders, and that of this worker, where parts of queries are. Nothing for everything.</summary>
-    private static string Folders(IReadOnlyList<string> folders, string own) =>
-        folders.Count == 0 ? "" : $"SET allowed_directories = [{string.Join(", ", folders.Append(own).Select(Quoted))}]; SET enable_external_access = false;";
 }

@@ -37,11 +37,6 @@ internal static partial class FailureText
             return $"{message.Split('\n')[0]}, and silos download no extensions. Copy the data to files that the silos can read: CSV, JSON Lines or Parquet.";
         }
 
-        if (message.StartsWith("Permission Error: Cannot access file", StringComparison.Ordinal))
-        {
-            return $"{message.Split(" - ")[0]}: queries may read these folders only: {string.Join(", ", request.Folders)} (Cluster:Sql:Folders).";
-        }
-
         return message.Contains("No files found that match", StringComparison.Ordinal) && !Directory.Exists(request.Folder)
             ? $"{message}\nRelative paths start at {request.Folder}, which the silo's machine does not have. Give absolute paths."
             : message;

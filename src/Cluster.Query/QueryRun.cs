@@ -20,11 +20,11 @@ internal static class QueryRun
             var copies = new TextCopies(folder, request.CopyBytes);
             try
             {
-                return Answer(request, folder, stored, copies);
+                return FileGrants.Run(request, () => Answer(request, folder, stored, copies));
             }
             catch (Exception e) when (copies.AreUsed && (e is DuckDBException or QueryException))
             {
-                return Answer(request, folder, stored, copies: null);
+                return FileGrants.Run(request, () => Answer(request, folder, stored, copies: null));
             }
         }
         catch (QueryException failure)

@@ -41,6 +41,7 @@ public static class SqliteSiloBuilderExtensions
         // The folder is the cluster: what the environment says of another one must not hide its data.
         services.Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = (Identity, Identity));
         services.AddOptions<ClusterRegistersOptions>().Configure(registers => registers.Folder ??= Path.Combine(path, "registers"));
+        services.Configure<ClusterFilesOptions>(files => files.Databases.Add(Path.Combine(path, "cluster.db")));
         builder.AddLocalIdentity();
         return builder;
     }

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Cluster.Formats;
 
 namespace Cluster.Silo.Files;
 

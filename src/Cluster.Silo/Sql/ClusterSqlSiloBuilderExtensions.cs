@@ -1,5 +1,6 @@
 using Cluster;
 using Cluster.Silo;
+using Cluster.Silo.Files;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Sql.Parts;
 using Cluster.Silo.Sql.Workers;
@@ -31,6 +32,7 @@ public static class ClusterSqlSiloBuilderExtensions
 
         services.AddOptions<ClusterSqlOptions>().Bind(builder.Configuration.GetSection(ClusterSqlOptions.SectionName)).ValidateAnnotationsOnStart();
         services.TryAddSingleton(TimeProvider.System);
+        FileGuard.AddTo(builder);
         services.AddSingleton<QueryWorkers>();
         services.AddHostedService<FirstWorker>();
         services.AddSingleton<SqlPartHosts>();

@@ -1,5 +1,6 @@
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Pairs;
+using Cluster.Silo.Files;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -12,6 +13,7 @@ internal sealed class HostServices(
     KeyTablePool tables,
     PartitionHosts hosts,
     DataTelemetry telemetry,
+    FileGuard files,
     IOptions<ClusterDataOptions> options,
     TimeProvider time,
     ILogger<PartitionHost> logger)
@@ -25,6 +27,8 @@ internal sealed class HostServices(
     public PartitionHosts Hosts { get; } = hosts;
 
     public DataTelemetry Telemetry { get; } = telemetry;
+
+    public FileGuard Files { get; } = files;
 
     public ClusterDataOptions Options { get; } = options.Value;
 

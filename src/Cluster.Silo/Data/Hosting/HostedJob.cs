@@ -23,7 +23,13 @@ internal sealed class HostedJob : IDisposable
         Epoch = epoch;
         Services = services;
         Splits = SplitPlanner.Plan(plan.Files, plan.SplitBytes);
-        _code = new Lazy<JobCode>(() => JobCode.Load(plan.Spec, services.Options));
+        _code = new Lazy<JobCode>(() =>
+        {
+            // The job may have been planned by another silo, or before the settings changed. No task runs without its code.
+            services.Files.CheckRead(plan.Files.Select(file => file.Path));
+            services.Files.CheckWrite(plan.Spec.Output);
+            return JobCode.Load(plan.Spec, services.Options);
+        });
         Stopping = _stopping.Token;
         Touch();
     }

@@ -1,10 +1,10 @@
 using System.Reflection;
 using Cluster.Data;
 using Cluster.Data.Pipelines;
+using Cluster.Formats;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Data.Pipelines;
-using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Data.Hosting;
 

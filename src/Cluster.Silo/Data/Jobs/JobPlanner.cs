@@ -9,7 +9,7 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Data.Jobs;
 
 /// <summary>Finds out what a job has to read, and refuses at once what could only fail later.</summary>
-internal sealed class JobPlanner(IOptions<ClusterDataOptions> options)
+internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard guard)
 {
     private const int PartitionsASilo = 2;
     private const int MostPartitions = 1024;
@@ -22,6 +22,7 @@ internal sealed class JobPlanner(IOptions<ClusterDataOptions> options)
         var spec = job.Spec;
         using var code = JobCode.Load(spec, options.Value);
         CheckOutput(spec.Output);
+        guard.CheckInputs(spec.Paths, cancellationToken);
         var pipeline = PipelineInputs.PlanOf(spec);
         var files = pipeline is null ? InputListing.List(spec.Paths, cancellationToken) : PipelineInputs.List(pipeline, options.Value.MaxLineBytes, cancellationToken);
         if (files.FirstOrDefault(file => file.Path == spec.Output) is not null)
@@ -46,6 +47,7 @@ internal sealed class JobPlanner(IOptions<ClusterDataOptions> options)
         {
             JobCode.Load(spec, options.Value).Dispose();
             CheckOutput(spec.Output);
+            guard.CheckRead(spec.Paths);
             InputListing.Check(spec.Paths, cancellationToken);
             return null;
         }
@@ -78,13 +80,14 @@ internal sealed class JobPlanner(IOptions<ClusterDataOptions> options)
         TraceParent = traceParent,
     };
 
-    private static void CheckOutput(string? output)
+    private void CheckOutput(string? output)
     {
         if (output is null)
         {
             return;
         }
 
+        guard.CheckWrite(output);
         if (Directory.Exists(output))
         {
             throw new ResultException($"The output {output} is a folder; give the name of a file in it.");

@@ -40,6 +40,7 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
 
     private async Task<ReadResult> ReadAsync(Fleet fleet, ReadTask task)
     {
+        await Task.Run(() => services.Files.CheckInputs(task.Paths, cancellationToken), cancellationToken);
         var source = await Task.Run(() => TableSource.Find(task, services.Options.BlockBytes, cancellationToken), cancellationToken);
         var profile = (TableProfile)(await ComputeAsync(fleet, new ProfileWork(source), source))!;
         var columns = source.Files[0].Names.Zip(profile.Columns).Select((column, i) => SourceColumn.From(column.First, i, column.Second, source.Settings)).ToArray();
@@ -212,6 +213,7 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
     private async Task<OpenTable> OpenAsync(Fleet fleet, TableRows rows)
     {
         var table = new OpenTable(Open(rows), [], rows.Dropped);
+        await Task.Run(() => services.Files.CheckRead(table.Source.Files.Select(file => file.File.Path)), cancellationToken);
         foreach (var selection in rows.Selections)
         {
             var part = selection.Folds > 0 ? new RowPart(0, 0, false, false, Places: await FoldAsync(fleet, table, selection))

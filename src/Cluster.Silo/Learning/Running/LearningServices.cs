@@ -10,7 +10,8 @@ namespace Cluster.Learning.Running;
 
 /// <summary>What the trainings of a silo share.</summary>
 internal sealed partial class LearningServices(
-    WorkerSet workers, LearningHosts hosts, NetworkRegistry networks, ILocalSiloDetails silo, IOptions<ClusterLearningOptions> options, TimeProvider time, ILogger<LearningGrain> logger)
+    WorkerSet workers, LearningHosts hosts, NetworkRegistry networks, ILocalSiloDetails silo, IOptions<ClusterLearningOptions> options, TimeProvider time, ILogger<LearningGrain> logger,
+    FileGuard files)
 {
     private int _driven;
 
@@ -25,6 +26,8 @@ internal sealed partial class LearningServices(
     public SiloAddress Here { get; } = silo.SiloAddress;
 
     public ClusterLearningOptions Options { get; } = options.Value;
+
+    public FileGuard Files { get; } = files;
 
     public TimeProvider Time { get; } = time;
 

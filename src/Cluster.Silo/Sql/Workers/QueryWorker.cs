@@ -11,6 +11,9 @@ namespace Cluster.Silo.Sql.Workers;
 /// </summary>
 internal sealed class QueryWorker : IDisposable
 {
+    /// <summary>How the name of a worker's <see cref="Folder"/> begins.</summary>
+    public const string FolderPrefix = "cluster-query-";
+
     /// <summary>What a worker gets of the silo's environment. The rest, such as connection strings, is nothing that a query should see.</summary>
     private static readonly string[] Environment =
         ["PATH", "HOME", "USERPROFILE", "SystemRoot", "TEMP", "TMP", "TMPDIR", "DOTNET_ROOT", "DOTNET_ROOT_X64", "DOTNET_ROOT_ARM64", "LD_LIBRARY_PATH"];
@@ -36,7 +39,7 @@ internal sealed class QueryWorker : IDisposable
                 $"This silo has no query worker: there is no {program}. Nodes bring it along; a silo of your own names it in {ClusterSqlOptions.SectionName}:{nameof(ClusterSqlOptions.Worker)}, see docs/sql.md.");
         }
 
-        var folder = Directory.CreateTempSubdirectory("cluster-query-").FullName;
+        var folder = Directory.CreateTempSubdirectory(FolderPrefix).FullName;
         var start = new ProcessStartInfo(DotnetHost(), [program, folder]) { RedirectStandardInput = true, RedirectStandardOutput = true, CreateNoWindow = true };
         foreach (var name in start.Environment.Keys.Except(Environment, StringComparer.OrdinalIgnoreCase).ToArray())
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Silo.Files;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
 using Microsoft.Extensions.Options;
@@ -9,7 +10,7 @@ namespace Cluster.Silo.Sql.Workers;
 /// The query workers of this silo. Each runs one query at a time, so that a query which exhausts or crashes its process fails alone, and one that is
 /// cancelled ends with its process. A worker that has done well is used again.
 /// </summary>
-internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProvider time) : IDisposable
+internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProvider time, FileGuard? files = null) : IDisposable
 {
     /// <summary>Orleans sends messages of up to 100 MB.</summary>
     private const int MostInOneMessage = 64 << 20;
@@ -119,6 +120,8 @@ internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProv
         FewRows = _options.FewRows,
         Threads = _options.Threads,
         Folders = [.. _options.Folders.Select(Path.GetFullPath)],
+        FileFolders = files?.Folders ?? [],
+        Protected = files?.Protected ?? [],
     };
 
     private QueryWorker? Take()

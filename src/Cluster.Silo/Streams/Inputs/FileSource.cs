@@ -1,4 +1,5 @@
 using Cluster.Data;
+using Cluster.Silo.Files;
 using Cluster.Silo.Streams.Inputs.Files;
 using Cluster.Streams;
 using Microsoft.Extensions.Logging;
@@ -9,9 +10,11 @@ namespace Cluster.Silo.Streams.Inputs;
 /// <summary>
 /// Files that grow. Each is a part of its own, which is named after its first record and read as far as its records are whole.
 /// </summary>
-internal abstract class FileSource<T>(string path, string? encoding, LineFormat<T> format, ClusterDataOptions options, ILogger logger, TimeProvider? time) : IStreamSource<T>
+internal abstract class FileSource<T>(
+    string path, string? encoding, LineFormat<T> format, ClusterDataOptions options, ILogger logger, TimeProvider? time, FileGuard? guard)
+    : IStreamSource<T>
 {
-    private readonly FoundFiles _files = new(path, encoding, format.IsTitle, time ?? TimeProvider.System, logger);
+    private readonly FoundFiles _files = new(path, encoding, format.IsTitle, time ?? TimeProvider.System, logger, guard);
 
     public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) =>
         ValueTask.FromResult<IReadOnlyList<string>>([.. _files.Find(anew: true, cancellationToken).Select(file => file.Part).OfType<string>().Distinct()]);
@@ -25,11 +28,17 @@ internal abstract class FileSource<T>(string path, string? encoding, LineFormat<
     }
 }
 
-internal sealed class TextFileSource(TextFiles files, IOptions<ClusterDataOptions> options, ILogger<TextFileSource> logger, TimeProvider? time = null)
-    : FileSource<string>(files.Path, files.Encoding, new TextLines(), options.Value, logger, time);
+internal sealed class TextFileSource(
+    TextFiles files, IOptions<ClusterDataOptions> options, ILogger<TextFileSource> logger, TimeProvider? time = null,
+    FileGuard? guard = null)
+    : FileSource<string>(files.Path, files.Encoding, new TextLines(), options.Value, logger, time, guard);
 
-internal sealed class CsvFileSource<T>(CsvFiles<T> files, IOptions<ClusterDataOptions> options, ILogger<CsvFileSource<T>> logger, TimeProvider? time = null)
-    : FileSource<T>(files.Path, files.Options?.Encoding, new CsvLines<T>(files.Options ?? new CsvOptions()), options.Value, logger, time);
+internal sealed class CsvFileSource<T>(
+    CsvFiles<T> files, IOptions<ClusterDataOptions> options, ILogger<CsvFileSource<T>> logger, TimeProvider? time = null,
+    FileGuard? guard = null)
+    : FileSource<T>(files.Path, files.Options?.Encoding, new CsvLines<T>(files.Options ?? new CsvOptions()), options.Value, logger, time, guard);
 
-internal sealed class JsonFileSource<T>(JsonFiles<T> files, IOptions<ClusterDataOptions> options, ILogger<JsonFileSource<T>> logger, TimeProvider? time = null)
-    : FileSource<T>(files.Path, files.Encoding, new JsonLines<T>(), options.Value, logger, time);
+internal sealed class JsonFileSource<T>(
+    JsonFiles<T> files, IOptions<ClusterDataOptions> options, ILogger<JsonFileSource<T>> logger, TimeProvider? time = null,
+    FileGuard? guard = null)
+    : FileSource<T>(files.Path, files.Encoding, new JsonLines<T>(), options.Value, logger, time, guard);

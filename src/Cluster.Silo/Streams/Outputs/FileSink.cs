@@ -1,12 +1,13 @@
 using Cluster.Data.Pipelines;
+using Cluster.Silo.Files;
 using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Outputs;
 
 /// <summary>Appends the items of epochs to a file, in which each stands once.</summary>
-internal abstract class FileSink<T>(string path, ItemFormat<T> format, StreamOutput output) : IStreamSink<T>
+internal abstract class FileSink<T>(string path, ItemFormat<T> format, StreamOutput output, FileGuard? guard) : IStreamSink<T>
 {
-    private readonly PublishedFile _file = new(path, output);
+    private readonly PublishedFile _file = new(path, output, guard);
 
     public ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => ValueTask.FromResult(_file.Open());
 
@@ -37,7 +38,8 @@ internal abstract class FileSink<T>(string path, ItemFormat<T> format, StreamOut
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }
 
-internal sealed class TextFileSink(TextOutput file, StreamOutput output) : FileSink<string>(file.Path, new TextItems(), output)
+internal sealed class TextFileSink(TextOutput file, StreamOutput output, FileGuard? guard = null)
+    : FileSink<string>(file.Path, new TextItems(), output, guard)
 {
     private sealed class TextItems : ItemFormat<string>
     {
@@ -49,6 +51,8 @@ internal sealed class TextFileSink(TextOutput file, StreamOutput output) : FileS
     }
 }
 
-internal sealed class CsvFileSink<T>(CsvOutput<T> file, StreamOutput output) : FileSink<T>(file.Path, ItemFormats.Of<T>(ItemFormats.Csv), output);
+internal sealed class CsvFileSink<T>(CsvOutput<T> file, StreamOutput output, FileGuard? guard = null)
+    : FileSink<T>(file.Path, ItemFormats.Of<T>(ItemFormats.Csv), output, guard);
 
-internal sealed class JsonFileSink<T>(JsonOutput<T> file, StreamOutput output) : FileSink<T>(file.Path, ItemFormats.Of<T>(ItemFormats.Json), output);
+internal sealed class JsonFileSink<T>(JsonOutput<T> file, StreamOutput output, FileGuard? guard = null)
+    : FileSink<T>(file.Path, ItemFormats.Of<T>(ItemFormats.Json), output, guard);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Cluster.Silo.Data.Results;
+using Cluster.Silo.Files;
 using Cluster.Storage;
 using Cluster.Streams;
 
@@ -10,7 +11,7 @@ namespace Cluster.Silo.Streams.Outputs;
 /// behind that length is the beginning of what is published again, so it stays, and nobody who reads the file sees a line twice. Two publishers of the same epoch write the same bytes to the
 /// same place.
 /// </summary>
-internal sealed class PublishedFile(string path, StreamOutput output)
+internal sealed class PublishedFile(string path, StreamOutput output, FileGuard? guard)
 {
     private const string Suffix = ".published";
     private readonly string _folder = Path.GetDirectoryName(path) ?? "";
@@ -31,6 +32,7 @@ internal sealed class PublishedFile(string path, StreamOutput output)
             throw new ResultException($"The output '{path}' is not an absolute path. Silos have working directories of their own, so give the whole path.");
         }
 
+        guard?.CheckWrite(path);
         if (!Directory.Exists(_folder))
         {
             throw new ResultException($"The folder of the output {path} does not exist on this silo. Create it, or mount it under the same path on all silos.");
@@ -63,6 +65,7 @@ internal sealed class PublishedFile(string path, StreamOutput output)
     /// <exception cref="ResultException">The file lacks what was published.</exception>
     public long FindEnd()
     {
+        guard?.CheckWrite(path);
         var file = new FileInfo(path);
         if (!file.Exists && _mark!.Length > 0)
         {

@@ -79,6 +79,12 @@ internal sealed record WorkerRequest
     /// <summary>The folders that may be read; none means all.</summary>
     public required IReadOnlyList<string> Folders { get; init; }
 
+    /// <summary>The folders that any work of the silo may read; none means all. A file has to be in these, too.</summary>
+    public IReadOnlyList<string> FileFolders { get; init; } = [];
+
+    /// <summary>The silo's own files and folders, which are never read.</summary>
+    public IReadOnlyList<string> Protected { get; init; } = [];
+
     public byte[] ToBytes()
     {
         var stream = new MemoryStream();
@@ -108,6 +114,8 @@ internal sealed record WorkerRequest
         writer.Write(CopyBytes);
         writer.Write(Threads);
         Write(writer, Folders);
+        Write(writer, FileFolders);
+        Write(writer, Protected);
         return stream.ToArray();
     }
 
@@ -139,6 +147,8 @@ internal sealed record WorkerRequest
             CopyBytes = reader.ReadInt64(),
             Threads = reader.ReadInt32(),
             Folders = ReadTexts(reader),
+            FileFolders = ReadTexts(reader),
+            Protected = ReadTexts(reader),
         };
     }
 

@@ -18,7 +18,8 @@ internal sealed record FoundFile(string Path, FileKey Key, long Length, DateTime
 /// Finds the files of a source, and tells by its first record which part of the source a file is. The first record stays when a log is renamed, copied or compressed, and the one that is
 /// begun under its name has another. Files that begin alike are one part, in which <see cref="FilesReader{T}"/> tells them apart.
 /// </summary>
-internal sealed class FoundFiles(string path, string? encoding, Func<ReadOnlySpan<byte>, int, bool> isTitle, TimeProvider time, ILogger logger)
+internal sealed class FoundFiles(
+    string path, string? encoding, Func<ReadOnlySpan<byte>, int, bool> isTitle, TimeProvider time, ILogger logger, FileGuard? guard)
 {
     private const int HeadBytes = 16 * 1024;
     private const int MostOfRecord = 4 * 1024;
@@ -75,7 +76,10 @@ internal sealed class FoundFiles(string path, string? encoding, Func<ReadOnlySpa
     {
         var before = _found.ToDictionary(file => file.Path);
         var found = new List<FoundFile>();
-        foreach (var listed in List(cancellationToken))
+        guard?.CheckRead(path);
+        var files = List(cancellationToken);
+        guard?.CheckRead(files.Select(file => file.Path));
+        foreach (var listed in files)
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (FileKey.Of(listed.Path) is not { } key)
@@ -156,6 +160,8 @@ internal sealed class FoundFiles(string path, string? encoding, Func<ReadOnlySpa
         var rests = TextFile.Rests(File.GetLastWriteTimeUtc(file), time);
         try
         {
+            // The reader also asks about files beside those that the source names.
+            guard?.CheckRead(file);
             using var text = TextFile.Open(file, Encoding);
             var buffer = new byte[HeadBytes];
             var head = buffer.AsSpan(0, text.Read(buffer, 0));

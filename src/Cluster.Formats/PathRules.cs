@@ -1,0 +1,60 @@
+using System.IO.Enumeration;
+
+namespace Cluster.Formats;
+
+/// <summary>Decides which paths users' work may read or write. Its methods take what <see cref="RealPath"/> returns.</summary>
+internal sealed class PathRules
+{
+    /// <summary>Where the file system usually ignores case, another spelling must not open the silo's data.</summary>
+    private static readonly bool IgnoresCase = OperatingSystem.IsWindows() || OperatingSystem.IsMacOS();
+
+    private static readonly StringComparison Comparison = IgnoresCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
+
+    private readonly (string Folder, string Name)[] _protected;
+    private readonly (string Setting, string[] Folders)[] _limits;
+
+    /// <param name="protectedPaths">Real paths that are closed, with all below them. The last name of each may have wildcards.</param>
+    /// <param name="limits">Settings that list folders. A path has to be in a folder of each setting that lists any.</param>
+    public PathRules(IEnumerable<string> protectedPaths, params (string Setting, IEnumerable<string> Folders)[] limits)
+    {
+        _protected = [.. protectedPaths.Select(path => (Path.GetDirectoryName(path) ?? path, Escaped(Path.GetFileName(path))))];
+        _limits = [.. limits.Select(limit => (limit.Setting, limit.Folders.Select(Path.GetFullPath).Select(RealPath.Of).ToArray()))];
+    }
+
+    /// <summary>Why a path may not be used, with the remedy; null when it may.</summary>
+    public string? Refusal(string path)
+    {
+        if (Array.Exists(_protected, entry => IsIn(path, entry.Folder) && Matches(entry.Name, path.AsSpan(entry.Folder.Length))))
+        {
+            return "it belongs to the silo's own data, its certificates or /proc, which no setting opens. Keep your files apart from these.";
+        }
+
+        foreach (var (setting, folders) in _limits)
+        {
+            if (folders.Length > 0 && !Array.Exists(folders, folder => IsIn(path, folder)))
+            {
+                return $"it is outside the folders of {setting} ({string.Join(", ", folders)}), or a link leads out of them. "
+                    + "Use one of these folders, or add yours to that setting of the silos.";
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Whether a path and everything that is or will be below it may be used.</summary>
+    public bool AllowsAllOf(string path) => Refusal(path) is null && !Array.Exists(_protected, entry => IsIn(entry.Folder, path));
+
+    private static bool IsIn(string path, string folder) =>
+        path.StartsWith(folder, Comparison)
+        && (path.Length == folder.Length || path[folder.Length] == Path.DirectorySeparatorChar || Path.EndsInDirectorySeparator(folder));
+
+    /// <summary>Whether the first name of a relative path matches.</summary>
+    private static bool Matches(string pattern, ReadOnlySpan<char> below)
+    {
+        below = below.TrimStart(Path.DirectorySeparatorChar);
+        var end = below.IndexOf(Path.DirectorySeparatorChar);
+        return FileSystemName.MatchesSimpleExpression(pattern, end < 0 ? below : below[..end], IgnoresCase);
+    }
+
+    private static string Escaped(string name) => name.Replace("\\", "\\\\", StringComparison.Ordinal);
+}

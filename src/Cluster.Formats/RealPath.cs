@@ -1,0 +1,48 @@
+namespace Cluster.Formats;
+
+/// <summary>Resolves the symbolic links of a path as the operating system does, those of its folders and of the links' targets included.</summary>
+internal static class RealPath
+{
+    /// <summary>More than any system follows, so a path that is left unresolved cannot be opened.</summary>
+    private const int MostLinks = 64;
+
+    private static readonly char[] Separators = [Path.DirectorySeparatorChar, Path.AltDirectorySeparatorChar];
+
+    /// <summary>An absolute path without links and without <c>..</c>. It need not exist.</summary>
+    public static string Of(string path)
+    {
+        var left = new Stack<string>();
+        var real = Enter(path, "", left);
+        for (var links = 0; left.TryPop(out var name);)
+        {
+            var next = name == ".." ? Path.GetDirectoryName(real) ?? real : Path.Join(real, name);
+            if (new FileInfo(next).LinkTarget is not { } target)
+            {
+                real = next;
+            }
+            else if (++links > MostLinks || next.StartsWith("/proc/", StringComparison.Ordinal))
+            {
+                // A link in /proc does not lead where its text says: it may be a deleted file, or the root of another container.
+                return next;
+            }
+            else
+            {
+                real = Enter(target, real, left);
+            }
+        }
+
+        return real;
+    }
+
+    /// <summary>Pushes the names of a path, and returns the folder at which they start.</summary>
+    private static string Enter(string path, string folder, Stack<string> left)
+    {
+        var root = Path.GetPathRoot(path) ?? "";
+        foreach (var name in path[root.Length..].Split(Separators, StringSplitOptions.RemoveEmptyEntries).Where(name => name != ".").Reverse())
+        {
+            left.Push(name);
+        }
+
+        return root.Length > 0 ? root : folder;
+    }
+}

@@ -1,0 +1,100 @@
+using Cluster.Formats;
+using Cluster.Silo.Data.Results;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace Cluster.Silo.Files;
+
+/// <summary>
+/// Enforces <see cref="ClusterFilesOptions"/>. Every kind of work calls it before it opens a path that a user named.
+/// Paths that are not absolute pass, since no work accepts them.
+/// </summary>
+internal sealed class FileGuard(ClusterFilesOptions options, IReadOnlyList<string> protectedPaths)
+{
+    private const string ReadSetting = $"{ClusterFilesOptions.SectionName}:{nameof(ClusterFilesOptions.Folders)}";
+    private const string WriteSetting = $"{ClusterFilesOptions.SectionName}:{nameof(ClusterFilesOptions.WritableFolders)}";
+
+    /// <summary>The folders that may be read; none means all.</summary>
+    public IReadOnlyList<string> Folders { get; } = [.. options.Folders.Select(Path.GetFullPath)];
+
+    /// <summary>See <see cref="ProtectedPaths"/>.</summary>
+    public IReadOnlyList<string> Protected { get; } = protectedPaths;
+
+    /// <summary>Gives a silo its guard, unless it has one.</summary>
+    public static void AddTo(ISiloBuilder builder)
+    {
+        if (builder.Services.Any(service => service.ServiceType == typeof(FileGuard)))
+        {
+            return;
+        }
+
+        var section = builder.Configuration.GetSection(ClusterFilesOptions.SectionName);
+        builder.Services.AddOptions<ClusterFilesOptions>()
+            .Configure(files =>
+            {
+                Bind(section.GetSection(nameof(files.Folders)), files.Folders);
+                Bind(section.GetSection(nameof(files.WritableFolders)), files.WritableFolders);
+            })
+            .Validate(
+                files => !files.Folders.Concat(files.WritableFolders).Any(string.IsNullOrWhiteSpace),
+                $"{ReadSetting} or {WriteSetting} has an empty entry. Name a folder there, or remove the entry.")
+            .ValidateOnStart();
+        builder.Services.AddSingleton(services => new FileGuard(
+            services.GetRequiredService<IOptions<ClusterFilesOptions>>().Value, ProtectedPaths.Of(services, builder.Configuration)));
+    }
+
+    /// <summary>Checks files, folders and globs, and then each file that they match.</summary>
+    /// <exception cref="InputException">One may not be read, or matches nothing.</exception>
+    public void CheckInputs(IReadOnlyCollection<string> paths, CancellationToken cancellationToken)
+    {
+        CheckRead(paths);
+        CheckRead(InputListing.List(paths, cancellationToken).Select(file => file.Path));
+    }
+
+    /// <summary>Checks paths as they are, without listing what they match.</summary>
+    /// <exception cref="InputException">One may not be read.</exception>
+    public void CheckRead(params IEnumerable<string> paths)
+    {
+        var rules = new PathRules(Protected, (ReadSetting, Folders));
+        foreach (var path in paths.Where(Path.IsPathFullyQualified))
+        {
+            if (rules.Refusal(RealPath.Of(Path.GetFullPath(path))) is { } reason)
+            {
+                throw new InputException($"The input {path} may not be read: {reason}", new UnauthorizedAccessException(reason));
+            }
+        }
+    }
+
+    /// <exception cref="ResultException">The output may not be written.</exception>
+    public void CheckWrite(string? path)
+    {
+        if (path is null || !Path.IsPathFullyQualified(path))
+        {
+            return;
+        }
+
+        // Where the output is a link, a job replaces the link and a stream appends to its target.
+        var full = Path.GetFullPath(path);
+        var link = Path.Join(RealPath.Of(Path.GetDirectoryName(full) ?? full), Path.GetFileName(full));
+        var rules = new PathRules(Protected, options.WritableFolders.Count > 0 ? (WriteSetting, options.WritableFolders) : (ReadSetting, options.Folders));
+        if ((rules.Refusal(link) ?? rules.Refusal(RealPath.Of(full))) is { } reason)
+        {
+            throw new ResultException($"The output {path} may not be written: {reason}");
+        }
+    }
+
+    /// <summary>The configuration binder would ignore a single folder that is given without an index, and leave everything open.</summary>
+    private static void Bind(IConfigurationSection setting, IList<string> folders)
+    {
+        if (setting.Value is { Length: > 0 } only)
+        {
+            folders.Add(only);
+        }
+
+        foreach (var entry in setting.GetChildren())
+        {
+            folders.Add(entry.Value ?? "");
+        }
+    }
+}

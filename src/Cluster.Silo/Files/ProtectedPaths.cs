@@ -1,0 +1,87 @@
+using Cluster.Formats;
+using Cluster.Security;
+using Cluster.Silo.Data.Blocks;
+using Cluster.Silo.Registers.Hosting;
+using Cluster.Silo.Sql.Workers;
+using Cluster.Storage;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace Cluster.Silo.Files;
+
+/// <summary>
+/// The paths that are never users' data, in the form that <see cref="PathRules"/> takes. A data folder is closed entry by entry,
+/// since users keep files of their own in folders such as <c>data</c>, too. docs/security.md lists the same paths.
+/// </summary>
+internal static class ProtectedPaths
+{
+    private static readonly string[] OfSilo = ["registers", "events", "storage-format*", "dashboard"];
+
+    private static readonly string[] OfAppHost =
+    [
+        "lock", "run", "logs", "jobs", "work", "redis", "postgres", "postgres.*", "containers.password*", "cluster.db*",
+        "stores.json*", "apphost.json*", "client.json*", "silo.json*",
+    ];
+
+    /// <summary>Other programs' keys and the issuer's often lie beside the silo's. Kubernetes keeps a secret's files in folders named <c>..*</c>.</summary>
+    private static readonly string[] BesideCertificates = ["*.pem", "*.key", "*.crt", "*.pfx", "*.p12", "..?*"];
+
+    public static IReadOnlyList<string> Of(IServiceProvider services, IConfiguration configuration)
+    {
+        var databases = services.GetRequiredService<IOptions<ClusterFilesOptions>>().Value.Databases.Concat(Databases(configuration));
+        IEnumerable<string> paths =
+        [
+            "/proc",
+            "/dev/std*",
+            Path.Combine(Path.GetTempPath(), $"{QueryWorker.FolderPrefix}*"),
+            WorkFolder.RootOf(services.GetRequiredService<IOptions<ClusterDataOptions>>().Value),
+            .. DataFolder(services.GetRequiredService<IOptions<ClusterRegistersOptions>>().Value, configuration),
+            .. databases.SelectMany(file => new[] { file, $"{RealPath.Of(Path.GetFullPath(file))}-*" }),
+            .. Certificates(configuration.GetSection(TlsSettings.SectionName)),
+            .. SettingsFiles(configuration),
+        ];
+        return [.. paths.Select(path => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path))).SelectMany(Resolve).Distinct()];
+    }
+
+    /// <summary>A path that is a link is closed, and so is its target.</summary>
+    private static string[] Resolve(string path) =>
+        [Path.Join(RealPath.Of(Path.GetDirectoryName(path) ?? path), Path.GetFileName(path)), RealPath.Of(path)];
+
+    private static IEnumerable<string> DataFolder(ClusterRegistersOptions registers, IConfiguration configuration)
+    {
+        var folder = Path.TrimEndingDirectorySeparator(RegisterFolder.Root(new ClusterRegistersOptions(), configuration));
+        string[] names = Path.GetFileName(folder) == ".cluster" ? [""]
+            : File.Exists(Path.Combine(folder, "lock")) ? [.. OfSilo, .. OfAppHost]
+            : OfSilo;
+        var paths = names.Select(name => Path.Combine(folder, name));
+        return registers.Folder is { } own ? paths.Append(own) : paths;
+    }
+
+    private static IEnumerable<string> Databases(IConfiguration configuration) =>
+        from setting in configuration.GetSection("Orleans").AsEnumerable()
+        where setting.Key.EndsWith(":ProviderType", StringComparison.OrdinalIgnoreCase)
+            && string.Equals(setting.Value, "Sqlite", StringComparison.OrdinalIgnoreCase)
+        let provider = configuration.GetSection(ConfigurationPath.GetParentPath(setting.Key)!)
+        let file = new SqliteConnectionStringBuilder(configuration.RequireConnectionString(provider)).DataSource
+        where file.Length > 0
+        select file;
+
+    private static IEnumerable<string> Certificates(IConfigurationSection tls) =>
+        from key in new[] { nameof(TlsSettings.CertificateFile), nameof(TlsSettings.KeyFile), nameof(TlsSettings.TrustedIssuers) }
+        where !string.IsNullOrEmpty(tls[key])
+        let file = Path.GetFullPath(tls[key]!)
+        from name in BesideCertificates.Append(Path.GetFileName(file))
+        select Path.Join(Path.GetDirectoryName(file), name);
+
+    /// <summary>Files such as appsettings.json have connection strings, and the settings of this guard.</summary>
+    private static IEnumerable<string> SettingsFiles(IConfiguration configuration) =>
+        ((configuration as IConfigurationRoot)?.Providers ?? []).SelectMany(provider => provider switch
+        {
+            ChainedConfigurationProvider chained => SettingsFiles(chained.Configuration),
+            FileConfigurationProvider { Source: { Path: { } path, FileProvider: { } files } }
+                when files.GetFileInfo(path).PhysicalPath is { } file => [file],
+            _ => [],
+        });
+}

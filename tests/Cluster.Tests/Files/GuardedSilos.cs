@@ -1,0 +1,84 @@
+using Cluster.Tests.Hosting;
+using Cluster.Tests.Sql;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Cluster.Tests.Files;
+
+/// <summary>
+/// Two clusters of one silo, each with its data below the folder that users read. <see cref="Limited"/> has folders set,
+/// and <see cref="Unlimited"/> has none.
+/// </summary>
+public sealed class GuardedSilos : IAsyncLifetime
+{
+    /// <summary>What every file holds that must not be read.</summary>
+    public const string Secret = "hunter2";
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly List<IHost> _hosts = [];
+
+    public ClusterClient Limited => _hosts[0].Services.GetRequiredService<ClusterClient>();
+
+    public ClusterClient Unlimited => _hosts[1].Services.GetRequiredService<ClusterClient>();
+
+    public string In(string name) => _folder.File(name);
+
+    public async ValueTask InitializeAsync()
+    {
+        string[] open = ["open/a.csv", "open/b.csv", "open/sub/c.csv", "open/data/own.csv", "free/a.csv", "free/b.csv", "free/tls/own.csv"];
+        string[] closed =
+        [
+            "outside/x.csv", "opener/x.csv", "open/data/registers/x.csv", "free/.cluster/x.csv", "free/.cluster/stores.json",
+            "free/work/x.csv", "free/tls/silo.pem", "free/tls/issuer.key",
+        ];
+        Array.ForEach(open, name => Write(name, "n\n1\n"));
+        Array.ForEach(closed, name => Write(name, $"{Secret}\n{Secret}\n"));
+        Write("free/appsettings.json", $$"""{ "Password": "{{Secret}}" }""");
+        Directory.CreateDirectory(In("open/out"));
+        Directory.CreateDirectory(In("open/links"));
+        File.CreateSymbolicLink(In("open/links/file.csv"), In("outside/x.csv"));
+        File.CreateSymbolicLink(In("open/out/link.txt"), In("outside/x.csv"));
+        Directory.CreateSymbolicLink(In("open/out/away"), In("outside"));
+        Directory.CreateSymbolicLink(In("open/away"), "../outside");
+        File.CreateSymbolicLink(In("open/twice.txt"), "away/x.csv");
+        File.CreateSymbolicLink(In("outside/in.csv"), In("open/a.csv"));
+        Directory.CreateSymbolicLink(In("free/own"), ".cluster");
+
+        _hosts.Add(Build("open/data", new()
+        {
+            ["Cluster:Files:Folders"] = In("open"),
+            ["Cluster:Files:WritableFolders:0"] = In("open/out"),
+            ["Cluster:Files:WritableFolders:1"] = In("open/data"),
+        }));
+        _hosts.Add(Build("free/.cluster", new()
+        {
+            ["CLUSTER_DATA"] = In("free/.cluster"),
+            ["Cluster:Data:WorkFolder"] = In("free/work"),
+            ["Cluster:Tls:Mode"] = "Off",
+            ["Cluster:Tls:CertificateFile"] = In("free/tls/silo.pem"),
+        }));
+        await Task.WhenAll(_hosts.Select(host => host.StartAsync()));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_hosts.Select(host => host.StopAsync()));
+        _hosts.ForEach(host => host.Dispose());
+        _folder.Dispose();
+    }
+
+    private void Write(string name, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(In(name))!);
+        File.WriteAllText(In(name), text);
+    }
+
+    private IHost Build(string data, Dictionary<string, string?> settings)
+    {
+        var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings { ApplicationName = "Shop", DisableDefaults = true });
+        builder.Configuration.AddJsonFile(In("free/appsettings.json")).AddInMemoryCollection(settings);
+        builder.UseOrleans(silo => silo.AddCluster().UseSqlite(In(data)).AddClusterSql(sql => sql.Worker = QueryFiles.Worker));
+        return builder.Build();
+    }
+}
