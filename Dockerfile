@@ -21,8 +21,8 @@ RUN --mount=type=cache,id=nuget,target=/root/.nuget/packages \
 
 FROM ${RUNTIME_IMAGE} AS runtime
 WORKDIR /app
-# The program's user may write to /data and nowhere else. A volume takes the owner of the folder that it is mounted on.
-RUN install -d -o $APP_UID -g $APP_UID -m 0750 /data /tls /tls/silo /tls/dashboard
+# The program's user may write to /data and /files only. A volume takes the owner of the folder that it is mounted on.
+RUN install -d -o $APP_UID -g $APP_UID -m 0750 /data /tls /tls/silo /tls/dashboard /files /files/out
 ENV CLUSTER_DATA=/data
 VOLUME /data
 USER $APP_UID

@@ -19,6 +19,9 @@ x-silo-environment: &silo-environment
   ConnectionStrings__grains: Host=postgres;Username=cluster;Password=${POSTGRES_PASSWORD:?write it to .env};Database=cluster
   Cluster__Tls__CertificateFile: /tls/silo/silo.pem
   Cluster__Tls__TrustedIssuers: /tls/silo/issuer.pem
+  # Jobs, queries, streams and trainings use the volume "files" and nothing else.
+  Cluster__Files__Folders__0: /files
+  Cluster__Files__WritableFolders__0: /files/out
 
 x-silo: &silo
   image: cluster-silo
@@ -35,9 +38,9 @@ x-silo: &silo
 
 services:
   # A service for each silo. Its host name is its name, and belongs to its volume: registers are stored under it.
-  silo-1: { <<: *silo, hostname: silo-1, volumes: ["silo-1:/data", "silo-tls:/tls/silo:ro", /tmp] }
-  silo-2: { <<: *silo, hostname: silo-2, volumes: ["silo-2:/data", "silo-tls:/tls/silo:ro", /tmp] }
-  silo-3: { <<: *silo, hostname: silo-3, volumes: ["silo-3:/data", "silo-tls:/tls/silo:ro", /tmp] }
+  silo-1: { <<: *silo, hostname: silo-1, volumes: ["silo-1:/data", "files:/files", "silo-tls:/tls/silo:ro", /tmp] }
+  silo-2: { <<: *silo, hostname: silo-2, volumes: ["silo-2:/data", "files:/files", "silo-tls:/tls/silo:ro", /tmp] }
+  silo-3: { <<: *silo, hostname: silo-3, volumes: ["silo-3:/data", "files:/files", "silo-tls:/tls/silo:ro", /tmp] }
 
   dashboard:
     image: cluster-dashboard
@@ -86,4 +89,4 @@ services:
     restart: unless-stopped
     volumes: ["postgres:/var/lib/postgresql/data"]
 
-volumes: { silo-1: , silo-2: , silo-3: , dashboard: , issuer: , silo-tls: , dashboard-tls: , redis: , postgres: }
+volumes: { silo-1: , silo-2: , silo-3: , files: , dashboard: , issuer: , silo-tls: , dashboard-tls: , redis: , postgres: }

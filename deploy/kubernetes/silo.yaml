@@ -41,6 +41,9 @@ spec:
             - { name: Orleans__Reminders__ServiceKey, value: redis }
             - { name: Orleans__GrainStorage__Default__ProviderType, value: PostgresDatabase }
             - { name: Orleans__GrainStorage__Default__ServiceKey, value: grains }
+            # Jobs, queries, streams and trainings use no other folders. Mount a volume that all silos share at /files.
+            - { name: Cluster__Files__Folders__0, value: /files }
+            - { name: Cluster__Files__WritableFolders__0, value: /files/out }
             - { name: ConnectionStrings__redis, valueFrom: { secretKeyRef: { name: cluster-stores, key: redis } } }
             - { name: ConnectionStrings__grains, valueFrom: { secretKeyRef: { name: cluster-stores, key: grains } } }
           ports:
