@@ -60,12 +60,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
     private async Task InvokeRegistersAsync(IIncomingGrainCallContext context, GuardedCall call, RegisterOp[] ops)
     {
         // To settle or to forget a promise takes nothing: whoever made it was allowed to.
-        var refusals = new string?[ops.Length];
-        if (Array.Exists(ops, IsChange) && Identify() is { } program)
-        {
-            refusals = Array.ConvertAll(ops, op => IsChange(op) ? rules.Refuse(program, call, op.Name) : null);
-        }
-
+        var refusals = Array.Exists(ops, IsChange) ? Refuse(call, ops) : [];
         if (Array.TrueForAll(refusals, refusal => refusal is null))
         {
             await context.Invoke().ConfigureAwait(true);
@@ -76,8 +71,25 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         await context.Invoke().ConfigureAwait(true);
         var reply = (RegisterBatchReply)context.Result!;
         var others = new Queue<RegisterReply>(reply.Replies);
-        context.Result = reply with { Replies = Array.ConvertAll(refusals, refusal => refusal is null ? others.Dequeue() : RegisterReply.NoQuorum with { Reason = refusal }) };
+        context.Result = reply with { Replies = Array.ConvertAll(refusals, refusal => refusal is null ? others.Dequeue() : Denied(refusal)) };
     }
+
+    /// <summary>For each operation why it is not allowed, or null.</summary>
+    private string?[] Refuse(GuardedCall call, RegisterOp[] ops)
+    {
+        try
+        {
+            var program = Identify();
+            return Array.ConvertAll(ops, op => program is not null && IsChange(op) ? rules.Refuse(program, call, op.Name) : null);
+        }
+        catch (AccessDeniedException invalidTicket)
+        {
+            // The client would take an exception for a lost silo, and try again until its time is over.
+            return Array.ConvertAll(ops, op => IsChange(op) ? invalidTicket.Message : null);
+        }
+    }
+
+    private static RegisterReply Denied(string reason) => RegisterReply.NoQuorum with { Reason = reason, IsDenied = true };
 
     private static bool IsChange(RegisterOp op) =>
         op.Kind is RegisterOpKind.Write or RegisterOpKind.CompareAndSet or RegisterOpKind.Promise && !ReservedNames.Has(op.Name);

@@ -66,9 +66,24 @@ public sealed class TicketTests : IAsyncDisposable
         var ada = await _cluster.StartClientAsync(settings: _certificates.Issue("ada"));
 
         await billing.Registers.Get<int>("billing/total").WriteAsync(1, cancellationToken: Cancelled);
-        var write = await Assert.ThrowsAnyAsync<ClusterException>(() => billing.Registers.Get<int>("orders/total").WriteAsync(1, cancellationToken: Cancelled).AsTask());
+        var write = await Assert.ThrowsAsync<AccessDeniedException>(
+            () => billing.Registers.Get<int>("orders/total").WriteAsync(1, cancellationToken: Cancelled).AsTask());
         Assert.Contains("This takes the role developer or the rule registers:orders/total", write.Message, StringComparison.Ordinal);
         Assert.False((await ada.Registers.Get<int>("orders/total").ReadAsync(cancellationToken: Cancelled)).Exists);
+
+        var (own, other, attempts) = (billing.Registers.Get<int>("billing/total"), billing.Registers.Get<int>("orders/total"), 0);
+        var transaction = await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Transactions.RunAsync(
+            async tx =>
+            {
+                attempts++;
+                tx.Write(own, (await tx.ReadAsync(own)).Value + 1);
+                tx.Write(other, 1);
+            },
+            cancellationToken: Cancelled));
+        Assert.Equal((write.Message, 1), (transaction.Message, attempts));
+        Assert.Equal(1, (await own.ReadAsync(cancellationToken: Cancelled)).Value);
+        await billing.Transactions.RunAsync(async tx => tx.Write(own, (await tx.ReadAsync(other)).Value), cancellationToken: Cancelled);
+        await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Sagas.StartFromJsonAsync("order", "1", "{}", Cancelled));
 
         await using var held = await billing.Locks.AcquireAsync("billing/1", Cancelled);
         var refused = await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Locks.BreakAsync("billing/1", "mine", cancellationToken: Cancelled));

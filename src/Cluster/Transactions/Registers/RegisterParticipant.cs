@@ -184,6 +184,10 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
         {
             foreach (var (request, reply) in requests.Zip(replies))
                 _work.Receive(request, AnswerOf(reply), reply.Version);
+
+            // Unlike a conflict, this would end every further attempt in the same way.
+            if (replies.FirstOrDefault(reply => reply.IsDenied) is { } denied)
+                Refusal = new AccessDeniedException(denied.Reason!);
         }
 
         return true;
