@@ -1,12 +1,13 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using System.Text.RegularExpressions;
 using System.Threading.Channels;
 using Cluster.LocalHosting.Control;
 
 namespace Cluster.LocalHosting.Logs;
 
 /// <summary>The logs of all resources: a file for each, the last lines of each in memory, and those that come for whoever follows.</summary>
-internal sealed class LogStore : IDisposable
+internal sealed partial class LogStore : IDisposable
 {
     /// <summary>The name under which an AppHost writes what it does itself.</summary>
     public const string AppHost = "apphost";
@@ -39,6 +40,8 @@ internal sealed class LogStore : IDisposable
 
     public void Append(string resource, bool isError, string text)
     {
+        // Viewers of the dashboard read these logs, and Aspire logs the link that signs in to its own.
+        text = SignInToken().Replace(text, "/login?t=(hidden)");
         lock (_lock)
         {
             if (_isDisposed)
@@ -155,6 +158,9 @@ internal sealed class LogStore : IDisposable
 
         Appended?.Invoke(line);
     }
+
+    [GeneratedRegex(@"/login\?t=[\w%-]+")]
+    private static partial Regex SignInToken();
 
     private StreamWriter Begin(string resource)
     {

@@ -28,6 +28,14 @@ public sealed class LogStoreTests : IDisposable
     }
 
     [Fact]
+    public void Append_AspiresSignInLink_KeepsNoToken()
+    {
+        _logs.Append(LogStore.AppHost, false, "Login to the dashboard at http://localhost:18888/login?t=0f3a9c then");
+
+        Assert.Equal("Login to the dashboard at http://localhost:18888/login?t=(hidden) then", Assert.Single(_logs.Tail(_ => true, 10)).Text);
+    }
+
+    [Fact]
     public void Tail_OfAGroup_MixesItsResourcesByTime()
     {
         foreach (var name in (string[])["silo-2", "silo-1", "redis", "silo-2"])
