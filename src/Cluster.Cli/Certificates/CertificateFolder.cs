@@ -74,6 +74,7 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
             request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true));
             request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
             using var issuer = request.CreateSelfSigned(now - Leeway, now.AddYears(IssuerYears));
+            ClaimIssuer();
             Write(IssuerKeyFile, key.ExportPkcs8PrivateKeyPem() + "\n", isSecret: true);
             Write(IssuerFile, issuer.ExportCertificatePem() + "\n", isSecret: false);
         }
@@ -85,6 +86,19 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
             throw new CommandFailedException(ExitCode.Failed, $"{IssuerFile} with the key {IssuerKeyFile} cannot be used: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Two commands that both found no issuer would each sign with their own, and only one issuer would remain.</summary>
+    private void ClaimIssuer()
+    {
+        try
+        {
+            File.Open(IssuerKeyFile, FileMode.CreateNew).Dispose();
+        }
+        catch (IOException e) when (File.Exists(IssuerKeyFile))
+        {
+            throw new CommandFailedException(ExitCode.Failed, $"Another command is making the issuer in {path}. Run this one again after it.", e);
         }
     }
 

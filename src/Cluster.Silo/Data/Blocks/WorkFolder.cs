@@ -71,7 +71,9 @@ internal sealed class WorkFolder(IOptions<ClusterDataOptions> options) : IDispos
     private static void DeleteIfLeft(string folder)
     {
         var lockFile = Path.Combine(folder, LockName);
-        if (!File.Exists(lockFile))
+
+        // In a folder that is being made, the file exists a moment before its owner has locked it.
+        if (!File.Exists(lockFile) || folder.EndsWith(".new", StringComparison.Ordinal))
         {
             return;
         }

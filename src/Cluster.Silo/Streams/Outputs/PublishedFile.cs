@@ -39,10 +39,9 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         }
 
         var marks = Marks();
-        if (marks.Find(mark => mark.Output != output.ToString()) is { } other)
+        if (marks.Find(IsOthers) is { } other)
         {
-            throw new ResultException(
-                $"The output {path} belongs to the stream output {other.Output}. Name another file. If that stream is gone for good, delete {Path.Combine(_folder, NameOf(other))} and move the file away.");
+            throw Taken(other);
         }
 
         if (marks.Count == 0)
@@ -52,7 +51,15 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
                 throw new ResultException($"The output {path} exists, and is none of this stream's. Move it away, or name another file.");
             }
 
+            // Two streams that start at once both find no mark. Each looks again after it has made its own, so at most one stays.
             Write(new Mark(output.ToString(), 0, 0));
+            if (Marks().Find(IsOthers) is { } rival)
+            {
+                File.Delete(Path.Combine(_folder, NameOf(_mark!)));
+                _mark = null;
+                throw Taken(rival);
+            }
+
             return 0;
         }
 
@@ -124,6 +131,12 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
 
         _mark = mark;
     }
+
+    private bool IsOthers(Mark mark) => mark.Output != output.ToString();
+
+    private ResultException Taken(Mark other) => new(
+        $"The output {path} belongs to the stream output {other.Output}. Name another file. "
+        + $"If that stream is gone for good, delete {Path.Combine(_folder, NameOf(other))} and move the file away.");
 
     private ResultException Unwritable(Exception e) => new($"The output {path} cannot be written: {e.Message} The silo's user needs to write to its folder, too.", e);
 

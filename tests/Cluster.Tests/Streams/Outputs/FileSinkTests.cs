@@ -89,6 +89,22 @@ public sealed class FileSinkTests : IDisposable
         Assert.Contains("is not an absolute path", await RefusalAsync(new TextFileSink(new TextOutput("x.txt"), Output)));
     }
 
+    [Fact]
+    public async Task NewFile_OpenedByTwoStreamsAtOnce_BelongsToOneAtMost()
+    {
+        using var start = new Barrier(2);
+        var wins = await Task.WhenAll(Race("one"), Race("two"));
+
+        Assert.Empty(wins[0].Intersect(wins[1]));
+
+        Task<List<int>> Race(string stream) => Task.Run(() => Enumerable.Range(0, 50).Where(round =>
+        {
+            var file = new PublishedFile(_folder.File($"{round}.txt"), new StreamOutput(stream, 0), guard: null);
+            start.SignalAndWait(TestContext.Current.CancellationToken);
+            return Record.Exception(() => file.Open()) is not ResultException;
+        }).ToList());
+    }
+
     private static async Task<string> RefusalAsync<T>(IStreamSink<T> sink) => (await Assert.ThrowsAsync<ResultException>(() => sink.LastPublishedAsync())).Message;
 
     private CsvFileSink<Visits> Csv() => new(new CsvOutput<Visits>(Path), Output);
