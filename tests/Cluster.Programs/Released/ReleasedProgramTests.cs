@@ -7,10 +7,11 @@ using Cluster.Sagas;
 
 namespace Cluster.Programs.Released;
 
-/// <summary>The two promises to users of the first release: their program goes on working, and what it stored is there.</summary>
+/// <summary>The two promises to users of a release: their program goes on working, and what it stored is there.</summary>
 public sealed class ReleasedProgramTests
 {
     private static readonly string Program = NodeAssembly.Of("tests", "Cluster.Released");
+    private static readonly string SecondProgram = NodeAssembly.Of("tests", "Cluster.Released2");
 
     /// <summary>The program knows the sagas, and so do the silos.</summary>
     private static readonly Dictionary<string, string> Settings = new()
@@ -18,10 +19,12 @@ public sealed class ReleasedProgramTests
         ["Cluster__Sagas__Assemblies__0"] = Path.Combine(Path.GetDirectoryName(Program)!, "Trips.dll"),
     };
 
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
     [Fact]
     public async Task DataFolder_WrittenByTheFirstRelease_HasEverythingStillAfterARestart()
     {
-        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, TestContext.Current.CancellationToken, Settings, Unpack);
+        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Token, Settings, Unpack("format1.tar.gz"));
         Assert.True(File.Exists(Path.Combine(silos.Folder, "storage-format")));
 
         await RunAsync(silos, "check");
@@ -65,6 +68,39 @@ public sealed class ReleasedProgramTests
         }
     }
 
+    /// <summary>The folder has a running stream with the assembly that it was started with, a stopped one, views and models.</summary>
+    [Fact]
+    public async Task DataFolder_WrittenByTheSecondRelease_HasItsStreamsViewsAndModels()
+    {
+        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Token, fill: Unpack("format2.tar.gz"));
+
+        await RunAsync(silos, "check", SecondProgram);
+    }
+
+    [LongFact]
+    public async Task Program_WrittenForTheSecondRelease_StoresAndFindsEverything()
+    {
+        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, Token);
+        File.Copy(SecondProgram, Path.Combine(silos.JobAssemblies, Path.GetFileName(SecondProgram)));
+
+        await RunAsync(silos, "fill", SecondProgram);
+        await silos.RestartAllAsync(Token);
+        await RunAsync(silos, "check", SecondProgram);
+    }
+
+    [Fact]
+    public async Task Client_OfTheSecondRelease_WorksWithNewSilos()
+    {
+        var release = Environment.GetEnvironmentVariable("CLUSTER_SECOND_RELEASE");
+        Assert.SkipWhen(release is null, "It needs a build of the second release in CLUSTER_SECOND_RELEASE, as .ci/full makes it.");
+        var program = Path.Combine(release, "tests/Cluster.Released2/bin/Debug/net10.0/Cluster.Released2.dll");
+        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 2, Token);
+        File.Copy(program, Path.Combine(silos.JobAssemblies, Path.GetFileName(program)));
+
+        await RunAsync(silos, "fill", program);
+        await RunAsync(silos, "check", program);
+    }
+
     [Fact]
     public async Task Silo_OverAFolderThatALaterVersionWrote_EndsAndSaysWhatToDo()
     {
@@ -91,13 +127,13 @@ public sealed class ReleasedProgramTests
         Assert.Equal("released-saga", Assert.Single((await cluster.Sagas.FindAsync(new SagaFilter { Text = "RELEASED" }, cancellationToken: TestContext.Current.CancellationToken)).Sagas).Id);
     }
 
-    /// <summary>Three silos of the first release kept this, with the embedded database.</summary>
-    private static void Unpack(string folder)
+    /// <summary>Three silos of a release kept this, with the embedded database.</summary>
+    private static Action<string> Unpack(string name) => folder =>
     {
-        using var file = File.OpenRead(Path.Combine(ClusterCommand.Repository, "tests", "data", "released", "format1.tar.gz"));
+        using var file = File.OpenRead(Path.Combine(ClusterCommand.Repository, "tests", "data", "released", name));
         using var archive = new GZipStream(file, CompressionMode.Decompress);
         TarFile.ExtractToDirectory(archive, folder, overwriteFiles: false);
-    }
+    };
 
     private static async Task RunAsync(SiloProcesses silos, string command, string? assembly = null)
     {
