@@ -18,10 +18,21 @@ install_servers() {
   command -v chromium-headless-shell >/dev/null || wanted+=(chromium-headless-shell)
   # The tests start a broker of their own; the service that Debian's package may start beside it does not matter.
   [ -e /usr/lib/rabbitmq/bin/rabbitmq-server ] || command -v rabbitmq-server >/dev/null || wanted+=(rabbitmq-server)
+  command -v ssconvert >/dev/null || wanted+=(gnumeric)
+  [ -e /usr/share/zoneinfo/Europe/Berlin ] || wanted+=(tzdata)
   [ "${#wanted[@]}" -gt 0 ] || return 0
   export DEBIAN_FRONTEND=noninteractive
   as_root apt-get update -q
   as_root apt-get install -yq --no-install-recommends "${wanted[@]}"
+}
+
+# The Python of Cluster.Referees: the packages of .ci/referees.txt and those given here. Without micromamba its tests skip, and say why.
+install_referees() {
+  if [ -n "${CLUSTER_PYTHON:-}" ] || ! command -v micromamba >/dev/null; then return 0; fi
+  echo "== the referees"
+  mapfile -t packages <.ci/referees.txt
+  micromamba create -yq -p "$results/referees" -c conda-forge "${packages[@]}" "$@"
+  export CLUSTER_PYTHON="$results/referees/bin/python"
 }
 
 # Torch needs the C++ library of GCC 13, which Debian 12 does not have. Without one its tests skip, and say why.
