@@ -71,20 +71,24 @@ public sealed class ControlServerTests
     [Fact]
     public async Task Watch_WhileAResourceChanges_TellsEachState()
     {
-        await using var running = await RunningEngine.StartAsync();
-        var states = new List<ResourceState>();
+        await using var running = await RunningEngine.PrepareAsync();
+        await using var watch = running.Client.WatchAsync(Cancelled).GetAsyncEnumerator(Cancelled);
 
-        await foreach (var statuses in running.Client.WatchAsync(Cancelled))
+        // A watch may skip a state that passes by itself. Each of these lasts until the test changes it.
+        await ToldAsync(running.Status("silo-1").State);
+        await running.Engine.StartAsync();
+        await ToldAsync(ResourceState.Running);
+        await running.Client.StopAsync("silo-1", Cancelled);
+        await ToldAsync(ResourceState.Exited);
+
+        async Task ToldAsync(ResourceState state)
         {
-            states.Add(statuses.Single(s => s.Name == "silo-1").State);
-            if (states[^1] == ResourceState.Running)
+            do
             {
-                break;
+                Assert.True(await watch.MoveNextAsync(), $"The watch ended before silo-1 was {state}.");
             }
+            while (watch.Current.Single(status => status.Name == "silo-1").State != state);
         }
-
-        Assert.Equal(ResourceState.Running, states[^1]);
-        Assert.Contains(ResourceState.Starting, states);
     }
 
     [Fact]

@@ -179,7 +179,9 @@ public sealed class SupervisorTests : IAsyncDisposable
         await LoggedAsync("up");
 
         var stopping = supervisor.StopAsync();
-        await StateAsync(supervisor, ResourceState.Stopping);
+
+        // Time does not advance yet, or the timeout could pass before the state is seen.
+        await Eventually.TrueAsync(() => supervisor.Status.State == ResourceState.Stopping, "it is asked to stop");
         await PumpAsync(() => stopping.IsCompleted, "it is killed");
         await stopping;
 

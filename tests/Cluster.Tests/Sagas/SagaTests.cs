@@ -186,12 +186,18 @@ public sealed class SagaTests(SagaCluster cluster) : IClassFixture<SagaCluster>
     [Fact]
     public async Task Watch_TellsEachStepAndEndsWithTheLastState()
     {
-        var (id, _) = New();
+        var (id, script) = New();
+        var watched = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        script.On("two", (_, token) => watched.Task.WaitAsync(token));
         var saga = await Sagas.StartAsync("scripted", id, new Play { Script = id }, Token);
         var seen = new List<SagaStatus>();
         await foreach (var status in saga.WatchAsync(Token))
+        {
             seen.Add(status);
+            watched.TrySetResult();
+        }
 
+        Assert.False(seen[0].IsFinal);
         Assert.True(seen[^1].IsFinal);
         Assert.All(seen[..^1], status => Assert.False(status.IsFinal));
     }
