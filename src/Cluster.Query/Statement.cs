@@ -15,9 +15,6 @@ internal static partial class Statement
     /// <summary>Programs ask the same text again and again, with other parameters. Parsing it takes a fifth as long as a small query.</summary>
     private static readonly Dictionary<string, CheckedQuery> Known = new(StringComparer.Ordinal);
 
-    /// <summary>Table functions that change something although they stand in a SELECT.</summary>
-    private static readonly HashSet<string> Changing = new(StringComparer.OrdinalIgnoreCase) { "enable_logging", "disable_logging", "truncate_duckdb_logs" };
-
     private static readonly JsonDocumentOptions Deep = new() { MaxDepth = QueryTree.MaxDepth };
 
     /// <summary>Returns what the query reads.</summary>
@@ -46,7 +43,11 @@ internal static partial class Statement
         using var command = database.CreateCommand();
         command.CommandText = "SELECT json_serialize_sql($text::VARCHAR)::VARCHAR";
         command.Parameters.Add(new DuckDBParameter("text", text[skipped..]));
-        var tree = (string)command.ExecuteScalar()!;
+
+        // DuckDB writes a literal such as 1e400 in a way that is no JSON.
+        var tree = ((string)command.ExecuteScalar()!)
+            .Replace("\"value\":Infinity", "\"value\":1e999", StringComparison.Ordinal)
+            .Replace("\"value\":-Infinity", "\"value\":-1e999", StringComparison.Ordinal);
         using var parsed = JsonDocument.Parse(tree, Deep);
         var root = parsed.RootElement;
         if (root.GetProperty("error").GetBoolean())
@@ -62,7 +63,7 @@ internal static partial class Statement
         var tables = new HashSet<string>(StringComparer.Ordinal);
         var used = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         var defined = new List<string>();
-        Visit(root, tables, used, defined);
+        Visit(database, root, tables, used, defined);
         return new CheckedQuery(skipped > 0 ? null : tree, tables, used, defined);
     }
 
@@ -78,20 +79,27 @@ internal static partial class Statement
             : message!;
     }
 
-    private static void Visit(JsonElement node, HashSet<string> tables, HashSet<string> parameters, List<string> defined)
+    private static void Visit(
+        DuckDBConnection database, JsonElement node, HashSet<string> tables, HashSet<string> parameters, List<string> defined)
     {
         if (node.ValueKind == JsonValueKind.Array)
         {
             foreach (var item in node.EnumerateArray())
             {
-                Visit(item, tables, parameters, defined);
+                Visit(database, item, tables, parameters, defined);
             }
         }
         else if (node.ValueKind == JsonValueKind.Object)
         {
-            if (node.TryGetProperty("function_name", out var function) && Changing.Contains(function.GetString()!))
+            if (node.TryGetProperty("function_name", out var function))
             {
-                throw new QueryException($"{function.GetString()} changes something, and only queries are answered.");
+                AllowedFunctions.CheckScalar(function.GetString()!);
+            }
+
+            if (node.TryGetProperty("function", out var call) && CheckTableFunction(database, call) is { } inner)
+            {
+                tables.UnionWith(inner.Tables);
+                defined.AddRange(inner.Defined);
             }
 
             if (node.TryGetProperty("table_name", out var table) && table.GetString() is { Length: > 0 } name)
@@ -111,9 +119,27 @@ internal static partial class Statement
 
             foreach (var property in node.EnumerateObject())
             {
-                Visit(property.Value, tables, parameters, defined);
+                Visit(database, property.Value, tables, parameters, defined);
             }
         }
+    }
+
+    /// <summary>Checks a call in FROM. Returns the query that it runs; null when it runs none.</summary>
+    private static CheckedQuery? CheckTableFunction(DuckDBConnection database, JsonElement call)
+    {
+        var name = call.GetProperty("function_name").GetString()!;
+        AllowedFunctions.CheckTable(name);
+        if (!name.Equals(AllowedFunctions.Query, StringComparison.OrdinalIgnoreCase))
+        {
+            return null;
+        }
+
+        return call.GetProperty("children").EnumerateArray().ToList() is [var argument]
+            && argument.GetProperty("class").ValueEquals("CONSTANT")
+            && argument.GetProperty("value").TryGetProperty("value", out var text) && text.ValueKind == JsonValueKind.String
+            ? Parse(database, text.GetString()!)
+            : throw new QueryException("query(...) takes one text in quotes here: only queries are answered, and a computed text cannot be "
+                + "checked beforehand. Send the text itself as the query.");
     }
 
     [GeneratedRegex(@"^\s*EXPLAIN\s+(ANALYZE\s+)?", RegexOptions.IgnoreCase)]
