@@ -29,19 +29,21 @@ internal sealed class InputFiles
 
     private readonly DuckDBConnection _database;
     private readonly IReadOnlyCollection<DuckDBParameter> _parameters;
+    private readonly IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> _groups;
     private readonly HashSet<string> _expressions = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<(JsonObject Table, TableFiles Files)> _found = [];
-    private bool _hasOuterJoin;
 
-    private InputFiles(DuckDBConnection database, IReadOnlyCollection<DuckDBParameter> parameters) => (_database, _parameters) = (database, parameters);
+    private InputFiles(
+        DuckDBConnection database, IReadOnlyCollection<DuckDBParameter> parameters,
+        IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> groups) => (_database, _parameters, _groups) = (database, parameters, groups);
 
     /// <summary>Notes at each table of the tree which files it is. False when none has <paramref name="fromBytes"/>.</summary>
-    public static bool Note(DuckDBConnection database, JsonObject root, IReadOnlyCollection<DuckDBParameter> parameters, IEnumerable<string> converted, long fromBytes)
+    /// <exception cref="QueryException">The columns of a table cannot be found out.</exception>
+    public static bool Note(
+        DuckDBConnection database, JsonObject root, IReadOnlyCollection<DuckDBParameter> parameters,
+        IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> groups, long fromBytes)
     {
-        var files = new InputFiles(database, parameters);
-
-        // Parts would read the files themselves, and not what SavedTables made of them.
-        files._expressions.UnionWith(converted);
+        var files = new InputFiles(database, parameters, groups);
         files.FindNamedQueries(root);
         files.Visit(root);
         if (!files._found.Exists(found => found.Files.Bytes >= fromBytes))
@@ -86,7 +88,7 @@ internal sealed class InputFiles
             var files = (string?)(tree["type"] as JsonValue) switch
             {
                 "BASE_TABLE" => Named((string)tree["table_name"]!, (string?)tree["schema_name"]),
-                "TABLE_FUNCTION" => Read(tree["function"]!.AsObject()),
+                "TABLE_FUNCTION" => Read(tree),
                 _ => null,
             };
             if (files is { Files.Count: > 0 })
@@ -94,7 +96,6 @@ internal sealed class InputFiles
                 _found.Add((tree, files));
             }
 
-            _hasOuterJoin |= (string?)(tree["join_type"] as JsonValue) is not (null or "INNER");
             tree.ToList().ForEach(property => Visit(property.Value));
         }
     }
@@ -106,21 +107,43 @@ internal sealed class InputFiles
             return null;
         }
 
+        var groups = _groups.GetValueOrDefault(name);
+        if (groups is { Count: > 0 })
+        {
+            return Grouped([name], groups);
+        }
+
         if (Directory.Exists(name))
         {
             var (function, files) = FolderTables.Find(_database, name);
-            return new TableFiles(Readers[function], files, Sizes(files));
+            return new TableFiles(Readers.GetValueOrDefault(function, function), files, Sizes(files)) { Groups = groups };
         }
 
-        return FolderTables.FunctionFor(name) is { } reader ? new TableFiles(Readers[reader], [name], Sizes([name])) : null;
+        var reader = Readers.GetValueOrDefault(FolderTables.FunctionFor(name) ?? "");
+        return reader is null && groups is null ? null : new TableFiles(reader ?? "", [name], Sizes([name])) { Groups = groups };
     }
 
-    private TableFiles? Read(JsonObject function) =>
-        Readers.TryGetValue((string)function["function_name"]!, out var reader) && function["children"] is JsonArray { Count: > 0 } arguments && Names(arguments[0]!.AsObject()) is { Length: > 0 } names
-            ? new TableFiles(reader, names, Sizes(names))
-            : null;
+    private TableFiles? Read(JsonObject table)
+    {
+        var function = (string)table["function"]!["function_name"]!;
+        if (!Readers.TryGetValue(function, out var reader) || table["function"]!["children"] is not (JsonArray and [JsonObject first, ..])
+            || Names(first) is not { Length: > 0 } names)
+        {
+            return null;
+        }
 
-    /// <summary>The file names in an argument: a text, a parameter, or a list of these.</summary>
+        var groups = _groups.GetValueOrDefault($"{function}@{table["function"]!["query_location"]}");
+        return groups is { Count: > 0 } ? Grouped(names, groups) : new TableFiles(reader, names, Sizes(names)) { Groups = groups };
+    }
+
+    private static TableFiles Grouped(string[] names, IReadOnlyList<FileGroup> groups)
+    {
+        var files = groups.SelectMany(group => group.Files)
+            .Select(name => new InputFile(name, File.Exists(name) ? new FileInfo(name).Length : 0));
+        return new TableFiles(Readers.GetValueOrDefault(groups[0].Function, groups[0].Function), names, [.. files]) { Groups = groups };
+    }
+
+    /// <summary>The file names in an argument: a text, a parameter, or a list of these. None when any of them is computed.</summary>
     private string[] Names(JsonObject argument) => (string?)argument["class"] switch
     {
         "CONSTANT" when argument["value"]!["value"] is JsonValue value && value.TryGetValue<string>(out var name) => [name],
@@ -130,7 +153,9 @@ internal sealed class InputFiles
             IEnumerable<string> names => [.. names],
             _ => [],
         },
-        "FUNCTION" when (string?)argument["function_name"] == "list_value" => [.. argument["children"]!.AsArray().SelectMany(item => Names(item!.AsObject()))],
+        "FUNCTION" when (string?)argument["function_name"] == "list_value"
+            && argument["children"]!.AsArray().Select(item => Names(item!.AsObject())).ToList() is var items
+            && items.TrueForAll(item => item.Length > 0) => [.. items.SelectMany(item => item)],
         _ => [],
     };
 
@@ -138,21 +163,42 @@ internal sealed class InputFiles
         [.. patterns.SelectMany(pattern => pattern.AsSpan().ContainsAny("*?[") ? FolderTables.List(_database, pattern) : [pattern]).Select(name => new FileInfo(name)).Where(file => file.Exists)
             .Select(file => new InputFile(file.ToString(), file.Length))];
 
-    /// <summary>Adds what it takes to divide the files of a large table, and the columns of those that may be divided by the key of a join.</summary>
+    /// <summary>Adds the columns of a table, and what it takes to divide its files if it is large.</summary>
     private TableFiles Look(JsonObject table, TableFiles files, long fromBytes)
     {
-        if (files.Bytes < fromBytes || files.Bytes < _found.Max(found => found.Files.Bytes) / MuchSmaller)
+        files = files with { Columns = Columns(table, files.Groups) };
+        var isLarge = files.Bytes >= fromBytes && files.Bytes >= _found.Max(found => found.Files.Bytes) / MuchSmaller;
+        return files switch
         {
-            return _hasOuterJoin ? files with { Columns = Columns(table) } : files;
-        }
+            { Groups: not null } => files,
+            { Reader: "read_parquet" } => isLarge ? Count(files) : files,
 
-        return files.Reader == "read_parquet" ? Count(files) with { Columns = Columns(table) }
-            : LineFormats.Find(_database, table, files, _parameters) is { } found ? files with { Files = [files.Files[0] with { Lines = found.Format }], Columns = found.Columns }
-            : files with { Columns = Columns(table) };
+            // When a filter leaves one of several CSV files, DuckDB reads it in the layout of the first.
+            { Reader: "read_csv" } => files with
+            {
+                Groups = isLarge && LineFormats.Find(_database, table, files, _parameters) is { } group ? [group] : [],
+            },
+            _ => files,
+        };
     }
 
-    private IReadOnlyList<ResultColumn> Columns(JsonObject table) =>
-        ResultColumns.OfPart(_database, ParseTree.ToText(_database, QueryTree.ToStatement(QueryTree.SelectAll(table.DeepClone()))), _parameters);
+    private IReadOnlyList<ResultColumn> Columns(JsonObject table, IReadOnlyList<FileGroup>? groups)
+    {
+        var plain = table.DeepClone();
+        plain["column_name_alias"] = new JsonArray();
+        var all = ParseTree.ToText(_database, QueryTree.ToStatement(QueryTree.SelectAll(plain)));
+        var columns = ResultColumns.OfPart(_database, all, _parameters);
+        if (groups is null || table["function"] is null)
+        {
+            return columns;
+        }
+
+        // Here the call means DuckDB's own reader, and the analysis finds the names of joined tables through it.
+        var real = groups.Count == 0 ? [] : ResultColumns.Of(_database, SliceTable.Reading(groups), []);
+        return real.Select(column => column.Name).SequenceEqual(columns.Select(column => column.Name))
+            ? real
+            : throw new QueryException("The table has other columns than DuckDB's own reader finds.");
+    }
 
     /// <summary>Adds how many rows the files have, which Parquet files say at their end.</summary>
     private TableFiles Count(TableFiles table)

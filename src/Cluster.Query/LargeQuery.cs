@@ -11,7 +11,15 @@ internal static class LargeQuery
     /// <summary>
     /// What the query reads; null when no table has <paramref name="fromBytes"/>, or when something is not as it should be: running the query then says what.
     /// </summary>
-    public static QueryAnalysis? Analyse(DuckDBConnection database, CheckedQuery query, IReadOnlyCollection<DuckDBParameter> parameters, IEnumerable<string> converted, long fromBytes)
+    /// <param name="database">The query's.</param>
+    /// <param name="text">What would run. The names of its columns can differ from those of a text that is made of its tree.</param>
+    /// <param name="query">Its tree.</param>
+    /// <param name="parameters">Its values.</param>
+    /// <param name="groups">How the tables are read that are not left to DuckDB, see <see cref="TableFiles.Groups"/>.</param>
+    /// <param name="fromBytes">The size from which on a table is divided.</param>
+    public static QueryAnalysis? Analyse(
+        DuckDBConnection database, string text, CheckedQuery query, IReadOnlyCollection<DuckDBParameter> parameters,
+        IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> groups, long fromBytes)
     {
         if (query.Tree is null || fromBytes == long.MaxValue || !QueryTree.IsAnalysable(query.Tree))
         {
@@ -21,15 +29,14 @@ internal static class LargeQuery
         var root = QueryTree.Root(query.Tree);
         try
         {
-            if (!InputFiles.Note(database, root, parameters, converted, fromBytes))
+            if (!InputFiles.Note(database, root, parameters, groups, fromBytes))
             {
                 return null;
             }
 
-            var columns = ResultColumns.Of(database, ParseTree.ToText(database, query.Tree), parameters);
-            return new QueryAnalysis(root, columns, Inputs(database, root, parameters), FunctionKinds.Of(database, root));
+            return new QueryAnalysis(root, ResultColumns.Of(database, text, parameters), Inputs(database, root, parameters));
         }
-        catch (DuckDBException)
+        catch (Exception e) when (e is DuckDBException or QueryException)
         {
             return null;
         }

@@ -6,8 +6,9 @@ namespace Cluster.Query;
 /// Finds where lines begin in a text file: behind line breaks that stand in no quotes. With quotes it reads all that comes before, at many times the
 /// speed of DuckDB, and refuses what could be read in two ways.
 /// </summary>
-internal sealed class LineScanner(FileStream file, LineFormat format)
+internal sealed class LineScanner(FileStream file, CsvLines? csv)
 {
+    private readonly char? _quote = csv is { HasQuotes: true } ? csv.Quote : null;
     private readonly byte[] _buffer = new byte[1 << 20];
     private int _index;
     private int _count;
@@ -26,6 +27,21 @@ internal sealed class LineScanner(FileStream file, LineFormat format)
 
     private long Offset => file.Position - _count + _index;
 
+    /// <summary>
+    /// Passes the title and header of a CSV file, so that <see cref="Next"/> finds no line among them. Passing a row more does no harm: it
+    /// goes to the first slice.
+    /// </summary>
+    public void PassPreamble()
+    {
+        Span<byte> first = stackalloc byte[1];
+        var left = csv is null ? 0 : csv.Skip + 2;
+        while (left > 0 && RandomAccess.Read(file.SafeFileHandle, first, _last) > 0)
+        {
+            left -= first[0] is (byte)'\r' or (byte)'\n' || first[0] == csv!.Comment ? 0 : 1;
+            Next(_last + 1);
+        }
+    }
+
     /// <summary>The first beginning of a line at a position or behind it. Positions must not decrease.</summary>
     /// <exception cref="QueryException">Quotes stand where they may mean several things.</exception>
     public long Next(long position)
@@ -36,13 +52,13 @@ internal sealed class LineScanner(FileStream file, LineFormat format)
             return _last;
         }
 
-        if (format.Quote is null)
+        if (_quote is null)
         {
             // The line break before may be the one that begins the line at this very position.
             (file.Position, _index, _count, _place) = (position - 1, 0, 0, Place.Plain);
         }
 
-        var quote = (byte)(format.Quote ?? '\n');
+        var quote = (byte)(_quote ?? '\n');
         while (_index < _count || Fill())
         {
             var rest = _buffer.AsSpan(_index, _count - _index);
@@ -64,7 +80,7 @@ internal sealed class LineScanner(FileStream file, LineFormat format)
                         return _last = Offset;
                     }
 
-                    _place = isEnd ? Place.Plain : before == '\n' || before == format.Delimiter ? Place.Quoted : throw Doubt();
+                    _place = isEnd ? Place.Plain : before == '\n' || before == csv!.Delimiter ? Place.Quoted : throw Doubt();
                     break;
                 case Place.Quoted:
                     var end = rest.IndexOf(quote);
@@ -72,14 +88,14 @@ internal sealed class LineScanner(FileStream file, LineFormat format)
                     _place = end < 0 ? Place.Quoted : Place.AfterQuote;
                     break;
                 default:
-                    if (rest[0] == quote && format.IsDoubled)
+                    if (rest[0] == quote && csv!.Escape == quote)
                     {
                         Skip(1);
                         _place = Place.Quoted;
                     }
                     else
                     {
-                        _place = rest[0] is (byte)'\n' or (byte)'\r' || rest[0] == format.Delimiter ? Place.Plain : throw Doubt();
+                        _place = rest[0] is (byte)'\n' or (byte)'\r' || rest[0] == csv!.Delimiter ? Place.Plain : throw Doubt();
                     }
 
                     break;

@@ -71,7 +71,8 @@ internal static class QueryRun
             SliceTable.Create(database, FileSlice.Read(request.Slice), stored.Folder, request.SpillBytes);
         }
 
-        if (LargeQuery.Analyse(database, query, parameters, converted, request.AnalyseFrom) is { } analysis)
+        var groups = converted.ToDictionary(table => table, IReadOnlyList<FileGroup> (_) => []);
+        if (LargeQuery.Analyse(database, text, query, parameters, groups, request.AnalyseFrom) is { } analysis)
         {
             return new WorkerFrame(WorkerFrameKind.Analysis, analysis.ToBytes());
         }

@@ -36,12 +36,13 @@ internal static class ResultColumns
         return parameters.Where(parameter => used.Contains(parameter.ParameterName));
     }
 
-    /// <exception cref="QueryException">The types are not those that are expected.</exception>
+    /// <exception cref="QueryException">The names and types are not those that are expected.</exception>
     public static void Check(DuckDBConnection database, string text, IEnumerable<DuckDBParameter> parameters, IReadOnlyList<string> expected)
     {
-        if (expected.Count > 0 && Of(database, text, parameters).Select(column => column.Type).ToArray() is var types && !types.SequenceEqual(expected))
+        if (expected.Count > 0 && Of(database, text, parameters).Select(column => column.ToString()).ToList() is var found
+            && !found.SequenceEqual(expected))
         {
-            throw new QueryException($"The merged columns would be of types {string.Join(", ", types)} instead of {string.Join(", ", expected)}.");
+            throw new QueryException($"The merged columns would be {string.Join(", ", found)} instead of {string.Join(", ", expected)}.");
         }
     }
 }

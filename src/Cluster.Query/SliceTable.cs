@@ -1,81 +1,97 @@
+using System.Text;
+using System.Text.RegularExpressions;
 using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Makes a slice of a file readable as a table.</summary>
-internal static class SliceTable
+/// <summary>Makes a slice of a table readable as <see cref="FileSlice.Table"/>.</summary>
+internal static partial class SliceTable
 {
     private const int CopyBytes = 1 << 20;
 
-    /// <summary>Copies the slice into a folder, where it takes as much as a query may spill, and creates <see cref="FileSlice.Table"/> over it.</summary>
+    /// <summary>Creates the table. DuckDB cannot read some lines alone, so these are copied into a folder, within a limit.</summary>
     /// <exception cref="QueryException">The file cannot be divided there.</exception>
     public static void Create(DuckDBConnection database, FileSlice slice, string folder, long maxBytes)
     {
-        // DuckDB says whether this file may be read.
-        if (!FolderTables.List(database, slice.File).Contains(slice.File))
+        if (slice.Groups is null)
         {
-            throw new QueryException($"There is no file {slice.File}.");
+            throw new QueryException("The silo that divided the table has an older version, which reads files by other rules.");
         }
 
-        var copy = Path.Combine(folder, "slice");
+        var groups = slice.From is null ? slice.Groups : [Cut(database, slice, folder, maxBytes)];
+        Database.Run(database, $"CREATE TEMP VIEW \"{FileSlice.Table}\" AS {Reading(groups)}");
+    }
+
+    /// <summary>The query that gives the rows of some files.</summary>
+    public static string Reading(IEnumerable<FileGroup> groups) => string.Join(" UNION ALL ", groups.Select(group =>
+        $"SELECT {group.Select} FROM {group.Function}([{string.Join(", ", group.Files.Select(Database.Quoted))}], {group.Options})"));
+
+    private static FileGroup Cut(DuckDBConnection database, FileSlice slice, string folder, long maxBytes)
+    {
+        var (group, file) = (slice.Groups[0], slice.Groups[0].Files[0]);
+
+        // DuckDB says whether this file may be read.
+        if (!FolderTables.List(database, file).Contains(file))
+        {
+            throw new QueryException($"There is no file {file}.");
+        }
+
+        // DuckDB makes columns of folders such as year=2024, so the copy lies in the same ones.
+        var partitions = file.Split('/', '\\')[..^1].Where(name => name.Contains('=', StringComparison.Ordinal));
+        var copy = Path.Combine([folder, .. partitions, "slice"]);
         try
         {
-            Copy(slice, copy, maxBytes);
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            Copy(file, slice, copy, maxBytes);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new QueryException($"A part of {slice.File} could not be copied: {e.Message}");
+            throw new QueryException($"A part of {file} could not be copied: {e.Message}");
         }
 
-        using var command = database.CreateCommand();
-        command.CommandText =
-            $"CREATE TEMP VIEW \"{FileSlice.Table}\" AS SELECT * FROM {slice.Format.Function}({Database.Quoted(copy)}, {(slice.From == 0 ? slice.Format.Options : slice.Format.LaterOptions)})";
-        command.ExecuteNonQuery();
+        var options = slice.From == 0 || group.Csv is null ? group.Options
+            : Preamble().Match(group.Options) is { Success: true } lines ? $"skip = 0, header = false, {group.Options[lines.Length..]}"
+            : throw new QueryException($"The settings of {file} do not say where its rows begin.");
+        return group with { Files = [copy], Options = options };
     }
 
-    private static void Copy(FileSlice slice, string path, long maxBytes)
+    private static void Copy(string name, FileSlice slice, string path, long maxBytes)
     {
-        using var file = new FileStream(slice.File, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
-        var lines = new LineScanner(file, slice.Format);
-        var start = lines.Next(slice.From);
+        using var file = new FileStream(name, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+        var csv = slice.Groups[0].Csv;
+        var lines = new LineScanner(file, csv);
+        lines.PassPreamble();
+        var start = slice.From == 0 ? 0 : lines.Next(slice.From!.Value);
         var end = slice.To is { } to ? lines.Next(to) : file.Length;
-        if (start > 0 && !HasLines(file, start, slice.Format.Preamble))
-        {
-            throw new QueryException($"{slice.File} begins with too many lines that are no rows to be divided.");
-        }
-
         if (end - start > maxBytes)
         {
-            throw new QueryException($"A part of {slice.File} has more than Cluster:Sql:SpillBytes.");
+            throw new QueryException($"A part of {name} has more than Cluster:Sql:SpillBytes.");
         }
 
         using var copy = new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0);
         file.Position = start;
         var buffer = new byte[CopyBytes];
-        while (start < end && file.Read(buffer, 0, (int)Math.Min(buffer.Length, end - start)) is > 0 and var read)
+        for (var at = start; at < end && file.Read(buffer, 0, (int)Math.Min(buffer.Length, end - at)) is > 0 and var read; at += read)
         {
-            copy.Write(buffer, 0, read);
-            start += read;
-        }
-    }
+            var bytes = buffer.AsSpan(0, read);
 
-    /// <summary>Whether there are so many line breaks before a position.</summary>
-    private static bool HasLines(FileStream file, long before, int count)
-    {
-        file.Position = 0;
-        var buffer = new byte[CopyBytes];
-        while (count > 0 && file.Position < before)
-        {
-            var read = file.Read(buffer, 0, (int)Math.Min(buffer.Length, before - file.Position));
-            if (read == 0)
+            // The cuts were made without looking for quotes. They are right if no part has one.
+            if (csv is { HasQuotes: false, Quote: { } quote } && bytes.Contains((byte)quote))
             {
-                break;
+                throw new QueryException($"{name} has quotes only after its first rows, so that it cannot be divided.");
             }
 
-            count -= buffer.AsSpan(0, read).Count((byte)'\n');
-        }
+            // DuckDB would drop the mark at the beginning of the copy, and keeps it in the middle of the file.
+            if (at == start && start > 0 && bytes.StartsWith(Encoding.UTF8.Preamble))
+            {
+                throw new QueryException($"{name} has a byte-order mark at byte {start:N0}, so that it cannot be divided.");
+            }
 
-        return count <= 0;
+            copy.Write(bytes);
+        }
     }
+
+    [GeneratedRegex(@"^skip = \d+, header = (true|false), ")]
+    private static partial Regex Preamble();
 }

@@ -130,12 +130,12 @@ internal sealed class QueryRunner(
     /// <summary>Splits a query within this one that reads most; null when there is none that can be split.</summary>
     private async Task<SplitQuery?> SplitNestedAsync(SqlQuestion question, QueryAnalysis query, Sharing sharing, long from, CancellationToken cancellationToken)
     {
-        foreach (var nested in NestedQuery.Find(query.Query))
+        foreach (var nested in NestedQuery.Find(query))
         {
             var frame = await workers.AskAsync(question, request => request with { Text = nested.Statement, IsTree = true, AnalyseFrom = from }, cancellationToken).ConfigureAwait(false);
             if (frame.Kind == WorkerFrameKind.Analysis && SplitQuery.Create(QueryAnalysis.Read(frame.Content), sharing with { MaxRows = int.MaxValue, Within = nested.With }, out _) is { } split)
             {
-                return split with { Types = [.. query.Columns.Select(column => column.Type)] };
+                return split with { Types = [.. query.Columns.Select(column => column.ToString())] };
             }
         }
 

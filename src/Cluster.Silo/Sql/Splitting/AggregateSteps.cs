@@ -11,9 +11,6 @@ namespace Cluster.Silo.Sql.Splitting;
 /// </summary>
 internal sealed class AggregateSteps
 {
-    /// <summary>Aggregates that give the same in any order of the rows once the query says in which order they take them.</summary>
-    private static readonly HashSet<string> Ordered = ["list", "array_agg", "string_agg", "group_concat", "listagg", "first", "last", "any_value", "arbitrary"];
-
     private readonly QueryAnalysis _query;
     private readonly bool _givesValues;
     private readonly JsonObject _root;
@@ -32,17 +29,24 @@ internal sealed class AggregateSteps
     public AggregateSteps(QueryAnalysis query, bool givesValues = false) => (_query, _root, _names, _givesValues) = (query, query.Query, new ColumnNames(query), givesValues);
 
     /// <summary>Whether the query groups or aggregates.</summary>
-    public bool IsNeeded => IsGrouped || _root["having"] is not null || HasAggregate(_root["select_list"]) || HasAggregate(_root["modifiers"]);
+    public bool IsNeeded => IsGrouped || _root["having"] is not null
+        || HasAggregate(_root["select_list"]) || HasAggregate(_root["modifiers"]) || HasAggregate(_root["qualify"]);
 
-    private bool IsGrouped => _root.Items("group_expressions").Any() || _root.Text("aggregate_handling") != "STANDARD_HANDLING";
+    private bool IsGrouped => _root["group_sets"] is JsonArray { Count: > 0 } || _root.Text("aggregate_handling") != "STANDARD_HANDLING";
 
     /// <summary>With ROLLUP and the like a row is in several groups, and without groups all rows are in one.</summary>
     private bool IsInOneGroupOfSeveral => _groups.Count > 0 && _root["group_sets"] is not JsonArray { Count: > 1 };
 
     public Steps? Split(out string? obstacle)
     {
-        _obstacle = Limits.Obstacle(_root) ?? (_names.Items.Count != _query.Columns.Count ? "it groups, and selects columns by a pattern" : null);
-        FindGroups();
+        _obstacle = Limits.Obstacle(_root)
+            ?? (_names.Items.Count != _query.Columns.Count ? "it groups, and selects columns by a pattern" : null)
+            ?? (_root["qualify"] is not null ? "it has QUALIFY beside aggregates" : null);
+        if (_obstacle is null)
+        {
+            FindGroups();
+        }
+
         if (_obstacle is null)
         {
             var merge = Merge();
@@ -103,6 +107,11 @@ internal sealed class AggregateSteps
             {
                 _obstacle ??= "it groups by a constant";
             }
+        }
+
+        if (_root["group_sets"] is JsonArray { Count: > 1 } && (_groups.Count == 0 || _groups.Count != _places.Count))
+        {
+            _obstacle ??= "its grouping sets name no column, or one in two ways";
         }
     }
 
@@ -204,7 +213,7 @@ internal sealed class AggregateSteps
 
         switch (expression.Class())
         {
-            case "FUNCTION" when IsAggregate(expression):
+            case "FUNCTION" when SafeFunctions.IsAggregate(expression):
                 return Merged(expression);
             case "COLUMN_REF" when places is [var place] && !_names.IsInput(name!):
                 return Rewrite(_names.Items[place], isSelected);
@@ -227,7 +236,7 @@ internal sealed class AggregateSteps
         var name = call.Text("function_name")!;
         if (_givesValues)
         {
-            return SameEverywhere.IsSameInAnyOrder(name) || (Ordered.Contains(name) && call["order_bys"]!.Items("orders").Any())
+            return SafeFunctions.IsSameInAnyOrder(name) || call["order_bys"]!.Items("orders").Any()
                 ? call.WithInner(Value)
                 : Refuse($"{name} may depend on the order of its rows");
         }
@@ -251,9 +260,25 @@ internal sealed class AggregateSteps
             ("count" or "count_star", <= 1) => Tree.Cast(Tree.OrZero(Tree.Call("sum", Add(call))), "BIGINT"),
             ("sum" or "count_if" or "countif", 1) => Tree.Call("sum", Add(call)),
             ("min" or "max" or "bool_and" or "bool_or" or "bit_and" or "bit_or" or "bit_xor", 1) => Tree.Call(name, Add(call)),
-            ("avg" or "mean", 1) => Tree.Call("/", Tree.Call("sum", Add(As(call, "sum"))), Tree.Call("sum", Add(As(call, "count")))),
+            ("avg" or "mean", 1) => Average(Tree.Call("sum", Add(As(call, "sum"))), Tree.Call("sum", Add(As(call, "count")))),
             _ => Refuse($"{name} cannot be merged"),
         };
+    }
+
+    /// <summary>
+    /// DuckDB divides the digits of a sum of decimals, and rounds once. Dividing the sum would round twice, and make 0.09999999999999999 of
+    /// three times 0.1.
+    /// </summary>
+    private static JsonObject Average(JsonObject sum, JsonObject count)
+    {
+        var digits = Tree.Cast(Tree.Call("replace", Text(), Tree.Constant("."), Tree.Constant("")), "DOUBLE");
+        var scale = Tree.Call("length", Tree.Call("split_part", Text(), Tree.Constant("."), Tree.Constant(2)));
+        return Tree.If(
+            Tree.Call("starts_with", Tree.Call("typeof", sum.DeepClone()), Tree.Constant("DECIMAL")),
+            Tree.Call("/", digits, Tree.Call("*", count.DeepClone(), Tree.Call("pow", Tree.Constant(10), scale))),
+            Tree.Call("/", sum.DeepClone(), count));
+
+        JsonObject Text() => Tree.Cast(sum.DeepClone(), "VARCHAR");
     }
 
     /// <summary>The same aggregate over the values that the parts have found.</summary>
@@ -303,13 +328,6 @@ internal sealed class AggregateSteps
         return Tree.Constant(0);
     }
 
-    private bool IsAggregate(JsonObject node) => node.Class() == "FUNCTION" && _query.Functions.GetValueOrDefault(node.Text("function_name")!) == FunctionKind.Aggregate;
-
     /// <summary>Whether there is an aggregate that is not one of a subquery.</summary>
-    private bool HasAggregate(JsonNode? node) => node switch
-    {
-        JsonObject tree => tree.Class() != "SUBQUERY" && (IsAggregate(tree) || tree.Any(property => HasAggregate(property.Value))),
-        JsonArray items => items.Any(HasAggregate),
-        _ => false,
-    };
+    private static bool HasAggregate(JsonNode? node) => node.NodesOutsideSubqueries().Any(SafeFunctions.IsAggregate);
 }

@@ -22,7 +22,7 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
     /// <summary>The row after the last one; null for the end of the file.</summary>
     public long? ToRow { get; init; }
 
-    /// <summary>The lines of a CSV or JSON file; null for other parts.</summary>
+    /// <summary>The files or lines with the settings by which they are read; null where the part filters the table instead.</summary>
     public FileSlice? Slice { get; init; }
 
     public bool HasRows => FromRow is not null || ToRow is not null;
@@ -31,32 +31,55 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
     public static int Count(long bytes, int silos) => silos * (int)Math.Clamp(bytes / silos / MostBytes, 1, Math.Max(1, MostParts / silos));
 
     /// <summary>
-    /// Divides a table so that each of its rows is in exactly one part, also when files appear or are called differently than expected: the last part has
-    /// all that no other has.
+    /// Divides a table so that each of its rows is in exactly one part, in their order. Where parts filter the table, the last has all rows
+    /// that no other has, also when files appear or are called differently than expected.
     /// </summary>
     /// <param name="table">The table.</param>
     /// <param name="silos">How many silos there are. There are fewer parts when files cannot be divided, and more when they are large.</param>
     public static IReadOnlyList<InputPart> Divide(TableFiles table, int silos)
     {
-        var files = table.Files.DistinctBy(file => file.Name).ToList();
-        var bytes = files.Sum(file => file.Bytes);
-
-        // Where quotes are, each part has to look through all that comes before it, so there are as few as can be.
-        var count = files is [{ Lines.Quote: not null }] ? silos : Count(bytes, silos);
-        if (files is [{ Lines: { } lines } only])
+        if (table.Groups is not { } groups)
         {
-            return [.. Enumerable.Range(0, count).Select(piece => new InputPart([only.Name])
-            {
-                Slice = new FileSlice(only.Name, lines, only.Bytes * piece / count, piece == count - 1 ? null : only.Bytes * (piece + 1) / count),
-            })];
+            return ByFiles(table, silos);
         }
 
+        if (groups is [var only] && FileSlice.CanCut(only))
+        {
+            // Where quotes are, each part has to look through all that comes before it, so there are as few as can be.
+            var count = only.Csv is { HasQuotes: true } ? silos : Count(table.Bytes, silos);
+            return [.. Enumerable.Range(0, count).Select(piece => new InputPart(only.Files)
+            {
+                Slice = new FileSlice(groups, piece == 0 ? 0 : Cut(piece), piece == count - 1 ? null : Cut(piece + 1)),
+            })];
+
+            long Cut(int piece) => Math.Max(1, table.Bytes * piece / count);
+        }
+
+        return groups.Count == 0 ? [new InputPart([]) { IsRest = true }] : [.. ByFiles(table, silos).Select(part =>
+        {
+            var names = part.Files.ToHashSet();
+            var own = groups.Select(group => group with { Files = [.. group.Files.Where(file => names.Contains(file) != part.IsRest)] });
+            return part with { Slice = new FileSlice([.. own.Where(group => group.Files.Count > 0)]) };
+        })];
+    }
+
+    private static List<InputPart> ByFiles(TableFiles table, int silos)
+    {
+        var files = table.Files.DistinctBy(file => file.Name).ToList();
+        var bytes = files.Sum(file => file.Bytes);
+        var count = Count(bytes, silos);
         var share = Math.Max(1, bytes / count);
         var parts = new List<InputPart>();
         var (names, size) = (new List<string>(), 0L);
         foreach (var file in files)
         {
             var pieces = (int)Math.Min(count, Math.Min(file.Bytes / share, file.Rows ?? 1));
+            if (names.Count > 0 && (pieces > 1 || size + (file.Bytes / 2) > share))
+            {
+                parts.Add(new InputPart(names));
+                (names, size) = ([], 0);
+            }
+
             if (pieces > 1)
             {
                 parts.AddRange(Enumerable.Range(0, pieces).Select(piece => new InputPart(files.Count == 1 ? [] : [file.Name])
@@ -65,12 +88,6 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
                     ToRow = piece == pieces - 1 ? null : file.Rows * (piece + 1) / pieces,
                 }));
                 continue;
-            }
-
-            if (names.Count > 0 && size + (file.Bytes / 2) > share)
-            {
-                parts.Add(new InputPart(names));
-                (names, size) = ([], 0);
             }
 
             names.Add(file.Name);
@@ -90,9 +107,9 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
     /// <summary>What is read, for people.</summary>
     public string Describe(TableFiles table)
     {
-        if (Slice is { } slice)
+        if (Slice is { From: not null } slice)
         {
-            return string.Create(CultureInfo.InvariantCulture, $"{slice.File}, bytes {slice.From + 1:N0} to {slice.To ?? table.Files[0].Bytes:N0}");
+            return string.Create(CultureInfo.InvariantCulture, $"{Files[0]}, bytes {slice.From + 1:N0} to {slice.To ?? table.Bytes:N0}");
         }
 
         if (HasRows)

@@ -71,13 +71,10 @@ internal sealed class JoinedColumns
     public JoinSide Side(PartitionedTable table, ResultColumn key, string type, bool counts)
     {
         var all = table.Files.Columns!.Select(column => column.Name).ToList();
-
-        // The name of a table as a column means the whole row.
-        var usesRow = _used.Contains(table.Alias) && !all.Contains(table.Alias, StringComparer.OrdinalIgnoreCase) && _query.Query.Nodes().Any(node => string.Equals(node.PlainColumn(), table.Alias, StringComparison.OrdinalIgnoreCase));
         var value = Tree.Column(key.Name);
         return new JoinSide(
             table,
-            [.. all.Where(name => _usesAll || usesRow || _used.Contains(name) || name == key.Name)],
+            [.. all.Where(name => _usesAll || _used.Contains(name) || name == key.Name)],
             key.Type == type ? value : Tree.Cast(value, type),
             counts ? [.. _conditions.Where(condition => IsOnly(table, condition))] : []);
     }

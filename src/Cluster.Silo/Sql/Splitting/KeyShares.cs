@@ -21,7 +21,7 @@ internal static class KeyShares
     {
         // A sum of floating-point numbers differs from run to run in its last digits. Were it a key, a row could be in two shares or in none.
         var hasSums = values.Part.Where(clause => clause.Key != "where_clause").SelectMany(clause => clause.Value.Nodes())
-            .Any(node => node.Class() == "FUNCTION" && query.Functions.GetValueOrDefault(node.Text("function_name")!) == FunctionKind.Aggregate);
+            .Any(SafeFunctions.IsAggregate);
         if (hasSums || values.Keys.Count == 0 || values.OfLastStep(query, sharing.MaxRows) is not { } rows)
         {
             return null;
@@ -38,7 +38,7 @@ internal static class KeyShares
             $"{table} was divided by key",
             [new SplitStep([.. parts], Buckets: 1, GivesResult: sharing.Within is null)],
             sharing.Statement(rows.Merge),
-            [.. query.Columns.Select(column => column.Type)],
+            [.. query.Columns.Select(column => column.ToString())],
             sharing.Describe("each part reads the table and keeps the rows of its keys"));
     }
 

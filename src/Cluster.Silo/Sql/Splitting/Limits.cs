@@ -33,6 +33,8 @@ internal static class Limits
             rows = Tree.Constant(maxRows + 1L);
         }
 
-        return new JsonObject { ["type"] = "LIMIT_MODIFIER", ["limit"] = offset is null ? rows : Tree.Call("+", rows, offset), ["offset"] = null };
+        // DuckDB rounds each of the two by itself.
+        var both = offset is null ? rows : Tree.Call("+", Tree.Cast(rows, "BIGINT"), Tree.Cast(offset, "BIGINT"));
+        return new JsonObject { ["type"] = "LIMIT_MODIFIER", ["limit"] = both, ["offset"] = null };
     }
 }

@@ -32,8 +32,7 @@ internal sealed class PartitionedTable
     /// rows, or within a subquery there that only selects and filters.
     /// </summary>
     /// <param name="root">The query. Queries in its WITH that only select and filter may take the place of their names.</param>
-    /// <param name="functions">What its functions are.</param>
-    public static PartitionedTable? Find(JsonObject root, IReadOnlyDictionary<string, FunctionKind> functions)
+    public static PartitionedTable? Find(JsonObject root)
     {
         var candidates = new List<PartitionedTable>();
         var named = root["cte_map"]!.Items("map").ToList();
@@ -64,21 +63,23 @@ internal sealed class PartitionedTable
                     }
 
                     break;
-                case "SUBQUERY" when table["subquery"]!["node"]!.AsObject() is var query && OnlySelects(query, functions):
+                case "SUBQUERY" when table["subquery"]!["node"]!.AsObject() is var query && OnlySelects(query):
                     Visit(query["from_table"]!.AsObject(), visible);
                     break;
                 case "BASE_TABLE" when named[..visible].FindLastIndex(query => IsReferenceTo(table, query)) is >= 0 and var index:
                     var value = named[index]["value"]!;
-                    if (value["query"]!["node"]!.AsObject() is var inner && OnlySelects(inner, functions))
+                    if (value["query"]!["node"]!.AsObject() is var inner && OnlySelects(inner))
                     {
-                        var inlined = Tree.Subquery(inner.DeepClone(), AliasOf(table), table["column_name_alias"] is JsonArray { Count: > 0 } columns ? columns : value["aliases"]);
+                        var own = table["column_name_alias"]!.AsArray();
+                        var columns = own.Concat(value["aliases"]!.AsArray().Skip(own.Count)).Select(name => name!.DeepClone());
+                        var inlined = Tree.Subquery(inner.DeepClone(), AliasOf(table), new JsonArray([.. columns]));
                         table.ReplaceWith(inlined);
                         Visit(inlined["subquery"]!["node"]!["from_table"]!.AsObject(), index);
                     }
 
                     break;
                 default:
-                    if (FilesOf(table) is { } files && table.Text("with_ordinality") is null or "WITHOUT_ORDINALITY")
+                    if (FilesOf(table) is { } files)
                     {
                         candidates.Add(new PartitionedTable(table, files));
                     }
@@ -115,24 +116,25 @@ internal sealed class PartitionedTable
     };
 
     /// <summary>Whether a query gives something for each row of its table, whatever the other rows are.</summary>
-    private static bool OnlySelects(JsonObject query, IReadOnlyDictionary<string, FunctionKind> functions) =>
+    private static bool OnlySelects(JsonObject query) =>
         query.Type() == "SELECT_NODE" && !query.Items("modifiers").Any() && !query["cte_map"]!.Items("map").Any() && !query.Items("group_expressions").Any()
         && query.Text("aggregate_handling") == "STANDARD_HANDLING" && query["having"] is null && query["qualify"] is null
-        && !query["select_list"].Nodes().Any(node => node.Class() == "FUNCTION" && functions.GetValueOrDefault(node.Text("function_name")!) == FunctionKind.Aggregate);
+        && query["group_sets"] is JsonArray { Count: 0 } && !query["select_list"].Nodes().Any(SafeFunctions.IsAggregate);
 
     private static bool IsReferenceTo(JsonObject table, JsonObject named) =>
         string.Equals(table.Text("table_name"), named.Text("key"), StringComparison.OrdinalIgnoreCase) && string.IsNullOrEmpty(table.Text("schema_name"));
 
     private static TableFiles? FilesOf(JsonObject table) => table[QueryAnalysis.Files] is { } files ? files.Deserialize<TableFiles>() : null;
 
-    private static string AliasOf(JsonObject table)
+    /// <summary>The name by which a query knows one of its tables.</summary>
+    public static string AliasOf(JsonObject table)
     {
         if (table.Text("alias") is { Length: > 0 } alias)
         {
             return alias;
         }
 
-        var name = table["function"].Text("function_name") ?? table.Text("table_name")!;
+        var name = table["function"].Text("function_name") ?? table.Text("table_name") ?? "unnamed_subquery";
         return FilesOf(table)?.Patterns is [var pattern] && pattern == name ? Path.GetFileNameWithoutExtension(name) : name;
     }
 
@@ -142,6 +144,13 @@ internal sealed class PartitionedTable
         if (part.Slice is not null)
         {
             return QueryTree.SelectAll(Tree.Table(FileSlice.Table));
+        }
+
+        if (part is { Files: [], HasRows: false })
+        {
+            var whole = Node.DeepClone();
+            whole["column_name_alias"] = new JsonArray();
+            return QueryTree.SelectAll(whole);
         }
 
         // The same files and options as in the query, so that DuckDB finds the same columns and types; it skips the files that are filtered out.

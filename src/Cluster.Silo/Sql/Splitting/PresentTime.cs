@@ -22,11 +22,12 @@ internal static class PresentTime
 
     public static void Fix(QueryAnalysis query, DateTimeOffset now)
     {
+        // A column of the name comes before the function that is written without parentheses.
+        var columns = ClearNames.Defined(query).ToHashSet(StringComparer.OrdinalIgnoreCase);
         foreach (var node in query.Query.Nodes().ToList())
         {
-            // A column of the name comes before the function that is written without parentheses.
             var name = node.Class() == "FUNCTION" && !node.Items("children").Any() ? node.Text("function_name")
-                : node.PlainColumn() is { } plain && !query.Inputs.Contains(plain, StringComparer.OrdinalIgnoreCase) ? plain
+                : node.PlainColumn() is { } plain && SameEverywhere.IsPlainFunction(plain) && !columns.Contains(plain) ? plain
                 : null;
             if (name is not null && Types.TryGetValue(name, out var type))
             {

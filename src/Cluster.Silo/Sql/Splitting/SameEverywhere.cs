@@ -4,19 +4,11 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Splitting;
 
 /// <summary>
-/// Finds what may differ between two runs of a query over the same files: several silos would then work on different tables. What this class does not
-/// know counts as such.
+/// Finds what may differ between two runs of a query over the same files: several silos would then work on different tables. What
+/// <see cref="SafeFunctions"/> does not list counts as such.
 /// </summary>
 internal sealed class SameEverywhere(QueryAnalysis query)
 {
-    private static readonly HashSet<string> Tables = ["SELECT_NODE", "SET_OPERATION_NODE", "BASE_TABLE", "TABLE_FUNCTION", "JOIN", "SUBQUERY", "EMPTY", "EXPRESSION_LIST"];
-
-    private static readonly HashSet<string> TableFunctions =
-        ["read_csv", "read_csv_auto", "read_json", "read_json_auto", "read_ndjson", "read_ndjson_auto", "read_parquet", "parquet_scan", "range", "generate_series", "unnest"];
-
-    /// <summary>Options that add columns which tell a part from the whole, or that write.</summary>
-    private static readonly HashSet<string> Options = new(StringComparer.OrdinalIgnoreCase) { "filename", "file_row_number", "store_rejects", "rejects_scan", "rejects_table", "rejects_limit" };
-
     /// <summary>Columns that depend on how the files are read.</summary>
     private static readonly HashSet<string> Columns = new(StringComparer.OrdinalIgnoreCase) { "filename", "file_row_number", "file_index", "rowid" };
 
@@ -26,85 +18,77 @@ internal sealed class SameEverywhere(QueryAnalysis query)
         "current_date", "current_time", "current_timestamp", "localtime", "localtimestamp", "current_user", "current_role", "session_user", "user", "current_catalog", "current_schema",
     };
 
-    /// <summary>Aggregates whose value does not depend on the order of the rows, so that a subquery gives the same on each silo.</summary>
-    private static readonly HashSet<string> Aggregates =
-    [
-        "count", "count_star", "count_if", "countif", "sum", "avg", "mean", "min", "max", "bool_and", "bool_or", "bit_and", "bit_or", "bit_xor", "median", "quantile", "quantile_cont",
-        "quantile_disc", "mad", "stddev", "stddev_samp", "stddev_pop", "variance", "var_samp", "var_pop",
-    ];
-
-    /// <summary>Functions that only windows have.</summary>
-    private static readonly HashSet<string> Windows =
-        ["row_number", "rank", "dense_rank", "rank_dense", "percent_rank", "cume_dist", "ntile", "lag", "lead", "first_value", "first", "last_value", "last", "nth_value"];
-
-    /// <summary>Macros, of which DuckDB does not say what they do, that give the same for the same arguments.</summary>
-    private static readonly HashSet<string> Macros =
-        ["nullif", "split_part", "date_add", "days_in_month", "round_even", "roundbankers", "fmod", "fdiv", "list_append", "list_prepend", "list_reverse", "list_sum", "list_avg", "list_min", "list_max", "list_count"];
-
-    /// <summary>Functions that DuckDB calls consistent but that read the settings of a process.</summary>
-    private static readonly HashSet<string> Settings = ["current_setting", "getvariable", "getenv"];
-
-    /// <summary>Whether an aggregate gives the same whatever the order of its rows.</summary>
-    public static bool IsSameInAnyOrder(string aggregate) => Aggregates.Contains(aggregate);
+    /// <summary>Whether a name without parentheses can be a call.</summary>
+    public static bool IsPlainFunction(string name) => PlainFunctions.Contains(name);
 
     /// <summary>What may differ, as "the query ..." goes on; null when nothing does.</summary>
     public string? Obstacle() => query.Query.Nodes().Select(Obstacle).FirstOrDefault(found => found is not null);
 
     private string? Obstacle(JsonObject node) => node.Class() switch
     {
-        "WINDOW" when !IsOutermost(node) => "has a window function in a subquery",
-        "WINDOW" when !Windows.Contains(node.Text("function_name")!) && !Aggregates.Contains(node.Text("function_name")!) => $"calls {node.Text("function_name")}, whose value may depend on more than its window",
-        "COLLATE" => "sorts or compares by a collation",
+        "WINDOW" when node.OwnSelect() != query.Query => "has a window function in a subquery",
+        "WINDOW" when node.Type() == "WINDOW_AGGREGATE" && node.Text("function_name") is { } name
+            && !SafeFunctions.IsSameInAnyOrder(name) => $"calls {name}, whose value may depend on more than its window",
         "COLUMN_REF" when node["column_names"]!.AsArray().Select(name => (string?)name).FirstOrDefault(name => Columns.Contains(name!)) is { } name => $"uses {name}",
         "COLUMN_REF" when node.PlainColumn() is { } name && PlainFunctions.Contains(name) && !query.Inputs.Contains(name, StringComparer.OrdinalIgnoreCase) => $"uses {name}",
-        "COMPARISON" when node["left"]!.PlainColumn() is { } option && Options.Contains(option) => $"uses {option}",
-        "FUNCTION" when !TableFunctions.Contains(node.Text("function_name")!) => OfFunction(node, node.Text("function_name")!),
+        "FUNCTION" when node.Parent!.Type() != "TABLE_FUNCTION" => OfFunction(node, node.Text("function_name")!),
         null => OfTable(node),
         _ => null,
     };
 
-    private string? OfTable(JsonObject node)
+    private string? OfTable(JsonObject node) => node.Type() switch
     {
-        if (!node.ContainsKey("sample") && !node.ContainsKey("modifiers"))
+        "TABLE_FUNCTION" => OfTableFunction(node, node["function"].Text("function_name")!),
+        "BASE_TABLE" when node[QueryAnalysis.Files] is null && !ClearNames.IsNamedQuery(node) =>
+            $"reads {node.Text("table_name")}, which is no file",
+        "LIMIT_MODIFIER" when node.Parent!.Parent != query.Query => "has a subquery with LIMIT, which may choose other rows each time",
+        _ => null,
+    };
+
+    private static string? OfTableFunction(JsonObject table, string name)
+    {
+        if (!SafeFunctions.Tables.Contains(name))
         {
-            return null;
+            return $"reads {name}, which is no file";
         }
 
-        if (node["sample"] is not null)
-        {
-            return "takes a sample";
-        }
-
-        if (!Tables.Contains(node.Type()!) || (node.Type() == "TABLE_FUNCTION" && !TableFunctions.Contains(node["function"].Text("function_name")!)))
-        {
-            return $"reads {node["function"].Text("function_name") ?? node.Type()}, which is no file";
-        }
-
-        return node != query.Query && node.Items("modifiers").Any(modifier => modifier.Type() is not ("ORDER_MODIFIER" or "DISTINCT_MODIFIER") || modifier.Items("distinct_on_targets").Any())
-            ? "has a subquery with LIMIT or DISTINCT ON, which may choose other rows each time"
+        // Without a name it is an argument of range or the like.
+        var options = QueryTree.Options(table).Select(option => option.Name)
+            .Where(option => option.Length > 0 || table[QueryAnalysis.Files] is not null);
+        return options.FirstOrDefault(option => !SafeFunctions.Options.Contains(option)) is { } other
+            ? $"uses {(other.Length > 0 ? other : "an option without a name")}"
             : null;
     }
 
-    private string? OfFunction(JsonObject call, string name) => query.Functions.GetValueOrDefault(name) switch
+    private string? OfFunction(JsonObject call, string name)
     {
-        _ when call.Text("schema") is not ("" or "main") || call.Text("catalog") is not "" => $"calls {name} by its full name",
-        FunctionKind.Scalar when !Settings.Contains(name) => null,
-        FunctionKind.Aggregate when Aggregates.Contains(name) || IsOutermost(call) => null,
-        _ when Macros.Contains(name) => null,
-        _ => $"calls {name}, which may give something else each time",
-    };
-
-    /// <summary>Whether a function is one of the query itself and not of a subquery: then it is computed once.</summary>
-    private bool IsOutermost(JsonObject call)
-    {
-        for (JsonNode? node = call; node is not null; node = node.Parent)
+        if (!SafeFunctions.IsAggregate(call))
         {
-            if (node is JsonObject tree && tree.ContainsKey("select_list"))
-            {
-                return tree == query.Query;
-            }
+            return SafeFunctions.Scalars.Contains(name) ? null : $"calls {name}, which is not among the functions that silos share";
         }
 
-        return false;
+        // An aggregate of the query itself is computed once.
+        return call.OwnSelect() == query.Query ? null
+            : !SafeFunctions.IsSameInAnyOrder(name) ? $"calls {name}, which may give something else each time"
+            : MayAggregateOuterRows(call) ? $"calls {name} in a subquery, perhaps over the rows of the query around it"
+            : null;
+    }
+
+    /// <summary>An aggregate that takes only outer columns belongs to the outer query: <c>SELECT (SELECT sum(t.n)) FROM t</c>.</summary>
+    private static bool MayAggregateOuterRows(JsonObject call)
+    {
+        var columns = call.Nodes().Where(node => node.Class() == "COLUMN_REF").ToList();
+        var table = call.OwnSelect()?["from_table"] is JsonObject from && from["column_name_alias"] is JsonArray { Count: 0 }
+            ? PartitionedTable.At(from)
+            : null;
+
+        // DuckDB refuses an outer aggregate in FROM and WHERE.
+        return !columns.TrueForAll(IsOwn) && call.Above().Where(node => node.Class() == "SUBQUERY").Any(subquery =>
+            subquery.OwnSelect() is not { } outer
+            || !subquery.Above().Prepend(subquery).Any(node => node == outer["where_clause"] || node == outer["from_table"]));
+
+        bool IsOwn(JsonObject column) => column["column_names"]!.AsArray().Select(name => (string)name!).ToArray() is var names
+            && (names.Length == 1 || (names.Length == 2 && names[0].Equals(table?.Alias, StringComparison.OrdinalIgnoreCase)))
+            && table?.Files.Columns?.Any(own => own.Name.Equals(names[^1], StringComparison.OrdinalIgnoreCase)) == true;
     }
 }

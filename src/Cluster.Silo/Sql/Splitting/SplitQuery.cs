@@ -8,7 +8,7 @@ namespace Cluster.Silo.Sql.Splitting;
 /// <param name="What">What was divided, for people.</param>
 /// <param name="SharedSteps">The shared steps. Each reads the rows of the one before.</param>
 /// <param name="Merge">The last step, which reads <see cref="WorkerRequest.StoredTable"/>.</param>
-/// <param name="Types">The types of the answer's columns.</param>
+/// <param name="Types">The names and types of the answer's columns.</param>
 /// <param name="How">How the steps share the work, for people.</param>
 internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSteps, string Merge, IReadOnlyList<string> Types, string How)
 {
@@ -26,19 +26,21 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
     {
         var silos = sharing.Silos;
         var root = query.Query;
+        SafeSyntax.CastDoubles(root);
         if (root.Type() != "SELECT_NODE")
         {
             obstacle = "it combines several queries";
             return null;
         }
 
-        obstacle = new SameEverywhere(query).Obstacle() is { } found ? $"it {found}" : null;
+        var found = SafeSyntax.Obstacle(root) ?? new SameEverywhere(query).Obstacle() ?? ClearNames.Obstacle(query);
+        obstacle = found is null ? null : $"it {found}";
         if (obstacle is not null)
         {
             return null;
         }
 
-        var table = PartitionedTable.Find(root, query.Functions);
+        var table = PartitionedTable.Find(root);
         var join = KeyedJoin.Find(query, silos, sharing.ExchangesAll, isNeeded: table is null);
         if (table is null && join is null)
         {
@@ -49,7 +51,9 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
         var parts = table is null ? [] : InputPart.Divide(table.Files, silos);
         if (join is null && parts.Count < 2)
         {
-            obstacle = "its largest table is a single file that cannot be divided";
+            obstacle = table!.Files.Files.Count == 1
+                ? "its largest table is a single file that cannot be divided"
+                : "the files of its largest table might be read differently one by one";
             return null;
         }
 
@@ -75,7 +79,7 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
             join is null ? [rows.Of([.. parts.Select(part => (table!.Over(steps.Part, part), part.Slice?.ToText() ?? "", part.Describe(table.Files), -1))])]
                 : [join.Sides(silos, buckets), rows.Of([.. Enumerable.Range(0, buckets).Select(bucket => (join.Over(steps.Part), "", Share(bucket, buckets, "of the keys"), bucket))])],
             sharing.Statement(steps.Merge),
-            [.. query.Columns.Select(column => column.Type)],
+            [.. query.Columns.Select(column => column.ToString())],
             sharing.Describe(steps.How))
         {
             Regroup = regroup,

@@ -42,6 +42,28 @@ internal static class Tree
         _ => [],
     };
 
+    /// <summary>The nodes above this one, from the inside out.</summary>
+    public static IEnumerable<JsonObject> Above(this JsonNode node)
+    {
+        for (var at = node.Parent; at is not null; at = at.Parent)
+        {
+            if (at is JsonObject tree)
+            {
+                yield return tree;
+            }
+        }
+    }
+
+    /// <summary>The innermost SELECT that has this node; null when it stands in none.</summary>
+    public static JsonObject? OwnSelect(this JsonNode node) => node.Above().FirstOrDefault(above => above.Type() == "SELECT_NODE");
+
+    /// <summary>The queries of WITH that can be named here, from the outside in. Each sees those before it.</summary>
+    public static List<JsonObject> VisibleQueries(this JsonNode node)
+    {
+        var above = node.Above().Reverse().ToList();
+        return [.. above.SelectMany(outer => outer["cte_map"]?.Items("map").TakeWhile(query => !above.Contains(query)) ?? [])];
+    }
+
     public static JsonObject Column(string name) => new() { ["class"] = "COLUMN_REF", ["type"] = "COLUMN_REF", ["column_names"] = new JsonArray(name) };
 
     public static JsonObject Constant(string text) => Constant("VARCHAR", text);
@@ -79,6 +101,14 @@ internal static class Tree
 
     /// <summary>The expression, or 0 where it is NULL.</summary>
     public static JsonObject OrZero(JsonNode expression) => new() { ["class"] = "OPERATOR", ["type"] = "OPERATOR_COALESCE", ["children"] = new JsonArray(expression, Constant("INTEGER", 0)) };
+
+    public static JsonObject If(JsonNode condition, JsonNode then, JsonNode otherwise) => new()
+    {
+        ["class"] = "CASE",
+        ["type"] = "CASE_EXPR",
+        ["case_checks"] = new JsonArray(new JsonObject { ["when_expr"] = condition, ["then_expr"] = then }),
+        ["else_expr"] = otherwise,
+    };
 
     public static JsonObject Compare(string type, JsonNode left, JsonNode right) => new() { ["class"] = "COMPARISON", ["type"] = type, ["left"] = left, ["right"] = right };
 

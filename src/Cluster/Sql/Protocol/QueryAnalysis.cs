@@ -8,8 +8,7 @@ namespace Cluster.Sql.Protocol;
 /// <param name="Query">The root of the tree that DuckDB's parser gives. Each table that is files has their <see cref="TableFiles"/> in the property <see cref="Files"/>.</param>
 /// <param name="Columns">The columns of the result.</param>
 /// <param name="Inputs">The names of all columns that the tables of the outermost FROM have, with repetitions.</param>
-/// <param name="Functions">What the functions are that the query calls.</param>
-internal sealed record QueryAnalysis(JsonObject Query, IReadOnlyList<ResultColumn> Columns, IReadOnlyList<string> Inputs, IReadOnlyDictionary<string, FunctionKind> Functions)
+internal sealed record QueryAnalysis(JsonObject Query, IReadOnlyList<ResultColumn> Columns, IReadOnlyList<string> Inputs)
 {
     /// <summary>The property of a table in the tree that DuckDB itself does not know.</summary>
     public const string Files = "cluster files";
@@ -24,7 +23,10 @@ internal sealed record QueryAnalysis(JsonObject Query, IReadOnlyList<ResultColum
 /// <summary>A column of a result.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Type">Its type, as DuckDB writes it.</param>
-internal sealed record ResultColumn(string Name, string Type);
+internal sealed record ResultColumn(string Name, string Type)
+{
+    public override string ToString() => $"{Name} {Type}";
+}
 
 /// <summary>The files that are a table.</summary>
 /// <param name="Reader">The table function that reads them.</param>
@@ -33,6 +35,12 @@ internal sealed record ResultColumn(string Name, string Type);
 /// <param name="Columns">The table's columns, where they have been found out; null elsewhere.</param>
 internal sealed record TableFiles(string Reader, IReadOnlyList<string> Patterns, IReadOnlyList<InputFile> Files, IReadOnlyList<ResultColumn>? Columns = null)
 {
+    /// <summary>
+    /// The settings by which a part reads some of the files. Null where a part can instead filter the table by file name; empty where
+    /// neither is certain to give the same rows, so that the table is not divided.
+    /// </summary>
+    public IReadOnlyList<FileGroup>? Groups { get; init; }
+
     /// <summary>Whether the files are text, which DuckDB reads many times slower than Parquet.</summary>
     [JsonIgnore]
     public bool IsText => Reader != "read_parquet";
@@ -46,18 +54,4 @@ internal sealed record TableFiles(string Reader, IReadOnlyList<string> Patterns,
 /// <param name="Name">Its name, as DuckDB's column <c>filename</c> has it.</param>
 /// <param name="Bytes">Its length.</param>
 /// <param name="Rows">How many rows a Parquet file has; null when that is not known.</param>
-/// <param name="Lines">How a file is read that can be cut at its lines; null for others.</param>
-internal sealed record InputFile(string Name, long Bytes, long? Rows = null, LineFormat? Lines = null);
-
-/// <summary>What a function does with rows.</summary>
-internal enum FunctionKind
-{
-    /// <summary>It may give something else on another silo or at another time, or is not known.</summary>
-    Unsteady,
-
-    /// <summary>It gives the same value for the same arguments, everywhere.</summary>
-    Scalar,
-
-    /// <summary>It makes one value of many rows.</summary>
-    Aggregate,
-}
+internal sealed record InputFile(string Name, long Bytes, long? Rows = null);

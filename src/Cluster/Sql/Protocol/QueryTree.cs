@@ -68,6 +68,13 @@ internal static class QueryTree
         ["expr"] = null,
     };
 
+    /// <summary>The arguments of a table function after its files. One that has no name has an empty one here.</summary>
+    public static IEnumerable<(string Name, JsonNode Value)> Options(JsonObject table) =>
+        (table["function"]?["children"]!.AsArray() ?? []).Skip(1).Select(option =>
+            (string?)option!["type"] == "COMPARE_EQUAL" && option["left"]!["column_names"] is JsonArray and [var name]
+                ? ((string)name!, option["right"]!)
+                : ((string?)option["alias"] ?? "", option));
+
     /// <summary>The JSON text of any part of a tree.</summary>
     public static string ToText(JsonNode node)
     {

@@ -50,7 +50,7 @@ internal sealed record WorkerRequest
     /// <summary>What the query reads as <see cref="FileSlice.Table"/>, see <see cref="FileSlice.ToText"/>; empty for nothing.</summary>
     public string Slice { get; init; } = "";
 
-    /// <summary>The types that the columns must have, as DuckDB writes them; none for any.</summary>
+    /// <summary>The names and types that the columns must have, see <see cref="ResultColumn.ToString"/>; none for any.</summary>
     public IReadOnlyList<string> Types { get; init; } = [];
 
     /// <summary>Where relative paths in the query start.</summary>

@@ -1,3 +1,5 @@
+using Cluster.Tests.Cli;
+
 namespace Cluster.Tests.Sql.Splitting;
 
 /// <summary>Queries that nobody has thought of. <c>CLUSTER_FAULTS=full</c> tries thousands, other ones each day.</summary>
@@ -31,5 +33,32 @@ public sealed class RandomQueryTests(SplittingCluster cluster)
             });
 
         Assert.True(split > count * 3 / 4, $"Only {split} of {count} queries were split.");
+    }
+
+    [LongestFact]
+    public async Task RandomFiles_GiveTheAnswersAndErrorsOfOneSilo()
+    {
+        var (first, count) = IsFull ? (DateTime.UtcNow.DayOfYear * 10_000, 400) : (0, 20);
+        var split = 0;
+        await Parallel.ForEachAsync(
+            Enumerable.Range(first, count),
+            new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = TestContext.Current.CancellationToken },
+            async (seed, _) =>
+            {
+                using var folder = new TemporaryFolder();
+                var (query, files) = RandomFiles.Write(seed, folder.Path);
+                try
+                {
+                    var plan = await new SplitAndWhole(cluster, folder.Path) { MayFail = true }.CompareAsync(query);
+                    TestContext.Current.SendDiagnosticMessage("{0}: {1}", query, plan.Reason);
+                    Interlocked.Add(ref split, plan.IsSplit ? 1 : 0);
+                }
+                catch (Exception e) when (e is not OperationCanceledException)
+                {
+                    throw new InvalidOperationException($"Files {seed}: {query} over {files}", e);
+                }
+            });
+
+        Assert.True(split > count / 5, $"Only {split} of {count} queries were split.");
     }
 }

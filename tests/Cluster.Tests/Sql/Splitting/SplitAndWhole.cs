@@ -14,13 +14,24 @@ internal sealed class SplitAndWhole(SplittingCluster cluster, string? folder = n
     /// <summary>Whether a query that selects nothing fails, since it would show nothing.</summary>
     public bool NeedsValues { get; init; }
 
+    /// <summary>Whether a query may fail. Both must then give the same error.</summary>
+    public bool MayFail { get; init; }
+
     /// <summary>Fails unless both give the same columns and rows, in the same order if the query has one. Returns how the cluster ran it.</summary>
     public async Task<SqlPlan> CompareAsync(string text, bool isOrdered = false, IReadOnlyDictionary<string, object?>? parameters = null, int? maxRows = null)
     {
         var query = SqlQuery.FromText(text, parameters);
         (query.Folder, query.MaxRows) = (folder ?? QueryFiles.Folder, maxRows);
-        var answer = await cluster.Client.Sql.QueryAsync(query, TestContext.Current.CancellationToken);
-        var expected = await WholeAsync(query);
+        var whole = await WholeAsync(query);
+        if (MayFail && whole.Error is { } error)
+        {
+            var failure = await Assert.ThrowsAsync<SqlFailedException>(async () => await AskAsync(query));
+            Assert.Equal(error, failure.Message);
+            return new SqlPlan($"It failed: {error}", []);
+        }
+
+        Assert.True(whole.Table is not null, whole.Error);
+        var (expected, answer) = (SqlTable.Read(whole.Table), await AskAsync(query));
 
         Assert.True(!NeedsValues || expected.Rows.Any(row => row[0] is not null), "The query selects nothing.");
         Assert.Equal(expected.Columns, answer.Columns);
@@ -29,12 +40,14 @@ internal sealed class SplitAndWhole(SplittingCluster cluster, string? folder = n
         return answer.Plan!;
     }
 
-    private async Task<SqlTable> WholeAsync(SqlQuery query)
+    private async Task<SqlTable> AskAsync(SqlQuery query) =>
+        await cluster.Client.Sql.QueryAsync(query, TestContext.Current.CancellationToken);
+
+    private Task<SqlAnswer> WholeAsync(SqlQuery query)
     {
         var workers = cluster.Silos.Silos[0].ServiceProvider.GetRequiredService<QueryWorkers>();
-        var answer = await workers.RunAsync(new SqlQuestion(query.Text, query.ParameterBytes(), query.Folder!, query.MaxRows ?? int.MaxValue), TestContext.Current.CancellationToken);
-        Assert.True(answer.Table is not null, answer.Error);
-        return SqlTable.Read(answer.Table);
+        var question = new SqlQuestion(query.Text, query.ParameterBytes(), query.Folder!, query.MaxRows ?? int.MaxValue);
+        return workers.RunAsync(question, TestContext.Current.CancellationToken);
     }
 
     private static IEnumerable<string> Rows(SqlTable table, bool isOrdered)

@@ -73,6 +73,17 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     // A query within another one.
     [InlineData("SELECT count(*), max(n) FROM (SELECT origin, count(*) AS n FROM 'trips' GROUP BY origin)")]
     [InlineData("WITH best AS (SELECT origin, max(price) AS top FROM 'trips' GROUP BY origin) SELECT city, top FROM best JOIN 'airports.csv' ON origin = iata WHERE top = (SELECT max(top) FROM best)")]
+    // What changes when DuckDB makes text of a tree, or when two numbers are added before they are rounded.
+    [InlineData("SELECT count(*), sum(id + 1e2) FROM 'trips' WHERE (id % 4 + 0.5e0)::INT = 2")]
+    [InlineData("SELECT id FROM 'trips' ORDER BY id LIMIT 1.5 OFFSET 1.5", true)]
+    [InlineData("SELECT is_late IS TRUE, id * 1e0, tags[:1]::VARCHAR FROM 'trips' WHERE id % 500 = 0")]
+    [InlineData("SELECT max(n) * 1e0, now() IS NULL FROM (SELECT origin, count(*) AS n FROM 'trips' GROUP BY origin)")]
+    [InlineData("SELECT id % 7 AS g, avg(0.1 + id * 0) = 0.1, avg(-0.07 + id * 0) = -0.07 FROM 'trips' WHERE id < 23 GROUP BY g")]
+    // Names that mean something else in another place.
+    [InlineData("SELECT day AS today FROM 'trips' WHERE today < DATE '2001-02-01' ORDER BY today DESC LIMIT 5", true)]
+    [InlineData("SELECT max(d) FROM (SELECT now AS d FROM (SELECT day AS now FROM 'trips'))")]
+    [InlineData("WITH b(delay, id) AS (SELECT id, delay FROM 'trips') SELECT sum(x), sum(id) FROM b t(x)")]
+    [InlineData("SELECT id, price / (SELECT sum(price) FROM 'trips') FROM 'trips' WHERE id < 50")]
     // A single file, divided by its rows.
     [InlineData("SELECT distance, count(*) AS flights, avg(delay) FROM 'flights-200k.parquet' GROUP BY distance ORDER BY flights DESC, distance", true)]
     [InlineData("SELECT flights.distance FROM 'flights.parquet' WHERE flights.delay > 100")]
@@ -138,6 +149,25 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     [InlineData("SELECT filename, count(*) FROM 'trips/*.parquet' GROUP BY filename", "uses filename")]
     [InlineData("SELECT carrier FROM 'trips' WHERE id < 99 ORDER BY carrier COLLATE NOCASE, id", "collation")]
     [InlineData("WITH RECURSIVE t(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM t WHERE n < 5) SELECT count(*) FROM t, 'trips'", "RECURSIVE")]
+    [InlineData("SELECT delay, id FROM 'trips' WHERE id % 100 = 0 ORDER BY #2", "by its position")]
+    [InlineData("SELECT (SELECT sum(t.delay)) FROM 'trips' t", "the query around it")]
+    [InlineData("SELECT (SELECT max(delay) FROM 'airports.csv' WHERE iata = '00M') FROM 'trips'", "the query around it")]
+    [InlineData("SELECT count(*) FROM 'trips' WHERE day < current_localtimestamp()", "calls current_localtimestamp")]
+    [InlineData("SELECT count(*) FROM 'trips' WHERE age(day::TIMESTAMP) > INTERVAL 1 DAY", "calls age")]
+    [InlineData("SELECT count(*) FROM 'trips', pg_settings WHERE name = 'threads'", "reads pg_settings")]
+    [InlineData("SELECT sum(id // 2.) FROM 'trips'", "a literal of type DECIMAL")]
+    [InlineData("SELECT 1 FROM 'trips' GROUP BY ()", "groups by nothing")]
+    [InlineData("SELECT count(*) FROM 'trips' GROUP BY GROUPING SETS ((), ())", "grouping sets")]
+    [InlineData("SELECT * FROM 'flights.parquet' GROUP BY 1, 2, 3", "by a pattern")]
+    [InlineData("SELECT carrier, count(*) FROM 'trips' GROUP BY carrier QUALIFY rank() OVER (ORDER BY carrier) = 1", "QUALIFY")]
+    [InlineData("SELECT * REPLACE (-id AS id) FROM 'trips' ORDER BY id LIMIT 3", "REPLACE or RENAME")]
+    [InlineData("SELECT id FROM 'trips' ORDER BY COLUMNS('dist'), id LIMIT 3", "by a pattern")]
+    [InlineData("SELECT id AS x, -id AS x, rank() OVER (PARTITION BY origin ORDER BY id) FROM 'trips' ORDER BY x LIMIT 3", "several")]
+    [InlineData("SELECT sum(ä), sum(Ä) FROM (SELECT id AS ä, delay AS Ä FROM 'trips')", "differ only in case")]
+    [InlineData("SELECT count(*) FROM range(3) a CROSS JOIN range(2) b(n) RIGHT JOIN 'trips' ON n = id", "nests joins")]
+    [InlineData("SELECT max(t::VARCHAR) FROM (SELECT id * 1e0 FROM 'trips') t", "a whole row")]
+    [InlineData("SELECT count(*) FROM read_parquet('trips/*.parquet', filename := 'source')", "uses filename")]
+    [InlineData("WITH a AS (FROM 'flights.csv' SEMI JOIN trips USING (delay)), trips AS (SELECT 1 AS delay) FROM a", "reads trips")]
     public async Task Query_ThatCannotBeShared_RunsWhole_AndSaysWhy(string query, string why)
     {
         var plan = await _both.CompareAsync(query);
@@ -158,9 +188,9 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         { "headless.csv", Lines(i => $"{i},n{i}"), null },
         { "preamble.csv", "made by hand\n\nid,name\n" + Lines(i => $"{i},n{i}"), null },
         { "dates.csv", "id,day,at\n" + Lines(i => $"{i},{1 + (i % 28):00}/02/2024,2024-02-03 04:05:{i % 60:00}"), null },
-        { "lines.jsonl", Lines(i => $"{{\"id\":{i},\"name\":\"a\\n{i}\",\"at\":\"2024-02-03 04:05:{i % 60:00}\",\"sizes\":[{i},null],\"more\":{{\"x\":{i}.5}}}}"), null },
-        { "list.json", $"[\n{string.Join(",\n", Enumerable.Range(0, 300).Select(i => $"{{\"id\":{i}}}"))}\n]\n", "unexpected" },
-        { "pretty.json", Lines(i => $"{{\n  \"id\": {i}\n}}"), "unexpected" },
+        { "lines.jsonl", Lines(i => $"{{\"id\":{i},\"name\":\"a\\n{i}\",\"at\":\"2024-02-03 04:05:{i % 60:00}\",\"sizes\":[{i},null],\"more\":{{\"x\":{i}.5}}}}"), "cannot be divided" },
+        { "list.json", $"[\n{string.Join(",\n", Enumerable.Range(0, 300).Select(i => $"{{\"id\":{i}}}"))}\n]\n", "cannot be divided" },
+        { "pretty.json", Lines(i => $"{{\n  \"id\": {i}\n}}"), "cannot be divided" },
     };
 
     [LongestTheory]
@@ -172,7 +202,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         await File.WriteAllTextAsync(path, content, TestContext.Current.CancellationToken);
 
         var type = name.Contains("json", StringComparison.Ordinal) ? "json" : "csv";
-        foreach (var query in new[] { $"SELECT * FROM '{path}' ORDER BY ALL", $"SELECT count(*), min(t::VARCHAR) FROM read_{type}('{path}') t" })
+        foreach (var query in new[] { $"SELECT * FROM '{path}' ORDER BY ALL", $"SELECT * FROM read_{type}('{path}') ORDER BY ALL" })
         {
             var plan = await _both.CompareAsync(query, isOrdered: true);
             Assert.True(plan.IsSplit == obstacle is null, plan.Reason);

@@ -1,0 +1,69 @@
+using System.Text.Json.Nodes;
+using Cluster.Sql.Protocol;
+
+namespace Cluster.Silo.Sql.Splitting;
+
+/// <summary>Finds names that could mean something else once an expression or a table has moved to another step.</summary>
+internal static class ClearNames
+{
+    private static readonly StringComparer AnyCase = StringComparer.OrdinalIgnoreCase;
+
+    /// <summary>What is unclear, as "it ..." goes on; null when nothing is.</summary>
+    public static string? Obstacle(QueryAnalysis query) => OfTables(query) ?? OfColumns(query);
+
+    /// <summary>The same for the names of tables alone.</summary>
+    public static string? OfTables(QueryAnalysis query)
+    {
+        var nodes = query.Query.Nodes().ToList();
+        var named = nodes.SelectMany(node => node["cte_map"]?.Items("map") ?? []).Select(entry => entry.Text("key")!).ToList();
+        var tables = nodes.Where(node => node.Class() is null && node.Type() is "BASE_TABLE" or "TABLE_FUNCTION" or "SUBQUERY").ToList();
+        var hidden = tables.Find(table => named.Contains(table.Text("table_name"), AnyCase) && !IsNamedQuery(table));
+        if ((Repeated(named) ?? hidden.Text("table_name")) is { } twice)
+        {
+            return $"has two tables that are called {twice}";
+        }
+
+        // A row as a value has the automatic names of its columns, which change when DuckDB makes text of a tree.
+        var aliases = tables.Select(PartitionedTable.AliasOf).Except(query.Inputs, AnyCase).ToHashSet(AnyCase);
+        return nodes.Select(node => node.PlainColumn()).FirstOrDefault(name => name is not null && aliases.Contains(name)) is { } row
+            ? $"may use a whole row of {row} as a value"
+            : null;
+    }
+
+    /// <summary>Whether a table is a query of a WITH that can be named where the table stands.</summary>
+    public static bool IsNamedQuery(JsonObject table) =>
+        table.VisibleQueries().Exists(query => AnyCase.Equals(query.Text("key"), table.Text("table_name")));
+
+    /// <summary>The names that the query's files and the query itself give to columns, anywhere.</summary>
+    public static IEnumerable<string> Defined(QueryAnalysis query) => query.Inputs.Concat(query.Query.Nodes().SelectMany(node =>
+        (PartitionedTable.At(node)?.Files.Columns?.Select(column => column.Name) ?? [])
+            .Concat((node["column_name_alias"] ?? node["aliases"])?.AsArray().Select(name => (string)name!) ?? [])
+            .Append(node.Text("alias") ?? "")));
+
+    private static string? OfColumns(QueryAnalysis query)
+    {
+        var root = query.Query;
+        var items = root.Items("select_list").ToList();
+        var used = root.Nodes().SelectMany(node => (node["column_names"] as JsonArray)?.Select(name => (string)name!) ?? []).ToList();
+        if (Repeated(items.Select(item => item.Text("alias") ?? "").Where(alias => used.Contains(alias, AnyCase))) is { } twice)
+        {
+            return $"uses {twice}, and several columns have that name";
+        }
+
+        // ORDER BY takes the column that REPLACE or RENAME makes, and a select list that of the table.
+        var changed = items.SelectMany(item => item.Items("replace_list").Select(entry => entry.Text("key"))
+            .Concat(item.Items("rename_list").Select(entry => entry.Text("value"))));
+        if (root["modifiers"].Nodes().Select(node => node.PlainColumn()).Intersect(changed, AnyCase).FirstOrDefault() is { } sorted)
+        {
+            return $"sorts by {sorted}, which REPLACE or RENAME has changed";
+        }
+
+        // For DuckDB only the letters of ASCII have a case: ä and Ä are two names.
+        var spellings = Defined(query).Concat(used)
+            .Select(name => string.Concat(name.Select(c => char.IsAscii(c) ? char.ToUpperInvariant(c) : c)));
+        return Repeated(spellings.Distinct()) is { } similar ? $"has several names like {similar} that differ only in case" : null;
+    }
+
+    private static string? Repeated(IEnumerable<string> names) =>
+        names.CountBy(name => name, AnyCase).FirstOrDefault(name => name.Value > 1).Key;
+}

@@ -1,0 +1,25 @@
+namespace Cluster.Sql.Protocol;
+
+/// <summary>
+/// Files of one layout, and how they are read with nothing left to detect: <c>SELECT Select FROM Function(Files, Options)</c>.
+/// A table is the <c>UNION ALL</c> of its groups.
+/// </summary>
+/// <param name="Files">The names of the files.</param>
+/// <param name="Function">The table function.</param>
+/// <param name="Options">Its options as SQL text. Any subset of the files is read alike with them.</param>
+/// <param name="Select">The table's columns, with the checks that fail for a value that the column's type would change.</param>
+internal sealed record FileGroup(IReadOnlyList<string> Files, string Function, string Options, string Select = "*")
+{
+    /// <summary>The dialect of CSV files; null for other formats. Their options begin with <c>skip</c> and <c>header</c>.</summary>
+    public CsvLines? Csv { get; init; }
+}
+
+/// <summary>The dialect of a CSV file.</summary>
+/// <param name="Delimiter">Separates fields.</param>
+/// <param name="Quote">Encloses a field.</param>
+/// <param name="Escape">Precedes a quote within a quoted field.</param>
+/// <param name="Comment">Begins a comment.</param>
+/// <param name="Skip">The number of lines before the header, or before the first row if there is no header.</param>
+/// <param name="HasHeader">Whether the first row has the names of the columns.</param>
+/// <param name="HasQuotes">Whether the rows that were inspected have a quoted field. Later rows may have one in any case.</param>
+internal sealed record CsvLines(char Delimiter, char? Quote, char? Escape, char? Comment, int Skip, bool HasHeader, bool HasQuotes);

@@ -1,0 +1,28 @@
+using Cluster.Silo.Sql.Splitting;
+using DuckDB.NET.Data;
+
+namespace Cluster.Tests.Sql.Splitting;
+
+/// <summary>The lists agree with the catalog of the DuckDB that the worker has.</summary>
+public sealed class SafeFunctionsTests
+{
+    [Fact]
+    public void Scalars_AreNeitherVolatileNorAggregates()
+    {
+        Assert.Empty(SafeFunctions.Scalars.Except(Functions("function_type IN ('scalar', 'macro')")).Except(["unnest"]));
+        Assert.Empty(SafeFunctions.Scalars.Intersect(Functions("function_type = 'aggregate' OR stability <> 'CONSISTENT'")));
+    }
+
+    [Fact]
+    public void Aggregates_AreAggregates() =>
+        Assert.Empty(SafeFunctions.Unordered.Concat(SafeFunctions.Ordered).Except(Functions("function_type = 'aggregate'")));
+
+    private static List<string> Functions(string condition)
+    {
+        using var database = new DuckDBConnection("DataSource=:memory:");
+        database.Open();
+        using var command = database.CreateCommand();
+        command.CommandText = $"SELECT list(DISTINCT function_name) FROM duckdb_functions() WHERE {condition}";
+        return (List<string>)command.ExecuteScalar()!;
+    }
+}
