@@ -104,6 +104,11 @@ internal sealed class SqlCommand : CliCommand
             WriteTable(context, table);
         }
 
+        foreach (var warning in table.Warnings)
+        {
+            context.Terminal.Error.WriteLine($"Warning: {CellText.OneLine(warning)}");
+        }
+
         if (table.IsCut)
         {
             context.WriteNote(string.Create(

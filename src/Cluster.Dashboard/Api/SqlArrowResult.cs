@@ -11,7 +11,7 @@ internal sealed class SqlArrowResult(SqlArrowTable table) : IResult
     {
         httpContext.Response.ContentType = ContentType;
         httpContext.Response.ContentLength = table.Content.Length;
-        SqlRowsResult.WriteHeaders(httpContext.Response, table.IsCut, table.Plan);
+        SqlRowsResult.WriteHeaders(httpContext.Response, table.IsCut, table.Plan, table.Warnings);
         try
         {
             await httpContext.Response.Body.WriteAsync(table.Content, httpContext.RequestAborted);

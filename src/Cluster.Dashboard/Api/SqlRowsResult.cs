@@ -17,15 +17,23 @@ internal sealed class SqlRowsResult(SqlTable table, bool isCsv) : IResult
     /// <summary>How the silos ran the query: the reason and the silos, as JSON in ASCII.</summary>
     public const string Plan = "Sql-Plan";
 
+    /// <summary>The result's warnings as a JSON list in ASCII; absent when there are none.</summary>
+    public const string Warnings = "Sql-Warnings";
+
     private const int FlushBytes = 64 << 10;
 
     // Columns that JSON cannot have are refused here, while an error can still be the answer.
     private readonly IEnumerable<string> _lines = isCsv ? SqlCsv.Lines(table) : SqlJson.Lines(table);
 
     /// <summary>Says what else there is to say about a result, whatever its format.</summary>
-    public static void WriteHeaders(HttpResponse response, bool isCut, SqlPlan? plan)
+    public static void WriteHeaders(HttpResponse response, bool isCut, SqlPlan? plan, IReadOnlyList<string> warnings)
     {
         response.Headers[MoreRows] = isCut ? "true" : "false";
+        if (warnings.Count > 0)
+        {
+            response.Headers[Warnings] = JsonSerializer.Serialize(warnings);
+        }
+
         if (plan is not null)
         {
             response.Headers[Plan] = JsonSerializer.Serialize(new { reason = plan.Reason, silos = plan.Parts.Select(part => part.Silo).Distinct() });
@@ -36,7 +44,7 @@ internal sealed class SqlRowsResult(SqlTable table, bool isCsv) : IResult
     {
         var cancellationToken = httpContext.RequestAborted;
         httpContext.Response.ContentType = isCsv ? $"{Csv}; charset=utf-8" : NdJson<object>.ContentType;
-        WriteHeaders(httpContext.Response, table.IsCut, table.Plan);
+        WriteHeaders(httpContext.Response, table.IsCut, table.Plan, table.Warnings);
 
         var body = httpContext.Response.BodyWriter;
         try

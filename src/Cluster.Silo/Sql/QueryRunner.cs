@@ -62,7 +62,8 @@ internal sealed class QueryRunner(
             (var answer, obstacle) = await RunAsync(split, question, silos, cancellationToken).ConfigureAwait(false);
             if (answer is not null)
             {
-                return answer;
+                // The parts have read slices, and the analysis has seen the files.
+                return answer with { Warnings = frame.Warnings?.ToArray() };
             }
 
             // Run as it was written, the query gives its own error, or its answer after all.

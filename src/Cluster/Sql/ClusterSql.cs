@@ -52,7 +52,9 @@ public sealed class ClusterSql
     public async Task<SqlTable> QueryAsync(SqlQuery query, CancellationToken cancellationToken = default)
     {
         var (table, answer) = await RunAsync(query, asArrow: false, cancellationToken).ConfigureAwait(false);
-        return SqlTable.Read(table, answer.Silo, answer.Duration, answer.Plan);
+        var result = SqlTable.Read(table, answer.Silo, answer.Duration, answer.Plan);
+        result.Warnings = answer.Warnings ?? [];
+        return result;
     }
 
     /// <summary>Runs a query for a program that works with columns, such as one for statistics or learning: its rows come in the format of Apache Arrow.</summary>
@@ -63,7 +65,7 @@ public sealed class ClusterSql
     public async Task<SqlArrowTable> QueryArrowAsync(SqlQuery query, CancellationToken cancellationToken = default)
     {
         var (table, answer) = await RunAsync(query, asArrow: true, cancellationToken).ConfigureAwait(false);
-        return new SqlArrowTable(table, answer.Silo, answer.Duration, answer.Plan);
+        return new SqlArrowTable(table, answer.Silo, answer.Duration, answer.Plan) { Warnings = answer.Warnings ?? [] };
     }
 
     private async Task<(byte[] Table, SqlAnswer Answer)> RunAsync(SqlQuery query, bool asArrow, CancellationToken cancellationToken)

@@ -50,4 +50,9 @@ internal sealed record SqlQuestion(
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlAnswer")]
 internal sealed record SqlAnswer(
     [property: Id(0)] byte[]? Table, [property: Id(1)] string? Error, [property: Id(2)] string Silo = "", [property: Id(3)] TimeSpan Duration = default,
-    [property: Id(4)] SqlPlan? Plan = null, [property: Id(5)] int Bytes = 0);
+    [property: Id(4)] SqlPlan? Plan = null, [property: Id(5)] int Bytes = 0)
+{
+    /// <summary>See <see cref="SqlTable.Warnings"/>; null for none.</summary>
+    [Id(6)]
+    public string[]? Warnings { get; init; }
+}

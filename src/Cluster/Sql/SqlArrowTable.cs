@@ -19,4 +19,7 @@ public sealed class SqlArrowTable
 
     /// <summary>How the silos shared the query; null when they run an older version.</summary>
     public SqlPlan? Plan { get; }
+
+    /// <inheritdoc cref="SqlTable.Warnings"/>
+    public IReadOnlyList<string> Warnings { get; internal init; } = [];
 }

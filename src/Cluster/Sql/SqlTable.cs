@@ -40,6 +40,11 @@ public sealed class SqlTable
     /// <summary>How the silos shared the query; null when they run an older version.</summary>
     public SqlPlan? Plan { get; private init; }
 
+    /// <summary>
+    /// What may make the result differ from the one that was meant, such as a totals row in a file. Each warning names its file.
+    /// </summary>
+    public IReadOnlyList<string> Warnings { get; internal set; } = [];
+
     /// <param name="bytes">See <see cref="SqlTableFormat"/>.</param>
     /// <param name="silo">The silo that ran the query.</param>
     /// <param name="duration">How long it took.</param>

@@ -45,7 +45,9 @@ internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProv
 
     /// <summary>The answer that a worker's table or failure is.</summary>
     public static SqlAnswer Answer(WorkerFrame frame) =>
-        frame.Kind == WorkerFrameKind.Table ? new SqlAnswer(frame.Content, null) : new SqlAnswer(null, Encoding.UTF8.GetString(frame.Content));
+        frame.Kind == WorkerFrameKind.Table
+            ? new SqlAnswer(frame.Content, null) { Warnings = frame.Warnings?.ToArray() }
+            : new SqlAnswer(null, Encoding.UTF8.GetString(frame.Content));
 
     /// <summary>Asks a worker and gives what it says; a failure also when it says nothing.</summary>
     /// <param name="question">The query.</param>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text.Json;
 
 namespace Cluster.Sql.Protocol;
 
@@ -12,6 +13,9 @@ internal readonly record struct WorkerFrame(WorkerFrameKind Kind, byte[] Content
 
     /// <summary>Up to this size the content is copied behind the header, so that the reader wakes up once.</summary>
     private const int SmallBytes = 32 << 10;
+
+    /// <summary>What the user should know about the files that were read. Warnings travel in a frame of their own before this one.</summary>
+    public IReadOnlyList<string>? Warnings { get; init; }
 
     public async Task WriteAsync(Stream stream, CancellationToken cancellationToken)
     {
@@ -42,7 +46,12 @@ internal readonly record struct WorkerFrame(WorkerFrameKind Kind, byte[] Content
         await stream.ReadExactlyAsync(header, cancellationToken).ConfigureAwait(false);
         var frame = Announced(header);
         await stream.ReadExactlyAsync(frame.Content, cancellationToken).ConfigureAwait(false);
-        return frame;
+        return frame.Kind == WorkerFrameKind.Warnings
+            ? await ReadAsync(stream, cancellationToken).ConfigureAwait(false) with
+            {
+                Warnings = JsonSerializer.Deserialize<string[]>(frame.Content),
+            }
+            : frame;
     }
 
     /// <inheritdoc cref="ReadAsync"/>
@@ -62,7 +71,10 @@ internal readonly record struct WorkerFrame(WorkerFrameKind Kind, byte[] Content
         var header = new byte[HeaderBytes];
         header[0] = (byte)Kind;
         BinaryPrimitives.WriteInt32LittleEndian(header.AsSpan(1), Content.Length);
-        return Content.Length <= SmallBytes ? [[.. header, .. Content]] : [header, Content];
+        byte[][] pieces = Content.Length <= SmallBytes ? [[.. header, .. Content]] : [header, Content];
+        return Warnings is { Count: > 0 }
+            ? [.. new WorkerFrame(WorkerFrameKind.Warnings, JsonSerializer.SerializeToUtf8Bytes(Warnings)).Pieces(), .. pieces]
+            : pieces;
     }
 }
 
@@ -88,4 +100,7 @@ internal enum WorkerFrameKind : byte
 
     /// <summary>The query was not run: it reads tables that may be views, whose names these are, one a line.</summary>
     Names,
+
+    /// <summary>The <see cref="WorkerFrame.Warnings"/> of the next frame, as a JSON list.</summary>
+    Warnings,
 }
