@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Cluster.Data.Pipelines;
+using Cluster.Silo.Files.Records;
 using Cluster.Streams;
-using Cluster.Streams.Pipelines;
 using Confluent.Kafka;
 using ErrorCode = Confluent.Kafka.ErrorCode;
 
@@ -56,7 +56,7 @@ internal sealed class KafkaSource<T>(KafkaTopic<T> topic, KafkaClients clients, 
     private sealed class Reader(IConsumer<Ignore, byte[]> consumer, TopicPartitionOffset first, string brokers) : IStreamReader<T>
     {
         private const int MostBytes = 4 << 20;
-        private readonly JsonSerializerOptions _options = EventJson.Create();
+        private readonly JsonRecord _record = new(typeof(T), JsonOrigin.Input);
         private long _next = first.Offset;
         private bool _isAtEnd;
 
@@ -103,7 +103,8 @@ internal sealed class KafkaSource<T>(KafkaTopic<T> topic, KafkaClients clients, 
         {
             try
             {
-                return typeof(T) == typeof(string) ? (T)(object)Encoding.UTF8.GetString(value) : JsonSerializer.Deserialize<T>(value, _options) ?? throw new JsonException("It is null.");
+                var item = typeof(T) == typeof(string) ? Encoding.UTF8.GetString(value) : _record.Parse(value);
+                return (T)(item ?? throw new JsonException("It is null."));
             }
             catch (JsonException e)
             {

@@ -60,23 +60,30 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
     /// <summary>Looks into the file and returns it with its format and fingerprint.</summary>
     /// <param name="declared">The encoding of a file without a mark, or null.</param>
     /// <param name="refusal">Why the file is not read, or null.</param>
+    /// <param name="workbooks">Which sheet to read if it is a workbook; null to refuse workbooks.</param>
     /// <exception cref="InputException">It cannot be read.</exception>
-    public InputFile Inspect(Encoding? declared, out (string Name, string Remedy)? refusal)
+    public InputFile Inspect(Encoding? declared, out (string Name, string Remedy)? refusal, SheetChoice? workbooks = null)
     {
         try
         {
             Span<byte> sample = stackalloc byte[2 * SampleBytes];
             var fingerprint = Sample(sample, out var head);
-            var isGzip = TextDetection.IsGzip(head);
-            if (isGzip)
+            var format = TextFormat.ContainerOf(head, Path, workbooks);
+            refusal = null;
+            if (!format.IsWorkbook)
             {
-                using var text = TextStream.Decompress(this);
-                head = sample[..text.ReadAtLeast(sample[..SampleBytes], SampleBytes, throwOnEndOfStream: false)];
+                if (format.IsCompressed)
+                {
+                    using var text = TextStream.Decompress(new RangeStream(new FileRange(this, 0, Length)), format, Path);
+                    head = sample[..text.ReadAtLeast(sample[..SampleBytes], SampleBytes, throwOnEndOfStream: false)];
+                }
+
+                refusal = TextDetection.Refusal(head);
+                var (encoding, markBytes) = TextDetection.EncodingOf(head, declared);
+                var looksUtf8 = declared is not null && encoding == declared && TextDetection.LooksUtf8(head, declared);
+                format = format.With(encoding, markBytes) with { LooksUtf8 = looksUtf8 };
             }
 
-            refusal = TextDetection.IsGzip(head) ? ("compressed with gzip twice", "Decompress it once first: gunzip.") : TextDetection.Refusal(head);
-            var (encoding, markBytes) = TextDetection.EncodingOf(head, declared);
-            var format = TextFormat.Of(encoding, markBytes, isGzip) with { LooksUtf8 = declared is not null && encoding == declared && TextDetection.LooksUtf8(head, declared) };
             return this with
             {
                 ModifiedTicks = format.IsUtf8 ? ModifiedTicks : -ModifiedTicks,
@@ -105,6 +112,21 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
         if (now.Length == Length && now.ModifiedTicks != Math.Abs(ModifiedTicks))
         {
             throw new InputException($"The input file {Path} was written to while the job ran. Run the job again once the file rests.");
+        }
+    }
+
+    /// <summary>Opens the file for reading at any place.</summary>
+    /// <exception cref="InputException">The file has changed or cannot be opened.</exception>
+    public FileStream Open()
+    {
+        ThrowIfChanged();
+        try
+        {
+            return new FileStream(Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw Unreadable(Path, e);
         }
     }
 

@@ -1,3 +1,5 @@
+using Cluster.Formats;
+
 namespace Cluster.Silo.Files;
 
 /// <summary>
@@ -33,6 +35,9 @@ internal sealed class LineReader : IDisposable
 
     /// <summary>Bytes of the file passed so far, beginning with the range's start.</summary>
     public long BytesRead => _lines.Position - _range.Start;
+
+    /// <summary>What the user must know about the file, such as sheets of a workbook that are not read.</summary>
+    public IReadOnlyList<string> Warnings => (_text as WorkbookText)?.Warnings ?? [];
 
     /// <summary>The next chunk, valid until the next call; false at the end of the range.</summary>
     public bool TryRead(out ReadOnlySpan<byte> lines)

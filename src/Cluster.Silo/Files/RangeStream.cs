@@ -25,7 +25,7 @@ internal sealed class RangeStream : ReadStream
         _file = range.File;
         var format = _file.Format ?? TextFormat.Plain;
         _lineFeed = format.CanSplit ? format.LineFeed : [];
-        _markBytes = format.IsGzip ? 0 : format.MarkBytes;
+        _markBytes = format.IsCompressed ? 0 : format.MarkBytes;
         _start = Align(range.Start);
         _end = Align(range.End);
         try

@@ -33,9 +33,11 @@ internal static class TextDetection
 
     private static readonly (byte[] Magic, int At, string Name, string Remedy)[] Refused =
     [
-        ([0x50, 0x4B, 0x03, 0x04], 0, "a zip archive (.zip, .docx, .xlsx, .epub and others are)", "Extract its text first."),
+        ([0x50, 0x4B, 0x03, 0x04], 0, "a zip archive (.zip, .docx, .xlsx, .epub and others are)",
+            "Extract its text first, or read a workbook named .xlsx with ReadCsv."),
         ([0x50, 0x4B, 0x05, 0x06], 0, "a zip archive", "Extract its text first."),
-        ([0x28, 0xB5, 0x2F, 0xFD], 0, "compressed with zstd", "Decompress it first: zstd -d."),
+        ([0x28, 0xB5, 0x2F, 0xFD], 0, "compressed twice, first with zstd", "Decompress it once first."),
+        ([0x1F, 0x8B, 0x08], 0, "compressed twice, first with gzip", "Decompress it once first."),
         ([0xFD, 0x37, 0x7A, 0x58, 0x5A, 0x00], 0, "compressed with xz", "Decompress it first: unxz."),
         ([0x31, 0x41, 0x59, 0x26, 0x53, 0x59], Bzip2MagicAt, "compressed with bzip2", "Decompress it first: bunzip2."),
         ([0x17, 0x72, 0x45, 0x38, 0x50, 0x90], Bzip2MagicAt, "compressed with bzip2", "Decompress it first: bunzip2."),
@@ -51,7 +53,14 @@ internal static class TextDetection
     /// <summary>Whether a file begins as one that gzip has compressed.</summary>
     public static bool IsGzip(ReadOnlySpan<byte> head) => head.StartsWith((ReadOnlySpan<byte>)[0x1F, 0x8B, 0x08]);
 
-    /// <summary>What a file is that is not read and what to do about it, or null for one that is.</summary>
+    /// <summary>Whether a file begins with a frame of zstd, or with a skippable one as pzstd writes it.</summary>
+    public static bool IsZstd(ReadOnlySpan<byte> head) =>
+        head is [0x28, 0xB5, 0x2F, 0xFD, ..] or [>= 0x50 and <= 0x5F, 0x2A, 0x4D, 0x18, ..];
+
+    /// <summary>Whether a file begins as a workbook does, or as one with a password. Some programs name CSV files .xlsx.</summary>
+    public static bool IsOfficeFile(ReadOnlySpan<byte> head) => head is [0x50, 0x4B, 0x03, 0x04, ..] or [0xD0, 0xCF, 0x11, 0xE0, ..];
+
+    /// <summary>What a file is that is not read, by its decompressed bytes, and what to do about it; null for one that is read.</summary>
     public static (string Name, string Remedy)? Refusal(ReadOnlySpan<byte> head)
     {
         foreach (var (magic, at, name, remedy) in Refused)

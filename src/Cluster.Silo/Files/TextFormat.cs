@@ -1,29 +1,43 @@
 using System.Text;
 using System.Text.Json.Serialization;
 using Cluster.Data;
+using Cluster.Formats;
 
 namespace Cluster.Silo.Files;
 
 /// <summary>What stands between a file's bytes and its text in UTF-8.</summary>
 /// <param name="CodePage">The code page of its encoding.</param>
 /// <param name="MarkBytes">The length of its byte-order mark, behind the compression.</param>
-/// <param name="IsGzip">Whether it is compressed.</param>
+/// <param name="IsCompressed">
+/// Whether it is compressed: with gzip, unless another property says otherwise. Older silos take every such file for gzip, and refuse it.
+/// </param>
 /// <param name="CanSplit">Whether it can be read from any line on. Decided once, in the plan, so that all silos cut the same splits.</param>
 /// <param name="LooksUtf8">Whether it looks like UTF-8 although the user named another encoding.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.TextFormat")]
 internal sealed record TextFormat(
     [property: Id(0)] int CodePage,
     [property: Id(1)] int MarkBytes,
-    [property: Id(2)] bool IsGzip,
+    [property: Id(2), JsonPropertyName("IsGzip")] bool IsCompressed,
     [property: Id(3)] bool CanSplit,
     [property: Id(4)] bool LooksUtf8 = false)
 {
     /// <summary>Bytes that are taken as they are, as UTF-8.</summary>
     public static TextFormat Plain { get; } = new(TextEncodings.Utf8, 0, false, true);
 
+    [Id(5)]
+    public bool IsZstd { get; init; }
+
+    /// <summary>Whether it is an Excel workbook, whose text is a sheet as CSV.</summary>
+    [Id(6)]
+    public bool IsWorkbook { get; init; }
+
+    /// <summary>The sheet of a workbook; null for the first.</summary>
+    [Id(7)]
+    public string? Sheet { get; init; }
+
     /// <summary>Whether the text is the file's bytes, but for the mark.</summary>
     [JsonIgnore]
-    public bool IsUtf8 => CodePage == TextEncodings.Utf8 && !IsGzip;
+    public bool IsUtf8 => CodePage == TextEncodings.Utf8 && !IsCompressed;
 
     [JsonIgnore]
     public Encoding Encoding => TextEncodings.Get(CodePage) ?? throw new InputException($"This silo does not know code page {CodePage}.");
@@ -43,7 +57,29 @@ internal sealed record TextFormat(
         _ => [0x0A],
     };
 
-    /// <summary>The format of a text that is encoded in a way.</summary>
-    public static TextFormat Of(Encoding encoding, int markBytes, bool isGzip) => new(
-        TextEncodings.IsUtf8(encoding) ? TextEncodings.Utf8 : encoding.CodePage, markBytes, isGzip, !isGzip && TextEncodings.KeepsLines(encoding));
+    /// <summary>The compression or container that a file's first bytes show, around text in UTF-8.</summary>
+    /// <param name="head">The first bytes of the file.</param>
+    /// <param name="path">The file.</param>
+    /// <param name="workbooks">Which sheet to read if the file is a workbook; null to treat workbooks as any other archive.</param>
+    public static TextFormat ContainerOf(ReadOnlySpan<byte> head, string path, SheetChoice? workbooks)
+    {
+        var compressed = Plain with { IsCompressed = true, CanSplit = false };
+        return TextDetection.IsGzip(head) ? compressed
+            : TextDetection.IsZstd(head) ? compressed with { IsZstd = true }
+            : workbooks is not null && WorkbookText.IsWorkbook(path) && TextDetection.IsOfficeFile(head)
+                ? compressed with { IsWorkbook = true, Sheet = workbooks.Sheet }
+            : Plain;
+    }
+
+    /// <summary>The same container around a text that is encoded in a way.</summary>
+    public TextFormat With(Encoding encoding, int markBytes) => this with
+    {
+        CodePage = TextEncodings.IsUtf8(encoding) ? TextEncodings.Utf8 : encoding.CodePage,
+        MarkBytes = markBytes,
+        CanSplit = CanSplit && TextEncodings.KeepsLines(encoding),
+    };
 }
+
+/// <summary>Says that workbooks are read as tables.</summary>
+/// <param name="Sheet">The name of the sheet; null for the first visible one with data.</param>
+internal sealed record SheetChoice(string? Sheet);

@@ -14,7 +14,18 @@ internal static class TextInspection
     /// <param name="encoding">The name of the encoding of files without a byte-order mark, or null.</param>
     /// <param name="cancellationToken">Stops the looking.</param>
     /// <exception cref="InputException">A file is an archive, is compressed in a way that is not read, or cannot be read.</exception>
-    public static IReadOnlyList<InputFile> Inspect(IReadOnlyList<InputFile> files, string? encoding, CancellationToken cancellationToken = default)
+    public static IReadOnlyList<InputFile> Inspect(
+        IReadOnlyList<InputFile> files, string? encoding, CancellationToken cancellationToken = default) =>
+        Inspect(files, encoding, null, cancellationToken);
+
+    /// <summary>Inspects the files of a table, for which a sheet of an Excel workbook (the first, for null) is text, too: CSV.</summary>
+    /// <exception cref="InputException">A file is an archive, is compressed in a way that is not read, or cannot be read.</exception>
+    public static IReadOnlyList<InputFile> InspectTable(
+        IReadOnlyList<InputFile> files, string? encoding, string? sheet, CancellationToken cancellationToken = default) =>
+        Inspect(files, encoding, new SheetChoice(sheet), cancellationToken);
+
+    private static IReadOnlyList<InputFile> Inspect(
+        IReadOnlyList<InputFile> files, string? encoding, SheetChoice? workbooks, CancellationToken cancellationToken)
     {
         var declared = encoding is null ? null : TextEncodings.Find(encoding) ?? throw new InputException($"This silo does not know the encoding '{encoding}'.");
         var inspected = new List<InputFile>(files.Count);
@@ -22,7 +33,7 @@ internal static class TextInspection
         foreach (var file in files)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            inspected.Add(file.Inspect(declared, out var refusal));
+            inspected.Add(file.Inspect(declared, out var refusal, workbooks));
             if (refusal is var (name, remedy))
             {
                 refused.Add((file, name, remedy));

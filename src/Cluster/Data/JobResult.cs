@@ -33,8 +33,8 @@ public sealed record JobResult(
     private readonly IReadOnlyList<string>? _warnings;
 
     /// <summary>
-    /// What may be wrong with the result although the job succeeded: a line for each file that is not text in the encoding it was read in. At most
-    /// 21 lines; the last one then says how many more files there are.
+    /// What may be wrong with the result although the job succeeded: a line for each file that is not text in the encoding it was read in,
+    /// or that has a totals row. At most 21 lines; the last one then says how many more files there are.
     /// </summary>
     public IReadOnlyList<string> Warnings
     {

@@ -65,9 +65,9 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
     [InlineData("Id,City,Quantity,Price,Day\n1,a,3,1,2024-12-31\n2,b,many,1,2024-12-31\n", "in line 3, column 'Quantity': 'many' is no int.")]
     [InlineData("Id,City,Quantity,Price,Day\n1,a,3,,2024-12-31\n", "in line 2, column 'Price': the value is missing. Make the property decimal? if it may be.")]
     [InlineData("Id;City;Quantity;Price;Day\n1;a;3;1.234;2024-12-31\n", "in line 2, column 'Price': '1.234' may be meant with a decimal comma or with a decimal point. Set DecimalComma in CsvOptions.")]
-    [InlineData("Id,City,Quantity,Price,Day\n1,a,3,1,01/02/2024\n", "column 'Day': '01/02/2024' is no DateTime. Dates are read as 2024-12-31 and 31.12.2024; read others as text.")]
+    [InlineData("Id,City,Quantity,Price,Day\n1,a,3,1,01/02/2024\n", "column 'Day': '01/02/2024' may be meant with the day")]
+    [InlineData("Id,City,Quantity,Price,Day\n1,a,3,1,soon\n", "column 'Day': 'soon' is no DateTime. Dates are read as 2024-12-31,")]
     [InlineData("Id,City,Quantity,Price,Day\n1,\"a\nb\",x,1,2024-12-31\n1,a,x,1,2024-12-31\n", "in line 2, column 'Quantity': 'x' is no int.")]
-    [InlineData("Id,City,Quantity,Price,Day\n1,a\n", "in line 2, column 'Quantity': the row has only 2 values.")]
     [InlineData("Id,Town,Quantity,Price,Day\n1,a,3,1,2024-12-31\n", "no row at its beginning has a title for City. The titles are: Id, Town, Quantity, Price, Day.")]
     [InlineData("Id,City,Quantity,Price,Day\n1,5\" pipe,3,1,2024-12-31\n2,7\" pipe,3,1,2024-12-31\n", "in line 2: a value has a quotation mark in its middle")]
     public async Task Value_ThatDoesNotFit_NamesFileLineAndColumn(string content, string message)
@@ -124,7 +124,8 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
 
         Assert.Equal(3, written.Total);
         Assert.Equal(
-            "Id,City,Quantity,Price,Day\n3,,7,-10,2023-05-06T00:00:00\n2,\"New \"\"York\"\"; NY\",,0.25,2024-01-02T00:00:00\n1,Köln,3,1234.5,2024-12-31T00:00:00\n",
+            "Id,City,Quantity,Price,Day\n3,\"\",7,-10,2023-05-06T00:00:00\n"
+            + "2,\"New \"\"York\"\"; NY\",,0.25,2024-01-02T00:00:00\n1,Köln,3,1234.5,2024-12-31T00:00:00\n",
             await File.ReadAllTextAsync(csv, Ended));
         Assert.StartsWith("{\"Id\":3,\"City\":\"\",\"Quantity\":7,\"Price\":-10,\"Day\":\"2023-05-06T00:00:00\"}\n", await File.ReadAllTextAsync(json, Ended), StringComparison.Ordinal);
         Assert.Equal(Sales.Reverse(), await cluster.Data.ReadCsv<Sale>(csv).ToListAsync(Ended));

@@ -135,7 +135,6 @@ public sealed class TextFormatTests : IDisposable
 
     [Theory]
     [InlineData("504B0304", "a zip archive", "Extract its text first")]
-    [InlineData("28B52FFD", "compressed with zstd", "zstd -d")]
     [InlineData("FD377A585A00", "compressed with xz", "unxz")]
     [InlineData("425A6839314159265359", "compressed with bzip2", "bunzip2")]
     [InlineData("377ABCAF271C", "a 7z archive", "7z x")]

@@ -23,9 +23,9 @@ public sealed class KafkaTests(StreamSilos cluster)
             silo.Services.GetRequiredService<IConfiguration>()["ConnectionStrings:kafka"] = address;
         }
 
-        await ProduceAsync(0, """{"shop":"a"}""");
+        await ProduceAsync(0, """{"shop":"a","price":1}""");
         await ProduceAsync(1, null);
-        await ProduceAsync(1, """{"shop":"b"}""");
+        await ProduceAsync(1, """{"_shop":"b","price":2}""");
         var outputs = Outputs(cluster.Streams.From(new KafkaTopic<Purchase>("kafka", "sales")).Select(sale => sale.Shop));
         var stream = await outputs.StartAsync("kafka", Ended);
         await cluster.ShowsAsync("from_kafka", "a", "b");

@@ -32,6 +32,18 @@ public sealed class PushedEventTests(StreamSilos cluster)
     }
 
     [Fact]
+    public async Task Event_IsReadAsALineOfJsonIs()
+    {
+        var stream = await cluster.Streams.From(new PushedEvents<Purchase>())
+            .Select(sale => $"{sale.Shop} {sale.Time:HH:mmK}").ToView("matched").StartAsync("matched", Ended);
+
+        await stream.PushAsync([new { _shop = "a", price = 1, time = "2024-06-01T10:00:00+02:00" }], null, Ended);
+
+        await cluster.ShowsAsync("matched", "a 08:00Z");
+        await stream.StopAsync(Ended);
+    }
+
+    [Fact]
     public async Task Journal_OpenedAgain_HasWhatWasNotForgotten()
     {
         using var folder = new TemporaryFolder();

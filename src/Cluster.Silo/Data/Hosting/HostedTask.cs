@@ -21,6 +21,9 @@ internal sealed class HostedTask(TaskAttempt attempt, HostedJob job) : IDisposab
     /// <summary>Of a map task: what was no text in the encoding that it was read in.</summary>
     public IReadOnlyList<GarbledText>? Garbled { get; set; }
 
+    /// <inheritdoc cref="TaskReport.Warnings"/>
+    public IReadOnlyList<string>? Warnings { get; set; }
+
     /// <summary>Signals that the write task may give its file the final name.</summary>
     public TaskCompletionSource Committed { get; } = new();
 
@@ -95,6 +98,7 @@ internal sealed class HostedTask(TaskAttempt attempt, HostedJob job) : IDisposab
         Lost = _lost.ToArray(),
         Result = Result,
         Garbled = Garbled,
+        Warnings = Warnings,
     };
 
     /// <summary>Stops the attempt and gives its output up.</summary>

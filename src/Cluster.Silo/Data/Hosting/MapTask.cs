@@ -1,5 +1,4 @@
 using Cluster.Silo.Data.Blocks;
-using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
 
 namespace Cluster.Silo.Data.Hosting;
@@ -11,23 +10,24 @@ internal sealed class MapTask(HostedJob job, HostedTask task)
     {
         var stopping = task.Stopping.Token;
         var split = job.Splits[task.Attempt.Task.Index];
-        var (output, garbled) = await job.Services.Workers.RunAsync(() => Map(stopping), stopping);
+        var (output, done) = await job.Services.Workers.RunAsync(() => Map(stopping), stopping);
         if (stopping.IsCancellationRequested)
         {
             output.Dispose();
             return;
         }
 
-        task.Garbled = garbled;
+        task.Garbled = done.Garbled.Count > 0 ? done.Garbled.ToArray() : null;
+        task.Warnings = done.Warnings.Count > 0 ? done.Warnings.ToArray() : null;
         task.SetDone(output, output.Bytes);
         job.Services.Telemetry.Mapped(split.Bytes, output.SpilledBytes);
 
-        (SegmentSet Output, IReadOnlyList<GarbledText>? Garbled) Map(CancellationToken cancellationToken)
+        (SegmentSet Output, SplitMap Done) Map(CancellationToken cancellationToken)
         {
             var services = job.Services;
             using var writer = new ShuffleWriter(job.Code.TargetsOf(0), job.Plan.Partitions, services.Blocks, services.Tables, services.Options.TableBytes);
             var map = new SplitMap(job.Code.CreateMapper(split.Index), writer, services.Options.MaxLineBytes);
-            return (map.Run(split, task.AddBytes, cancellationToken), map.Garbled.Count > 0 ? map.Garbled.ToArray() : null);
+            return (map.Run(split, task.AddBytes, cancellationToken), map);
         }
     }
 }

@@ -10,6 +10,9 @@ internal static partial class JobGrainLog
     [LoggerMessage(2, LogLevel.Information, "Job {JobId} ended: {State} after {Seconds:F2} s. {Error}")]
     public static partial void Ended(this ILogger logger, string jobId, string state, double seconds, string? error);
 
+    [LoggerMessage(12, LogLevel.Warning, "Job {JobId}: {Warning}")]
+    public static partial void Warned(this ILogger logger, string jobId, string warning);
+
     [LoggerMessage(3, LogLevel.Information, "Job {JobId}: silo {Silo} is gone.")]
     public static partial void HostLost(this ILogger logger, string jobId, string silo);
 

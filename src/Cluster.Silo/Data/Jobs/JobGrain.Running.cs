@@ -178,6 +178,11 @@ internal sealed partial class JobGrain
             Stages = tracker?.Stages(),
             FinalPartitions = partitions?.Count <= JobRecord.RememberedPartitions ? partitions : null,
         });
+        foreach (var warning in _job!.Result?.Warnings ?? [])
+        {
+            logger.Warned(Id, warning);
+        }
+
         logger.Ended(Id, state.ToString(), elapsed.TotalSeconds, error);
         telemetry.JobEnded(job.Spec.Kind, state.ToString(), elapsed);
         DelayDeactivation(TimeSpan.Zero);

@@ -43,6 +43,10 @@ internal sealed record TaskReport
     /// <summary>Of a map task, once done: what was no text in the encoding that it was read in.</summary>
     [Id(9)]
     public IReadOnlyList<GarbledText>? Garbled { get; init; }
+
+    /// <summary>Of a map task, once done: what may be wrong with the records that it read.</summary>
+    [Id(10)]
+    public IReadOnlyList<string>? Warnings { get; init; }
 }
 
 /// <summary>How many bytes of a file were no text in the encoding that they were read in.</summary>

@@ -1,8 +1,10 @@
 using Cluster.Data;
+using Cluster.Formats;
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Files;
+using Cluster.Silo.Files.Records;
 
 namespace Cluster.Silo.Data.Pairs;
 
@@ -11,9 +13,13 @@ internal sealed class SplitMap(Mapper mapper, ShuffleWriter output, int maxLineB
 {
     private const int BufferBytes = 256 * 1024;
     private readonly List<GarbledText> _garbled = [];
+    private readonly List<string> _warnings = [];
 
     /// <summary>What was no text in the encoding that it was read in.</summary>
     public IReadOnlyList<GarbledText> Garbled => _garbled;
+
+    /// <summary>What may be wrong with the records that a pipeline read.</summary>
+    public IReadOnlyList<string> Warnings => [.. _warnings, .. (mapper as PipelineMapper)?.Warnings ?? []];
 
     /// <summary>The output; the caller disposes of it. <paramref name="read"/> is told of bytes as they are read, the split's length in all.</summary>
     /// <exception cref="InputException">A file is not what it was when the job was planned, or cannot be read.</exception>
@@ -55,6 +61,10 @@ internal sealed class SplitMap(Mapper mapper, ShuffleWriter output, int maxLineB
         {
             throw new InputException($"{e.Message} It is in the input file {range.File.Path}.", e);
         }
+        catch (TableException e)
+        {
+            throw new InputException(e.Message, e);
+        }
         catch (Exception e) when (e is not (InputException or OperationCanceledException))
         {
             throw new MapFailedException(range.File, e);
@@ -64,6 +74,7 @@ internal sealed class SplitMap(Mapper mapper, ShuffleWriter output, int maxLineB
     private void MapLines(FileRange range, Combiner combiner, Action<long> read, CancellationToken cancellationToken)
     {
         using var reader = new LineReader(range, BufferBytes, maxLineBytes);
+        _warnings.AddRange(reader.Warnings.Select(WorkbookWarning.WithRemedy));
         var isDecoded = range.File.Format is { IsUtf8: false };
         long before = 0;
         long garbled = 0;

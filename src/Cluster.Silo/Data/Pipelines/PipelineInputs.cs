@@ -10,6 +10,10 @@ internal static class PipelineInputs
 {
     private const int MostSources = 32;
 
+    // Names of operators in plans.
+    private const string Text = "text";
+    private const string Json = "json";
+
     /// <summary>The plan of a job that is a pipeline, or null.</summary>
     public static PipelinePlan? PlanOf(JobSpec spec) => spec.Settings.TryGetValue(PipelinePlan.Setting, out var plan) ? PipelinePlan.Read(plan) : null;
 
@@ -23,17 +27,25 @@ internal static class PipelineInputs
             throw new InputException($"The pipeline reads {sources.Count} times; it may do so at most {MostSources} times. Name several files by one path, as a folder or a glob.");
         }
 
-        var files = new Dictionary<string, InputFile>(StringComparer.Ordinal);
+        var files = new Dictionary<(string Path, string? Sheet), InputFile>();
         for (var source = 0; source < sources.Count; source++)
         {
-            var settings = sources[source];
-            var all = InputListing.List([settings.Path], cancellationToken);
-            foreach (var listed in settings.IsParquet ? ParquetFiles.Inspect(all, settings.Path) : TextInspection.Inspect(all, settings.Encoding, cancellationToken))
+            var kind = sources[source].Operator;
+            var settings = System.Text.Json.JsonSerializer.Deserialize<SourceSettings>(sources[source].Settings!)!;
+            var all = kind == Text
+                ? InputListing.List([settings.Path], cancellationToken)
+                : InputListing.ListTable([settings.Path], cancellationToken);
+            var inspected = settings.IsParquet ? ParquetFiles.Inspect(all, settings.Path)
+                : settings.Csv is not null ? TextInspection.InspectTable(all, settings.Encoding, settings.Csv.Sheet, cancellationToken)
+                : TextInspection.Inspect(all, settings.Encoding, cancellationToken);
+            foreach (var listed in inspected)
             {
                 // A value with a line break must not be cut.
-                var isWhole = settings.Csv is { } csv && (csv.HasLineBreaks || CsvBreaks.Shows(listed, maxLineBytes));
+                var isWhole = settings.Csv is { } csv
+                    ? csv.HasLineBreaks || CsvBreaks.Shows(listed, maxLineBytes)
+                    : kind == Json && listed.Format is not { CanSplit: false } && !JsonLayout.IsLines(listed);
                 var file = isWhole ? listed with { Format = (listed.Format ?? TextFormat.Plain) with { CanSplit = false } } : listed;
-                var known = files.GetValueOrDefault(file.Path);
+                var known = files.GetValueOrDefault((file.Path, file.Format?.Sheet));
                 if (known is not null && known.IsParquet != file.IsParquet)
                 {
                     throw new InputException($"The input file {file.Path} is read twice, as Parquet and as text. It can be one of them only.");
@@ -44,7 +56,8 @@ internal static class PipelineInputs
                     throw new InputException($"The input file {file.Path} is read twice, in different encodings. Name the same one in both places.");
                 }
 
-                files[file.Path] = (known is { Format.CanSplit: false } ? known : file) with { Sources = (known?.Sources ?? 0) | (1u << source) };
+                files[(file.Path, file.Format?.Sheet)] =
+                    (known is { Format.CanSplit: false } ? known : file) with { Sources = (known?.Sources ?? 0) | (1u << source) };
             }
         }
 
@@ -52,6 +65,5 @@ internal static class PipelineInputs
     }
 
     /// <summary>In the order in which a <see cref="PipelineMapper"/> connects them.</summary>
-    private static IEnumerable<SourceSettings> SourcesOf(PlanNode node) =>
-        node.Inputs.Count > 0 ? node.Inputs.SelectMany(SourcesOf) : [System.Text.Json.JsonSerializer.Deserialize<SourceSettings>(node.Settings!)!];
+    private static IEnumerable<PlanNode> SourcesOf(PlanNode node) => node.Inputs.Count > 0 ? node.Inputs.SelectMany(SourcesOf) : [node];
 }

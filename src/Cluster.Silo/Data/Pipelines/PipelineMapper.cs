@@ -11,6 +11,7 @@ internal sealed class PipelineMapper : Mapper
 {
     private readonly StageFlow _flow;
     private readonly List<Reading> _readings;
+    private readonly List<string> _warnings = [];
     private readonly RowWriter _part = new();
     private FileRange _range;
 
@@ -20,7 +21,11 @@ internal sealed class PipelineMapper : Mapper
         _flow.ConnectOutputs();
         _readings = [.. _flow.Readers.Select(reader => new Reading(reader.Key, reader.Value.Origin, reader.Value.Reader))];
         _part.WriteNumber((ulong)split);
+        _readings.ForEach(reading => reading.Reader.Warn = _warnings.Add);
     }
+
+    /// <summary>What may be wrong with the records that were read.</summary>
+    public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>Called once, before anything else.</summary>
     public void WriteTo(ShuffleWriter output) => _flow.WriteTo(output);

@@ -10,13 +10,15 @@ internal sealed partial class JobTracker
     /// <summary>The share of a file, one in ten, from which on a warning names it.</summary>
     private const int GarbledShare = 10;
 
-    /// <summary>A line for each file that is no text in its encoding, but for a damaged place here and there.</summary>
+    /// <summary>A line for each file that is no text in its encoding, apart from rare damage, and the warnings of readers.</summary>
     public IReadOnlyList<string> Warnings()
     {
         var garbled = _maps.SelectMany(map => map.Garbled ?? [])
             .GroupBy(text => text.Path, text => text.Bytes, StringComparer.Ordinal)
             .ToDictionary(bytes => bytes.Key, bytes => bytes.Sum(), StringComparer.Ordinal);
-        var warnings = _plan.Files.Select(file => WarningOf(file, garbled.GetValueOrDefault(file.Path))).OfType<string>().ToArray();
+        var warnings = _plan.Files.Select(file => WarningOf(file, garbled.GetValueOrDefault(file.Path))).OfType<string>()
+            .Concat(_maps.SelectMany(map => map.Warnings ?? []).Distinct())
+            .ToArray();
         var more = warnings.Length - MostWarnings;
         return more <= 0 ? warnings : warnings.Take(MostWarnings).Append($"There are warnings of {more:N0} more {(more == 1 ? "file" : "files")}.").ToArray();
     }

@@ -193,6 +193,7 @@ internal sealed partial class JobTracker
                 task.OutputBytes = report.OutputBytes;
                 task.Result = report.Result;
                 task.Garbled = report.Garbled;
+                task.Warnings = report.Warnings;
                 break;
             case TaskState.Ready when task.State == TrackedTaskState.Running:
                 task.State = TrackedTaskState.Ready;

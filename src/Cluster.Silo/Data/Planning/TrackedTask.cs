@@ -33,6 +33,9 @@ internal sealed class TrackedTask(TaskId id)
 
     public IReadOnlyList<GarbledText>? Garbled { get; set; }
 
+    /// <inheritdoc cref="TaskReport.Warnings"/>
+    public IReadOnlyList<string>? Warnings { get; set; }
+
     public TaskAttempt CurrentAttempt => new(Id, Attempt);
 
     public bool IsAt(string host) => State != TrackedTaskState.Waiting && Host == host;
@@ -47,5 +50,6 @@ internal sealed class TrackedTask(TaskId id)
         Shuffled = false;
         Result = null;
         Garbled = null;
+        Warnings = null;
     }
 }

@@ -4,48 +4,19 @@ using System.Numerics;
 using System.Reflection;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
-using nietras.SeparatedValues;
 
 namespace Cluster.Silo.Files.Records;
-
-/// <summary>The row that a record is made of.</summary>
-internal sealed class CsvRow(bool? decimalComma)
-{
-    private SepReader _reader = null!;
-    private CsvLayout _layout = null!;
-
-    /// <summary>Reads numbers as they are written in this file.</summary>
-    public CsvNumbers Numbers { get; private set; }
-
-    public void Begin(SepReader reader, CsvLayout layout)
-    {
-        _reader = reader;
-        _layout = layout;
-        Numbers = new CsvNumbers(decimalComma, layout.Separator);
-    }
-
-    /// <summary>The text of a property's column.</summary>
-    public ReadOnlySpan<char> Text(int member)
-    {
-        var row = _reader.Current;
-        var column = _layout.Columns[member];
-        return column < row.ColCount ? row[column].Span : throw new CsvValueException(member, $"the row has only {row.ColCount} values.");
-    }
-}
 
 /// <summary>Makes records of rows, by the types of their properties.</summary>
 internal static class CsvColumns
 {
-    private static readonly string[] DateFormats =
-    [
-        "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", "yyyy-MM-dd HH:mm:ss.FFFFFFFK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd HH:mmK", "yyyy-MM-dd", "yyyy/MM/dd", "yyyy/MM/dd HH:mm:ss", "yyyyMMdd",
-        "d.M.yyyy", "d.M.yyyy HH:mm", "d.M.yyyy HH:mm:ss",
-    ];
+    /// <exception cref="CsvValueException">The text is a value, but its meaning is not certain.</exception>
+    private delegate bool Parse<T>(ReadOnlySpan<char> text, CsvRow row, int member, out T value);
 
-    /// <summary>What people and databases write where a number or a date is missing.</summary>
-    private static readonly string[] Missing = ["", "NA", "N/A", "NULL", "None", "\\N", "-"];
-
-    private delegate bool Parse<T>(ReadOnlySpan<char> text, CsvNumbers numbers, out T value);
+    private interface IColumn
+    {
+        object? ReadBoxed(CsvRow row);
+    }
 
     /// <exception cref="CannotTravelException">The type is none that a row can be.</exception>
     public static RecordShape ShapeOf(Type type)
@@ -59,21 +30,27 @@ internal static class CsvColumns
         var row = Expression.Parameter(typeof(CsvRow));
         return shape.Making(row, (member, index) =>
         {
-            var column = ColumnOf(member, index);
+            var column = ColumnOf(RecordShape.TypeOf(member), MayLack(member), index);
             return Expression.Call(Expression.Constant(column), nameof(Column<>.Read), null, row);
         });
     }
 
-    /// <summary>Whether a property of text may be null.</summary>
-    public static bool MayLack(MemberInfo member) =>
-        member is PropertyInfo property && new NullabilityInfoContext().Create(property).ReadState == NullabilityState.Nullable;
+    /// <summary>Reads the only property of a row.</summary>
+    public static object? Read(Type type, bool mayLack, CsvRow row) => ((IColumn)ColumnOf(type, mayLack, 0)).ReadBoxed(row);
 
-    private static object ColumnOf(MemberInfo member, int index)
+    /// <summary>Whether a property may be null.</summary>
+    public static bool MayLack(MemberInfo member) => NullabilityState.Nullable == (member is PropertyInfo property
+        ? new NullabilityInfoContext().Create(property)
+        : new NullabilityInfoContext().Create((FieldInfo)member)).ReadState;
+
+    /// <summary>Whether a quoted field without letters is a value of the type.</summary>
+    public static bool IsText(Type type) => type == typeof(string) || type == typeof(char);
+
+    private static object ColumnOf(Type type, bool mayLack, int index)
     {
-        var type = RecordShape.TypeOf(member);
         if (type == typeof(string))
         {
-            return new TextColumn(index, MayLack(member));
+            return new TextColumn(index, mayLack);
         }
 
         var value = Nullable.GetUnderlyingType(type);
@@ -89,7 +66,7 @@ internal static class CsvColumns
 
     private static Parse<T> ParserOf<T>() => (Parse<T>)(object)(Type.GetTypeCode(typeof(T)) switch
     {
-        _ when typeof(T).IsEnum => new Parse<T>(static (text, _, out value) =>
+        _ when typeof(T).IsEnum => new Parse<T>(static (text, _, _, out value) =>
         {
             var isKnown = Enum.TryParse(typeof(T), text, ignoreCase: true, out var found) && Enum.IsDefined(typeof(T), found);
             value = isKnown ? (T)found! : default!;
@@ -106,87 +83,144 @@ internal static class CsvColumns
         TypeCode.Single => Number<float>(),
         TypeCode.Double => Number<double>(),
         TypeCode.Decimal => Number<decimal>(),
-        TypeCode.Boolean => new Parse<bool>(static (text, _, out value) =>
+        TypeCode.Boolean => new Parse<bool>(static (text, _, _, out value) =>
         {
             value = Is(text, "true") || Is(text, "yes") || Is(text, "1");
             return value || Is(text, "false") || Is(text, "no") || Is(text, "0");
         }),
-        TypeCode.Char => new Parse<char>(static (text, _, out value) =>
+        TypeCode.Char => new Parse<char>(static (_, row, member, out value) =>
         {
-            value = text[0];
+            // A space is a character, too.
+            var text = row.Field(member).Text;
+            text = text.Length > 1 ? text.Trim() : text;
+            value = text is [var only] ? only : default;
             return text.Length == 1;
         }),
-        TypeCode.DateTime => new Parse<DateTime>(static (text, _, out value) =>
-            DateTime.TryParseExact(text, DateFormats, CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind, out value)),
-        _ when typeof(T) == typeof(DateTimeOffset) => new Parse<DateTimeOffset>(static (text, _, out value) =>
-            DateTimeOffset.TryParseExact(text, DateFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out value)),
-        _ when typeof(T) == typeof(DateOnly) => new Parse<DateOnly>(static (text, _, out value) =>
-            DateOnly.TryParseExact(text, ["yyyy-MM-dd", "yyyy/MM/dd", "yyyyMMdd", "d.M.yyyy"], CultureInfo.InvariantCulture, DateTimeStyles.None, out value)),
-        _ when typeof(T) == typeof(TimeOnly) => new Parse<TimeOnly>(static (text, _, out value) => TimeOnly.TryParse(text, CultureInfo.InvariantCulture, out value)),
-        _ when typeof(T) == typeof(TimeSpan) => new Parse<TimeSpan>(static (text, _, out value) => TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out value)),
-        _ when typeof(T) == typeof(Guid) => new Parse<Guid>(static (text, _, out value) => Guid.TryParse(text, out value)),
+        TypeCode.DateTime => Date(static date => (DateTime?)date.ToDateTime()),
+        _ when typeof(T) == typeof(DateTimeOffset) => Date(static date => (DateTimeOffset?)date.ToDateTimeOffset()),
+        _ when typeof(T) == typeof(DateOnly) => Date(static date =>
+            date is { Offset: null, Clock.TimeOfDay.Ticks: 0 } ? DateOnly.FromDateTime(date.Clock) : (DateOnly?)null),
+        _ when typeof(T) == typeof(TimeOnly) => new Parse<TimeOnly>(static (text, _, _, out value) =>
+            TimeOnly.TryParse(text, CultureInfo.InvariantCulture, out value)),
+        _ when typeof(T) == typeof(TimeSpan) => new Parse<TimeSpan>(static (text, _, _, out value) =>
+            TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out value)),
+        _ when typeof(T) == typeof(Guid) => new Parse<Guid>(static (text, _, _, out value) => Guid.TryParse(text, out value)),
         _ => throw new CannotTravelException(typeof(T), "no column of a CSV file can be read as this type. Use numbers, text, dates, Guid, bool and enums."),
     });
 
     private static Parse<T> Number<T>()
-        where T : struct, INumber<T> => static (text, numbers, out value) => numbers.TryParse(text, out value);
+        where T : struct, INumber<T> => TryParseNumber;
 
-    private static bool IsMissing(ReadOnlySpan<char> text)
+    private static bool TryParseNumber<T>(ReadOnlySpan<char> text, CsvRow row, int member, out T value)
+        where T : struct, INumber<T>
     {
-        foreach (var missing in Missing)
+        if (text.IsEmpty || !char.IsAsciiDigit(text[^1]))
         {
-            if (Is(text, missing))
+            if ((typeof(T) == typeof(double) || typeof(T) == typeof(float)) && MissingValues.IsNotFinite(text))
             {
+                value = T.CreateChecked(Is(text, "NaN") ? double.NaN : text[0] == '-' ? double.NegativeInfinity : double.PositiveInfinity);
                 return true;
+            }
+
+            if (MissingValues.Contains(text))
+            {
+                value = default;
+                return false;
             }
         }
 
-        return false;
+        // Whatever the separator, 1.234 is a thousand in a column whose other numbers have decimal commas.
+        var comma = row.Options.DecimalComma;
+        if (new CsvNumbers(comma, ';').IsAmbiguous(text))
+        {
+            var isNeeded = new CsvNumbers(null, row.Layout.Separator).IsAmbiguous(text);
+            comma = row.DecimalComma(member, isNeeded) ?? (isNeeded
+                ? throw new CsvValueException(
+                    member, $"'{text}' may be meant with a decimal comma or with a decimal point. Set DecimalComma in CsvOptions.")
+                : false);
+        }
+
+        return new CsvNumbers(comma, row.Layout.Separator).TryParse(text, out value, out var unit)
+            && (row.UnitOf(member).Accepts(unit, T.IsZero(value)) ? true : throw new CsvValueException(member, ColumnUnit.Mixed(text)));
+    }
+
+    private static Parse<T> Date<T>(Func<DateText, T?> convert)
+        where T : struct => (text, row, member, out value) =>
+        {
+            var converted = ParseDate(text, row, member) is { } date ? convert(date) : null;
+            value = converted.GetValueOrDefault();
+            return converted.HasValue;
+        };
+
+    private static DateText? ParseDate(ReadOnlySpan<char> text, CsvRow row, int member)
+    {
+        // Only a date that begins with two short numbers has an order to find out.
+        var mark = text.IndexOfAnyExceptInRange('0', '9');
+        var hasOrder = mark is 1 or 2 && text[mark..] is ['/' or '.' or '-', >= '0' and <= '9', ..];
+        var dayFirst = hasOrder ? row.DayFirst(member) : null;
+        if (DateText.Parse(text, dayFirst) is { } date)
+        {
+            return date;
+        }
+
+        if (dayFirst is { } isDayFirst && DateText.Parse(text, !isDayFirst) is not null)
+        {
+            var reason = row.Options.DayFirst is null ? "other dates of the file have" : "DayFirst in CsvOptions says that dates have";
+            throw new CsvValueException(
+                member, $"'{text}' is no date, since {reason} the {(isDayFirst ? "day" : "month")} first. Write all dates in one order.");
+        }
+
+        return DateText.IsAmbiguous(text)
+            ? throw new CsvValueException(
+                member, $"'{text}' may be meant with the day or with the month first. Set DayFirst in CsvOptions.")
+            : null;
     }
 
     private static bool Is(ReadOnlySpan<char> text, string word) => text.Equals(word, StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>Reads a value; false if it is missing. A value goes before a marker: an enum may have a member named None.</summary>
+    private static bool TryRead<T>(int index, Parse<T> parse, CsvRow row, out T value)
+    {
+        var text = row.Field(index).Text.Trim();
+        if (parse(text, row, index, out value))
+        {
+            return true;
+        }
+
+        var isDate = typeof(T) == typeof(DateTime) || typeof(T) == typeof(DateTimeOffset) || typeof(T) == typeof(DateOnly);
+        var hint = isDate ? " Dates are read as 2024-12-31, 31.12.2024, 12/31/2024 and 31 Dec 2024; read others as text." : "";
+        return MissingValues.Contains(text)
+            ? false
+            : throw new CsvValueException(index, $"'{text}' is no {TypeNames.Of(typeof(T))}.{hint}");
+    }
+
     /// <summary>A property's column.</summary>
-    private abstract class Column<T>
+    private abstract class Column<T> : IColumn
     {
         public abstract T Read(CsvRow row);
+
+        public object? ReadBoxed(CsvRow row) => Read(row);
     }
 
     private sealed class TextColumn(int index, bool mayLack) : Column<string?>
     {
-        public override string? Read(CsvRow row) => row.Text(index) is { IsEmpty: false } text ? text.ToString() : mayLack ? null : "";
+        public override string? Read(CsvRow row)
+        {
+            var field = row.Field(index);
+            return mayLack && field is { Text.IsEmpty: true, IsQuoted: false } ? null : field.Text.ToString();
+        }
     }
 
     private sealed class RequiredColumn<T>(int index, Parse<T> parse) : Column<T>
     {
-        public override T Read(CsvRow row)
-        {
-            var text = row.Text(index).Trim();
-            return IsMissing(text)
-                ? throw new CsvValueException(index, $"the value is missing. Make the property {TypeNames.Of(typeof(T))}? if it may be.")
-                : ParseOrThrow(index, parse, row, text);
-        }
+        public override T Read(CsvRow row) => TryRead(index, parse, row, out var value)
+            ? value
+            : throw new CsvValueException(index, $"the value is missing. Make the property {TypeNames.Of(typeof(T))}? if it may be.");
     }
 
     private sealed class OptionalColumn<T>(int index, Parse<T> parse) : Column<T?>
         where T : struct
     {
-        public override T? Read(CsvRow row)
-        {
-            var text = row.Text(index).Trim();
-            return IsMissing(text) ? null : ParseOrThrow(index, parse, row, text);
-        }
-    }
-
-    private static T ParseOrThrow<T>(int index, Parse<T> parse, CsvRow row, ReadOnlySpan<char> text)
-    {
-        if (row.Numbers.IsAmbiguous(text) && typeof(T).GetInterface("INumber`1") is not null)
-        {
-            throw new CsvValueException(index, $"'{text}' may be meant with a decimal comma or with a decimal point. Set DecimalComma in CsvOptions.");
-        }
-
-        return parse(text, row.Numbers, out var value)
-            ? value
-            : throw new CsvValueException(index, $"'{text}' is no {TypeNames.Of(typeof(T))}.{(typeof(T) == typeof(DateTime) || typeof(T) == typeof(DateOnly) ? " Dates are read as 2024-12-31 and 31.12.2024; read others as text." : "")}");
+        public override T? Read(CsvRow row) => TryRead(index, parse, row, out var value) ? value : null;
     }
 }

@@ -1,85 +1,162 @@
 using Cluster.Data;
-using Cluster.Data.Pipelines;
+using Cluster.Formats;
 using nietras.SeparatedValues;
 
 namespace Cluster.Silo.Files.Records;
 
 /// <summary>Where a CSV file has the columns of a record.</summary>
 /// <param name="Separator">What separates values.</param>
-/// <param name="Columns">For each property its column.</param>
-/// <param name="Titles">The titles of the columns; empty when they have none.</param>
+/// <param name="Columns">For each property its column; -1 for one that a folder of the path gives.</param>
+/// <param name="Titles">The titles of the columns, or the first row of a file without titles.</param>
 /// <param name="Skipped">How many rows there are before the first record: the titles, and what stands above them.</param>
-internal sealed record CsvLayout(char Separator, int[] Columns, IReadOnlyList<string> Titles, int Skipped)
+internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles, int Skipped)
 {
     private const int MostRowsAbove = 20;
     private static readonly char[] Separators = [',', ';', '\t', '|'];
 
+    /// <summary>How many fields a row needs. Some programs end the titles with a separator, but not the rows.</summary>
+    public int LeastFields { get; } = Math.Max(Array.FindLastIndex(Titles, title => title.Length > 0), Columns.Max()) + 1;
+
     /// <summary>Finds out how a file is laid out by its first rows.</summary>
-    /// <exception cref="CsvValueException">A property has no column.</exception>
-    public static CsvLayout Find(byte[] text, int length, CsvOptions options, RecordShape shape)
+    /// <param name="text">The beginning of the file.</param>
+    /// <param name="options">What the user says of the file.</param>
+    /// <param name="names">The names of the properties.</param>
+    /// <param name="inFolders">For each property, whether a folder of the path gives it if the file does not.</param>
+    /// <exception cref="CsvValueException">A property has no column, or two that match equally well.</exception>
+    public static CsvLayout Find(ArraySegment<byte> text, CsvOptions options, string[] names, bool[] inFolders)
     {
         CsvLayout? best = null;
-        var (most, nearest) = (-1, Array.Empty<string>());
+        (int Matches, string[] Values) nearest = (-1, []);
         foreach (var separator in options.Separator is { } given ? [given] : Separators)
         {
-            using var reader = Open(text, length, separator);
+            using var reader = Open(text, separator);
             for (var row = 0; row < MostRowsAbove && reader.MoveNext(); row++)
             {
-                var values = new string[reader.Current.ColCount];
-                for (var i = 0; i < values.Length; i++)
+                var values = ValuesOf(reader.Current);
+                if (!options.HasTitles && values is [var hint] && hint.StartsWith("sep=", StringComparison.OrdinalIgnoreCase))
                 {
-                    values[i] = reader.Current[i].ToString();
+                    continue;
                 }
 
-                if (!options.HasTitles)
+                var columns = options.HasTitles
+                    ? Array.ConvertAll(names, name => ColumnNames.Find(name, values, out _))
+                    : InOrder(values.Length, inFolders);
+                var isComplete = columns.Index().All(column => column.Item >= 0 || inFolders[column.Index]);
+                if (isComplete && values.Length > (best?.Titles.Length ?? 0))
                 {
-                    if (values is [var hint] && hint.StartsWith("sep=", StringComparison.OrdinalIgnoreCase))
-                    {
-                        continue;
-                    }
-
-                    if (values.Length >= shape.Members.Count && values.Length > (best?.Titles.Count ?? 0))
-                    {
-                        best = new CsvLayout(separator, [.. Enumerable.Range(0, shape.Members.Count)], values, row);
-                    }
-
-                    (most, nearest) = values.Length > most ? (values.Length, values) : (most, nearest);
-                    break;
-                }
-
-                var columns = shape.Members.Select(member => Array.FindIndex(values, value => Plain(value) == Plain(member.Name))).ToArray();
-                if (Array.TrueForAll(columns, column => column >= 0) && values.Length > (best?.Titles.Count ?? 0))
-                {
-                    best = new CsvLayout(separator, columns, values, row + 1);
-                    break;
+                    best = new CsvLayout(separator, columns, values, options.HasTitles ? row + 1 : row);
                 }
 
                 var matches = columns.Count(column => column >= 0);
-                (most, nearest) = matches > most || (matches == most && values.Length > nearest.Length) ? (matches, values) : (most, nearest);
+                nearest = (matches, values.Length).CompareTo((nearest.Matches, nearest.Values.Length)) > 0 ? (matches, values) : nearest;
+                if (!options.HasTitles || ReferenceEquals(best?.Titles, values))
+                {
+                    break;
+                }
             }
         }
 
-        if (best is not null)
+        if (!options.HasTitles)
         {
-            return options.HasTitles ? best : best with { Titles = [] };
+            return best ?? throw new CsvValueException(
+                0, $"its first row has {nearest.Values.Length} values, and the record {names.Length} properties.");
         }
 
-        throw options.HasTitles
-            ? new CsvValueException(
-                0,
-                $"no row at its beginning has a title for {string.Join(", ", shape.Members.Where(member => !nearest.Any(value => Plain(value) == Plain(member.Name))).Select(member => member.Name))}. "
-                + $"The titles are: {string.Join(", ", nearest)}. Name the properties after them, or set HasTitles to false if there are none.")
-            : new CsvValueException(0, $"its first row has {nearest.Length} values, and the record {shape.Members.Count} properties.");
+        var missing = names.Where((name, member) => !inFolders[member] && ColumnNames.Find(name, nearest.Values, out _) < 0);
+        return best?.Unambiguous(names) ?? throw new CsvValueException(
+            0,
+            $"no row at its beginning has a title for {string.Join(", ", missing)}. The titles are: {string.Join(", ", nearest.Values)}. "
+            + "Name the properties after them, or set HasTitles to false if there are none.");
     }
 
-    public static SepReader Open(byte[] text, int length, char separator) =>
-        Sep.New(separator).Reader(options => options with { HasHeader = false, Unescape = true, Trim = SepTrim.Outer, DisableColCountCheck = true }).From(new MemoryStream(text, 0, length));
+    /// <summary>A reader whose fields keep their quotes and spaces: see <see cref="CsvField"/>.</summary>
+    public static SepReader Open(ArraySegment<byte> text, char separator) => Sep.New(separator)
+        .Reader(options => options with { HasHeader = false, DisableColCountCheck = true })
+        .From(new MemoryStream(text.Array!, text.Offset, text.Count));
 
-    /// <summary>What people know a property's column by.</summary>
-    public string NameOf(int member, RecordShape shape) => Titles.Count > 0 ? $"'{Titles[Columns[member]]}'" : $"{Columns[member] + 1} ({shape.Members[member].Name})";
+    /// <summary>Whether a row has a field for each column, and only empty ones beyond.</summary>
+    public bool Fits(SepReader.Row row)
+    {
+        for (var extra = Titles.Length; extra < row.ColCount; extra++)
+        {
+            if (!new CsvField(row[extra].Span).Text.IsWhiteSpace())
+            {
+                return false;
+            }
+        }
 
-    /// <summary>A name without what differs between titles and properties.</summary>
-    public static string Plain(string name) => string.Concat(name.Where(char.IsLetterOrDigit)).ToLowerInvariant();
+        return row.ColCount >= LeastFields;
+    }
+
+    private static string[] ValuesOf(SepReader.Row row)
+    {
+        var values = new string[row.ColCount];
+        for (var i = 0; i < values.Length; i++)
+        {
+            values[i] = new CsvField(row[i].Span).Text.ToString();
+        }
+
+        return values;
+    }
+
+    /// <summary>The columns in the order of the properties. Folders give values only if the row has too few.</summary>
+    private static int[] InOrder(int fields, bool[] inFolders)
+    {
+        var next = 0;
+        return Array.ConvertAll(inFolders, inFolder => (inFolder && fields < inFolders.Length) || next == fields ? -1 : next++);
+    }
+
+    private CsvLayout Unambiguous(string[] names)
+    {
+        foreach (var name in names)
+        {
+            if (ColumnNames.Find(name, Titles, out var rival) is var column && rival >= 0)
+            {
+                throw new CsvValueException(0, ColumnNames.Ambiguity(name, Titles[column], Titles[rival]));
+            }
+        }
+
+        return this;
+    }
+}
+
+/// <summary>The value of a field: without the spaces around it, and without its quotes.</summary>
+internal readonly ref struct CsvField
+{
+    public CsvField(ReadOnlySpan<char> raw)
+    {
+        raw = raw.Trim(' ');
+        IsQuoted = raw is ['"', ..];
+        Text = !IsQuoted ? raw : raw[1..].IndexOf('"') == raw.Length - 2 && raw.Length > 1 ? raw[1..^1] : Unescape(raw);
+    }
+
+    public CsvField(string? text)
+    {
+        IsQuoted = text is not null;
+        Text = text;
+    }
+
+    public ReadOnlySpan<char> Text { get; }
+
+    /// <summary>Tells an empty string from null.</summary>
+    public bool IsQuoted { get; }
+
+    /// <summary>After the opening quote, every second one belongs to the value.</summary>
+    private static ReadOnlySpan<char> Unescape(ReadOnlySpan<char> raw)
+    {
+        var text = new char[raw.Length];
+        var length = 0;
+        var quotes = 0;
+        foreach (var letter in raw[1..])
+        {
+            if (letter != '"' || ++quotes % 2 == 0)
+            {
+                text[length++] = letter;
+            }
+        }
+
+        return text.AsSpan(0, length);
+    }
 }
 
 /// <summary>A value does not fit its property. The message says why, for people.</summary>

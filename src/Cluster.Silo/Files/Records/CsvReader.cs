@@ -1,5 +1,7 @@
+using System.Buffers;
 using Cluster.Data;
 using Cluster.Data.Pipelines;
+using Cluster.Formats;
 using nietras.SeparatedValues;
 
 namespace Cluster.Silo.Files.Records;
@@ -12,11 +14,15 @@ internal sealed class CsvReader<T> : RecordReader
 {
     private const byte Quote = (byte)'"';
     private const int HeadBytes = 64 * 1024;
+
+    /// <summary>Sep refuses longer rows.</summary>
+    private const int MostOpenBytes = 1 << 24;
     private readonly Receiver<T> _next;
     private readonly CsvOptions _options;
     private readonly int _maxLineBytes;
-    private readonly RecordShape _shape;
-    private readonly CsvRow _row;
+    private readonly bool _isGrowing;
+    private readonly string[] _names;
+    private readonly (bool IsText, bool IsNullable)[] _kinds;
     private readonly Func<CsvRow, T> _make;
     private byte[] _text = new byte[HeadBytes];
     private int _length;
@@ -24,19 +30,37 @@ internal sealed class CsvReader<T> : RecordReader
     private long _line;
     private int _toSkip;
     private FileRange _range;
-    private CsvLayout? _layout;
+    private CsvRow? _row;
+    private SearchValues<char> _blanks = null!;
+    private bool _hasEmptyRecords;
 
-    public CsvReader(Receiver<T> next, CsvOptions options, int maxLineBytes)
+    /// <summary>The line of the last record so far, if it looks like totals.</summary>
+    private long? _totals;
+
+    /// <param name="next">Takes the records.</param>
+    /// <param name="options">What the user says of the files.</param>
+    /// <param name="maxLineBytes">The limit of a line.</param>
+    /// <param name="isGrowing">Whether the files grow, so that any row may be the last one.</param>
+    public CsvReader(Receiver<T> next, CsvOptions options, int maxLineBytes, bool isGrowing = false)
     {
         _next = next;
         _options = options;
         _maxLineBytes = maxLineBytes;
-        _row = new CsvRow(options.DecimalComma);
-        _shape = CsvColumns.ShapeOf(typeof(T));
-        _make = (Func<CsvRow, T>)CsvColumns.Making(_shape).Compile();
+        _isGrowing = isGrowing;
+        var shape = CsvColumns.ShapeOf(typeof(T));
+        _names = [.. shape.Members.Select(member => member.Name)];
+        _kinds = [.. shape.Members.Select(member => (CsvColumns.IsText(RecordShape.TypeOf(member)), CsvColumns.MayLack(member)))];
+        _make = (Func<CsvRow, T>)CsvColumns.Making(shape).Compile();
     }
 
-    public override void Begin(FileRange range) => (_range, _layout, _length, _isQuoted, _line, _toSkip) = (range, null, 0, false, 0, 0);
+    public override void Begin(FileRange range)
+    {
+        _range = range;
+        _row = null;
+        _totals = null;
+        _isQuoted = false;
+        _line = _length = _toSkip = 0;
+    }
 
     public override void Read(ReadOnlySpan<byte> lines)
     {
@@ -48,11 +72,6 @@ internal sealed class CsvReader<T> : RecordReader
 
         if (_text.Length - _length < lines.Length)
         {
-            if ((long)_length + lines.Length > _maxLineBytes)
-            {
-                throw Unfit(1, null, $"a quotation mark that opens a value is not closed within {_maxLineBytes:N0} bytes.");
-            }
-
             Array.Resize(ref _text, Math.Max(_length + lines.Length, (int)Math.Min(_maxLineBytes, _text.Length * 2L)));
         }
 
@@ -61,88 +80,163 @@ internal sealed class CsvReader<T> : RecordReader
         _isQuoted ^= quotes % 2 == 1;
         if (!_isQuoted)
         {
-            ReadRows();
+            ReadRows(_length);
+            return;
+        }
+
+        // Only the row whose quote is open waits for more text.
+        if (CsvBreaks.StartOfOpenRow(lines) is >= 0 and var open && (_row is not null || _length >= HeadBytes))
+        {
+            ReadRows(_length - lines.Length + open);
+        }
+
+        if (_length >= Math.Min(_maxLineBytes, MostOpenBytes))
+        {
+            throw new InputException(RowFaults.OpenQuote(_range.File.Path, LineOf(1)));
         }
     }
 
-    public override void End() => ReadRows();
+    public override void End()
+    {
+        ReadRows(_length);
+        if (_totals is { } line && !_isGrowing && _range.EndsFile)
+        {
+            WarnOfTotals(LineNumbers.Before(_range, _maxLineBytes) + line);
+        }
+    }
 
     public override void Complete() => _next.Complete();
 
-    private void ReadRows()
+    /// <summary>Reads the rows in the first bytes of the text, and keeps the rest.</summary>
+    private void ReadRows(int length)
     {
-        if (_length == 0)
+        if (length == 0)
         {
             return;
         }
 
-        var layout = _layout ??= FindLayout();
-        using var reader = CsvLayout.Open(_text, _length, layout.Separator);
-        _row.Begin(reader, layout);
+        var text = new ArraySegment<byte>(_text, 0, length);
+        var source = _row ??= FindLayout(text);
+        var mayBeOpen = _isQuoted && length == _length;
+        var last = 0;
+        using var reader = source.Reader = CsvLayout.Open(text, source.Layout.Separator);
 
         // Where a row begins, since Sep does not tell it of the first one.
         for (int line = 1, next; reader.MoveNext(); line = next)
         {
             var row = reader.Current;
             next = row.LineNumberToExcl;
+            if (next - line > 1 || mayBeOpen)
+            {
+                ThrowIfQuotesAreWrong(row.Span, line, source.Layout.Separator);
+            }
+
             if (_toSkip > 0)
             {
                 _toSkip--;
-                continue;
             }
-
-            if (row.Span.Trim($"{layout.Separator}\" \r\n").IsEmpty)
+            else if (row.Span.ContainsAnyExcept(_blanks) || IsEmptyRecord(source, row))
             {
-                continue;
+                _next.Take(Make(source, row, line));
+                last = line;
             }
-
-            if (next - line > 1 && HasStrayQuote(row.Span, layout.Separator))
-            {
-                throw Unfit(line, null, "a value has a quotation mark in its middle, so that it is unclear where the value ends. Double the mark, and put the value in quotation marks.");
-            }
-
-            T record;
-            try
-            {
-                record = _make(_row);
-            }
-            catch (CsvValueException e)
-            {
-                throw Unfit(line, layout.NameOf(e.Member, _shape), e.Message);
-            }
-
-            _next.Take(record);
         }
 
-        _line += _text.AsSpan(0, _length).Count(LineFeed);
-        _length = 0;
+        NoteTotals(text, last);
+        _line += text.AsSpan().Count(LineFeed);
+        _length -= length;
+        _text.AsSpan(length, _length).CopyTo(_text);
     }
 
-    /// <summary>A range that does not begin the file has its columns from there.</summary>
-    private CsvLayout FindLayout()
+    private T Make(CsvRow source, SepReader.Row row, int line)
     {
-        if (_range.Start == 0)
+        var layout = source.Layout;
+        if (!layout.Fits(row))
         {
-            var found = Find(_text, _length);
-            _toSkip = found.Skipped;
-            return found;
+            var width = row.ColCount > layout.Titles.Length ? layout.Titles.Length : layout.LeastFields;
+            throw new InputException(RowFaults.Ragged(_range.File.Path, LineOf(line), row.ColCount, width));
         }
 
-        using var head = new LineReader(_range with { Start = 0, End = Math.Min(HeadBytes, _range.File.Length) }, HeadBytes, _maxLineBytes);
-        head.TryRead(out var lines);
-        return Find(lines.ToArray(), lines.Length);
-    }
-
-    private CsvLayout Find(byte[] text, int length)
-    {
         try
         {
-            return CsvLayout.Find(text, length, _options, _shape);
+            return _make(source);
         }
         catch (CsvValueException e)
         {
-            throw new InputException($"The input file {_range.File.Path} does not fit {TypeNames.Of(typeof(T))}: {e.Message}");
+            var column = layout.Columns[e.Member];
+            var name = column < 0 ? $"{_names[e.Member]} (from its folder)"
+                : _options.HasTitles ? $"'{layout.Titles[column]}'"
+                : $"{column + 1} ({_names[e.Member]})";
+            var hint = TotalsRow.Is(row.Span) ? " The row looks like totals: remove it from the file." : "";
+            throw Unfit(line, name, e.Message + hint);
         }
+    }
+
+    /// <summary>Whether a row without values is a record of nulls and empty strings, as <see cref="CsvLine"/> writes one.</summary>
+    private bool IsEmptyRecord(CsvRow source, SepReader.Row row) => _hasEmptyRecords && source.Layout.Fits(row) && _kinds.Index().All(
+        member => member.Item.IsNullable || source.Layout.Columns[member.Index] < 0
+            || (member.Item.IsText && source.Field(member.Index).IsQuoted));
+
+    private void NoteTotals(ReadOnlySpan<byte> text, int line)
+    {
+        if (line == 0)
+        {
+            return;
+        }
+
+        text = text.TrimEnd(" \t\r\n,;|\""u8);
+        _totals = TotalsRow.Is(text[(text.LastIndexOfAny("\r\n"u8) + 1)..]) ? _line + line : null;
+        if (_totals is not null && _isGrowing)
+        {
+            WarnOfTotals(null);
+        }
+    }
+
+    private void WarnOfTotals(long? line) =>
+        Warn?.Invoke($"{TotalsRow.Warning(_range.File.Path, line)} Remove it, or leave it out with Where.");
+
+    /// <summary>A range that does not begin the file has its columns from there.</summary>
+    private CsvRow FindLayout(ArraySegment<byte> text)
+    {
+        if (_range.Start > 0)
+        {
+            using var head = new LineReader(
+                _range with { Start = 0, End = Math.Min(HeadBytes, _range.File.Length) }, HeadBytes, _maxLineBytes);
+            head.TryRead(out var lines);
+            text = lines.ToArray();
+        }
+
+        var file = _range.File;
+        var isWorkbook = file.Format is { IsWorkbook: true };
+        var options = isWorkbook ? _options with { Separator = ',', DecimalComma = false } : _options;
+        var partitions = HivePartitions.Of(file.Path);
+        var folders = Array.ConvertAll(_names, name => FolderColumns.Find(partitions, name));
+        CsvLayout layout;
+        try
+        {
+            layout = CsvLayout.Find(text, options, _names, Array.ConvertAll(folders, folder => folder is not null));
+        }
+        catch (CsvValueException e)
+        {
+            throw new InputException($"The input file {file.Path} does not fit {TypeNames.Of(typeof(T))}: {e.Message}");
+        }
+
+        _toSkip = _range.Start == 0 ? layout.Skipped : 0;
+        _blanks = SearchValues.Create($"{layout.Separator}\" \r\n");
+
+        // Spreadsheets pad tables with empty rows. Their files have other separators or line ends than those that pipelines write.
+        var lineEnd = text.AsSpan().IndexOfAny("\r\n"u8);
+        _hasEmptyRecords = !isWorkbook && layout.Separator == ','
+            && (lineEnd < 0 || text[lineEnd] == LineFeed) && layout.Columns.Max() >= 0;
+
+        var values = Array.ConvertAll(folders, folder => folder?.Value);
+        var row = new CsvRow(layout, options, values, ReadHead ?? (bytes => TextStream.Head(file, bytes)));
+        if (_range.Start > 0)
+        {
+            row.LearnUnits();
+        }
+
+        return row;
     }
 
     private void ThrowIfLineBreaks(ReadOnlySpan<byte> lines)
@@ -157,29 +251,50 @@ internal sealed class CsvReader<T> : RecordReader
         }
     }
 
-    private InputException Unfit(long line, string? column, string reason) => new(
-        $"The input file {_range.File.Path} does not fit {TypeNames.Of(typeof(T))} in line {LineNumbers.Before(_range, _maxLineBytes) + _line + line:N0}"
-        + $"{(column is null ? "" : $", column {column}")}: {reason}");
-
-    /// <summary>Whether a quotation mark opens something although it does not begin a value.</summary>
-    private static bool HasStrayQuote(ReadOnlySpan<char> row, char separator)
+    /// <summary>
+    /// A row may take several lines only within a value that is quoted from its beginning to its end. Otherwise two unrelated quotes
+    /// have joined the rows between them.
+    /// </summary>
+    private void ThrowIfQuotesAreWrong(ReadOnlySpan<char> row, int line, char separator)
     {
         var isOpen = false;
+        var hasLineBreak = row.ContainsAny('\r', '\n');
         for (var i = 0; i < row.Length; i++)
         {
-            if (row[i] == '"')
+            if (row[i] != '"')
             {
-                if (!isOpen && row[..i].TrimEnd(' ') is { IsEmpty: false } before && before[^1] != separator && before[^1] != '"')
+                continue;
+            }
+
+            var beside = isOpen ? row[(i + 1)..].TrimStart(' ') : row[..i].TrimEnd(' ');
+            if (!beside.IsEmpty && beside[isOpen ? 0 : ^1] is var letter && letter != separator && letter != '"')
+            {
+                if (!hasLineBreak)
                 {
-                    return true;
+                    return;
                 }
 
-                isOpen = !isOpen;
+                throw isOpen
+                    ? new InputException(RowFaults.OpenQuote(_range.File.Path, LineOf(line)))
+                    : Unfit(line, null, "a value has a quotation mark in its middle, so that it is unclear where the value ends. "
+                        + "Double the mark, and put the value in quotation marks.");
             }
+
+            isOpen = !isOpen;
         }
 
-        return false;
+        if (isOpen)
+        {
+            throw new InputException(RowFaults.OpenQuote(_range.File.Path, LineOf(line)));
+        }
     }
+
+    /// <summary>The number in the file of a line of the text at hand.</summary>
+    private long LineOf(long line) => LineNumbers.Before(_range, _maxLineBytes) + _line + line;
+
+    private InputException Unfit(long line, string? column, string reason) => new(
+        $"The input file {_range.File.Path} does not fit {TypeNames.Of(typeof(T))} in line {LineOf(line):N0}"
+        + $"{(column is null ? "" : $", column {column}")}: {reason}");
 }
 
 /// <summary>Finds values with line breaks: a line in which one begins or ends has an odd number of quotation marks.</summary>
@@ -205,6 +320,23 @@ internal static class CsvBreaks
         }
 
         return false;
+    }
+
+    /// <summary>Where the row begins whose quote is open at the end of some lines; -1 if it begins before them.</summary>
+    public static int StartOfOpenRow(ReadOnlySpan<byte> lines)
+    {
+        for (var end = lines.Length; end > 0;)
+        {
+            var start = lines[..(end - 1)].LastIndexOf((byte)'\n') + 1;
+            if (lines[start..end].Count((byte)'"') % 2 == 1)
+            {
+                return start;
+            }
+
+            end = start;
+        }
+
+        return -1;
     }
 
     /// <summary>The number of the first line with an odd number of quotation marks, from 1, or 0.</summary>

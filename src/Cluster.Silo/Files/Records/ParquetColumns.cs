@@ -5,6 +5,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Unicode;
 using Cluster.Data.Pipelines;
+using Cluster.Formats;
 using Parquet;
 using Parquet.Schema;
 using Meta = Parquet.Meta;
@@ -27,6 +28,9 @@ internal abstract class ParquetProperty(string name)
 
     public virtual void Use(DataField column) => Column = column.Name;
 
+    /// <summary>Takes the value of all rows from a folder of the file's path.</summary>
+    public abstract void Use(HivePartition partition, string path, Type record);
+
     public abstract void Load(ParquetRowGroupReader group, CancellationToken cancellationToken);
 }
 
@@ -45,6 +49,9 @@ internal sealed class ParquetProperty<T>(string name, bool mayLack) : ParquetPro
         _column = null;
     }
 
+    public override void Use(HivePartition partition, string path, Type record) =>
+        _column = new Constant((T)FolderColumns.ValueOf(partition, typeof(T), mayLack, path, record)!);
+
     public override void Load(ParquetRowGroupReader group, CancellationToken cancellationToken)
     {
         _column ??= ParquetColumns.Create<T>(_field, mayLack);
@@ -52,6 +59,15 @@ internal sealed class ParquetProperty<T>(string name, bool mayLack) : ParquetPro
     }
 
     public T Read(ParquetRow row) => _column!.Read(row.Index);
+
+    private sealed class Constant(T value) : ParquetColumn<T>
+    {
+        public override void Load(ParquetRowGroupReader group, CancellationToken cancellationToken)
+        {
+        }
+
+        public override T Read(int row) => value;
+    }
 }
 
 /// <summary>The values of a column in a row group.</summary>

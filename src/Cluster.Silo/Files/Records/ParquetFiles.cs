@@ -33,22 +33,22 @@ internal static class ParquetFiles
         file.Path.EndsWith(".parquet", StringComparison.OrdinalIgnoreCase) || (MarkAt(file, 0) == Mark && MarkAt(file, file.Length - Mark.Length) == Mark);
 
     /// <exception cref="InputException">The file has changed or cannot be opened.</exception>
-    public static FileStream Open(InputFile file)
-    {
-        file.ThrowIfChanged();
-        try
-        {
-            return new FileStream(file.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw InputFile.Unreadable(file.Path, e);
-        }
-    }
+    public static FileStream Open(InputFile file) => file.Open();
 
     /// <summary>Reads the schema and the list of row groups. The stream stays the caller's.</summary>
-    public static ParquetReader ReaderOf(InputFile file, Stream stream, CancellationToken cancellationToken) =>
-        Guard(file, null, () => ParquetReader.CreateAsync(stream, Options, leaveStreamOpen: true, cancellationToken).GetAwaiter().GetResult());
+    /// <exception cref="InputException">The file is damaged, or compressed in a way that is not read.</exception>
+    public static ParquetReader ReaderOf(InputFile file, Stream stream, CancellationToken cancellationToken) => Guard(file, null, () =>
+    {
+        var reader = ParquetReader.CreateAsync(stream, Options, leaveStreamOpen: true, cancellationToken).GetAwaiter().GetResult();
+        return HadoopLz4.IsUsed(reader, stream)
+            ? throw new InputException(
+                $"The input file {file.Path} is compressed with Hadoop's LZ4, which is not read. Write it with snappy, zstd or LZ4_RAW.")
+            : reader;
+    });
+
+    /// <summary>Where the pages of a column chunk begin.</summary>
+    public static long StartOf(Parquet.Meta.ColumnMetaData chunk) =>
+        chunk.DictionaryPageOffset is > 0 and var dictionary ? Math.Min(dictionary, chunk.DataPageOffset) : chunk.DataPageOffset;
 
     /// <summary>Names the file and column in the library's errors, which have many types and all mean a damaged file.</summary>
     public static T Guard<T>(InputFile file, string? column, Func<T> read)

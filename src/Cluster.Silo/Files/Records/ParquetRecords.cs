@@ -1,5 +1,6 @@
 using System.Linq.Expressions;
 using Cluster.Data.Pipelines;
+using Cluster.Formats;
 using Parquet;
 using Parquet.Schema;
 
@@ -33,14 +34,14 @@ internal sealed class ParquetRecords<T> : RecordReader
         var file = ParquetFiles.ReaderOf(_range.File, stream, cancellationToken);
         foreach (var property in _properties)
         {
-            property.Use(ColumnOf(property, file.Schema));
+            Bind(property, file.Schema);
         }
 
         long before = 0;
         for (var i = 0; i < file.RowGroupCount; i++)
         {
             using var group = file.OpenRowGroupReader(i);
-            if (StartOf(group) is var start && start >= _range.Start && start < _range.End)
+            if (ParquetFiles.StartOf(group.RowGroup.Columns[0].MetaData!) is var start && start >= _range.Start && start < _range.End)
             {
                 ReadGroup(group, before, cancellationToken);
             }
@@ -86,27 +87,31 @@ internal sealed class ParquetRecords<T> : RecordReader
         }
     }
 
-    private DataField ColumnOf(ParquetProperty property, ParquetSchema schema)
+    /// <summary>Gives a property its column: one of the file, or else a <c>key=value</c> folder of its path.</summary>
+    private void Bind(ParquetProperty property, ParquetSchema schema)
     {
-        var named = schema.Fields.Where(field => field.Name == property.Name).ToList();
-        named = named.Count > 0 ? named : schema.Fields.Where(field => CsvLayout.Plain(field.Name) == CsvLayout.Plain(property.Name)).ToList();
-        return named switch
+        var path = _range.File.Path;
+        var names = schema.Fields.Select(field => field.Name).ToArray();
+        var index = ColumnNames.Find(property.Name, names, out var rival);
+        if (rival >= 0)
         {
-            [DataField { IsArray: false } column] => column,
-            [] => throw Unfit($"it has no column for {property.Name}. Its columns are: {string.Join(", ", schema.Fields.Select(field => field.Name))}. Name the property after one of them."),
-            [_] => throw Unfit($"its column '{named[0].Name}' holds lists or records, which are not read. Take them apart with SQL before."),
-            _ => throw Unfit($"its columns {string.Join(" and ", named.Select(field => $"'{field.Name}'"))} may both be meant by {property.Name}. Name the property exactly as one of them."),
-        };
+            throw Unfit(ColumnNames.Ambiguity(property.Name, names[index], names[rival]));
+        }
+
+        if (index >= 0)
+        {
+            property.Use(schema.Fields[index] is DataField { IsArray: false } column
+                ? column
+                : throw Unfit($"its column '{names[index]}' holds lists or records, which are not read. Take them apart with SQL before."));
+            return;
+        }
+
+        var partition = FolderColumns.Find(HivePartitions.Of(path), property.Name) ?? throw Unfit(
+            $"it has no column for {property.Name}. Its columns are: {string.Join(", ", names)}. Name the property after one of them.");
+        property.Use(partition, path, typeof(T));
     }
 
     private InputException Unfit(string reason) => new($"The input file {_range.File.Path} does not fit {TypeNames.Of(typeof(T))}: {reason}");
-
-    /// <summary>Where the first column's pages begin.</summary>
-    private static long StartOf(ParquetRowGroupReader group)
-    {
-        var first = group.RowGroup.Columns[0].MetaData!;
-        return first.DictionaryPageOffset is > 0 and var dictionary ? Math.Min(dictionary, first.DataPageOffset) : first.DataPageOffset;
-    }
 }
 
 /// <summary>The row that a record is made of, by its number within the row group.</summary>

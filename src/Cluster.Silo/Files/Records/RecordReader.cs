@@ -1,5 +1,3 @@
-using System.Text.Json;
-using System.Text.Json.Serialization;
 using Cluster.Data;
 using Cluster.Data.Pipelines;
 
@@ -9,6 +7,12 @@ namespace Cluster.Silo.Files.Records;
 internal abstract class RecordReader
 {
     protected const byte LineFeed = (byte)'\n';
+
+    /// <summary>Is told what may be wrong with the records although they fit.</summary>
+    public Action<string>? Warn { get; set; }
+
+    /// <summary>Reads the whole lines in so many bytes at the file's beginning; null if the range's path still leads to the file.</summary>
+    public Func<int, byte[]>? ReadHead { get; set; }
 
     /// <summary>Called before the first chunk of a range.</summary>
     public virtual void Begin(FileRange range)
@@ -54,51 +58,6 @@ internal sealed class LineRecordReader(Receiver<string> next) : RecordReader
     public override void Complete() => next.Complete();
 }
 
-/// <summary>A JSON value a line; also when the lines are those of an array, as jobs write it.</summary>
-internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes) : RecordReader
-{
-    private readonly JsonSerializerOptions _options = new(JsonSerializerDefaults.Web) { Converters = { new JsonStringEnumConverter() }, IncludeFields = true };
-    private FileRange _range;
-    private long _line;
-
-    public override void Begin(FileRange range) => (_range, _line) = (range, 0);
-
-    public override void Read(ReadOnlySpan<byte> lines)
-    {
-        while (!lines.IsEmpty)
-        {
-            var line = NextLine(ref lines).Trim(" \t"u8);
-            _line++;
-            if (line is [] or [(byte)'['] or [(byte)']'])
-            {
-                continue;
-            }
-
-            next.Take(Parse(line is [.., (byte)','] ? line[..^1] : line)!);
-        }
-    }
-
-    public override void Complete() => next.Complete();
-
-    private T? Parse(ReadOnlySpan<byte> line)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize<T>(line, _options);
-        }
-        catch (JsonException e)
-        {
-            // The message ends with places of its own, in which this line is the first.
-            var reason = e.Message.Split(" Path: ")[0];
-            var place = e.Path is { Length: > 1 } path ? $", at {path.TrimStart('$', '.')}" : "";
-            throw new InputException(
-                $"The input file {_range.File.Path} does not fit {TypeNames.Of(typeof(T))} in line {LineNumbers.Before(_range, maxLineBytes) + _line:N0}{place}: {reason} "
-                + "Each line must be a JSON value of its own.",
-                e);
-        }
-    }
-}
-
 /// <summary>Tells people where in a file something is.</summary>
 internal static class LineNumbers
 {
@@ -121,4 +80,11 @@ internal static class LineNumbers
 
         return lines;
     }
+}
+
+/// <summary>Adds this reader's remedy to the warnings of workbooks.</summary>
+internal static class WorkbookWarning
+{
+    public static string WithRemedy(string warning) =>
+        warning.StartsWith("Only the sheet", StringComparison.Ordinal) ? $"{warning} Set Sheet in CsvOptions to choose one." : warning;
 }

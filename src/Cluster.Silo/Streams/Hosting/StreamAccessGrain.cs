@@ -1,6 +1,9 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Cluster.Silo.Files.Records;
 using Cluster.Silo.Streams.Inputs.Pushed;
 using Cluster.Streams;
+using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
 using Orleans.Concurrency;
 
@@ -13,6 +16,9 @@ internal sealed class StreamAccessGrain(StreamServices services, StreamFinder fi
 {
     private const int LargestEvent = 1 << 20;
 
+    /// <summary>Kept only as long as the stream's code is, since they hold its types.</summary>
+    private static readonly ConditionalWeakTable<IEventNode, JsonRecord> Checks = [];
+
     public Task<bool> PushAsync(string stream, string? input, byte[][] events, CancellationToken cancellationToken) => Task.Run(
         async () =>
         {
@@ -22,7 +28,7 @@ internal sealed class StreamAccessGrain(StreamServices services, StreamFinder fi
             }
 
             var (number, piece) = Find(plan, input);
-            var source = services.CodeOf(plan).Sources[number];
+            var source = Checks.GetValue(services.CodeOf(plan).Sources[number], node => new JsonRecord(node.EventType, JsonOrigin.Push));
             foreach (var (i, content) in events.Index())
             {
                 try

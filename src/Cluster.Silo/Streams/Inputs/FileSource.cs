@@ -14,7 +14,11 @@ internal abstract class FileSource<T>(
     string path, string? encoding, LineFormat<T> format, ClusterDataOptions options, ILogger logger, TimeProvider? time, FileGuard? guard)
     : IStreamSource<T>
 {
-    private readonly FoundFiles _files = new(path, encoding, format.IsTitle, time ?? TimeProvider.System, logger, guard);
+    private readonly FoundFiles _files = new(path, encoding, format.IsTitle, time ?? TimeProvider.System, logger, guard)
+    {
+        IsTable = format.IsTable,
+        Workbooks = format.Workbooks,
+    };
 
     public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) =>
         ValueTask.FromResult<IReadOnlyList<string>>([.. _files.Find(anew: true, cancellationToken).Select(file => file.Part).OfType<string>().Distinct()]);

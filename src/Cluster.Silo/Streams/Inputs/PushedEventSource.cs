@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Cluster.Data.Pipelines;
+using Cluster.Silo.Files.Records;
 using Cluster.Silo.Streams.Inputs.Pushed;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
@@ -50,7 +51,7 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
         /// <summary>The log of a dead silo grows only when a disk comes back.</summary>
         private static readonly TimeSpan PauseWhenEnded = TimeSpan.FromSeconds(10);
 
-        private readonly JsonSerializerOptions _options = EventJson.Create();
+        private readonly JsonRecord _record = new(typeof(T), JsonOrigin.Accepted);
         private long _position = position;
         private Task<IReadOnlyList<PushedEvent>>? _next;
 
@@ -98,7 +99,7 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
         {
             try
             {
-                return JsonSerializer.Deserialize<T>(pushed.Content, _options)!;
+                return (T)_record.Parse(pushed.Content)!;
             }
             catch (JsonException e)
             {

@@ -52,7 +52,7 @@ internal sealed class TextFileSink(TextOutput file, StreamOutput output, FileGua
 }
 
 internal sealed class CsvFileSink<T>(CsvOutput<T> file, StreamOutput output, FileGuard? guard = null)
-    : FileSink<T>(file.Path, ItemFormats.Of<T>(ItemFormats.Csv), output, guard);
+    : FileSink<T>(file.Path, new CsvFormat<T>(file.EscapeFormulas), output, guard);
 
 internal sealed class JsonFileSink<T>(JsonOutput<T> file, StreamOutput output, FileGuard? guard = null)
     : FileSink<T>(file.Path, ItemFormats.Of<T>(ItemFormats.Json), output, guard);

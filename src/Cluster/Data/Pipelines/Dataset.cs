@@ -105,23 +105,37 @@ public sealed class Dataset<T>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
     public Task<JobResult> WriteCsvAsync(string path, CancellationToken cancellationToken = default) => WriteAsync(path, ItemFormats.Csv, cancellationToken);
 
-    /// <summary>Runs the pipeline and writes its items to a JSON Lines file: a JSON value a line. See <see cref="WriteCsvAsync"/>.</summary>
-    /// <inheritdoc cref="WriteCsvAsync" path="/param"/>
+    /// <summary>Runs the pipeline and writes its items to a CSV file, optionally one that is safe to open in a spreadsheet.</summary>
+    /// <param name="path">An absolute path, in a folder that exists and that all silos can write to.</param>
+    /// <param name="escapeFormulas">
+    /// True puts an apostrophe before each string that begins with <c>=</c>, <c>+</c>, <c>-</c>, <c>@</c>, a tab or a carriage return, so
+    /// that a spreadsheet does not run it as a formula. Numbers stay as they are. Programs that read the file see the apostrophe.
+    /// </param>
+    /// <param name="cancellationToken">Stops the waiting and the job.</param>
+    /// <inheritdoc cref="ToListAsync" path="/exception"/>
+    public Task<JobResult> WriteCsvAsync(string path, bool escapeFormulas, CancellationToken cancellationToken = default) =>
+        WriteAsync(path, ItemFormats.Csv, cancellationToken, escapeFormulas);
+
+    /// <summary>
+    /// Runs the pipeline and writes its items to a JSON Lines file: a JSON value a line.
+    /// See <see cref="WriteCsvAsync(string, CancellationToken)"/>.
+    /// </summary>
+    /// <inheritdoc cref="WriteCsvAsync(string, CancellationToken)" path="/param"/>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
     public Task<JobResult> WriteJsonAsync(string path, CancellationToken cancellationToken = default) => WriteAsync(path, ItemFormats.Json, cancellationToken);
 
     /// <summary>
     /// Runs the pipeline and writes its items to a Parquet file, with a column for each of their properties. Decimals get 18 places, and times are kept to the microsecond.
-    /// See <see cref="WriteCsvAsync"/>.
+    /// See <see cref="WriteCsvAsync(string, CancellationToken)"/>.
     /// </summary>
-    /// <inheritdoc cref="WriteCsvAsync" path="/param"/>
+    /// <inheritdoc cref="WriteCsvAsync(string, CancellationToken)" path="/param"/>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
     public Task<JobResult> WriteParquetAsync(string path, CancellationToken cancellationToken = default) => WriteAsync(path, ItemFormats.Parquet, cancellationToken);
 
-    private Task<JobResult> WriteAsync(string path, string format, CancellationToken cancellationToken)
+    private Task<JobResult> WriteAsync(string path, string format, CancellationToken cancellationToken, bool escapeFormulas = false)
     {
         ArgumentException.ThrowIfNullOrEmpty(path);
-        return Data.RunAsync(PipelineJob.Of(Node, path, format), null, cancellationToken);
+        return Data.RunAsync(PipelineJob.Of(Node, path, format, escapeFormulas), null, cancellationToken);
     }
 
     private Dataset<T> Order<TKey>(Func<T, TKey> keySelector, bool descending) =>

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Linq.Expressions;
 using System.Reflection;
@@ -24,6 +25,9 @@ internal static class ItemFormats
     public const string Csv = "csv";
     public const string Json = "json";
 
+    /// <summary>CSV for spreadsheets. A plan names it <see cref="Csv"/> with a flag, which older silos can ignore.</summary>
+    public const string EscapedCsv = "csv-escaped";
+
     /// <summary>Written by the silos, which have the library for it.</summary>
     public const string Parquet = "parquet";
 
@@ -43,7 +47,7 @@ internal static class ItemFormats
     /// <exception cref="CannotTravelException">Items of the type cannot be written so.</exception>
     public static ItemFormat<T> Of<T>(string? name) => name switch
     {
-        Csv => new CsvFormat<T>(),
+        Csv or EscapedCsv => new CsvFormat<T>(escapeFormulas: name == EscapedCsv),
         Json => new JsonFormat<T>(),
         _ => new RowFormat<T>(),
     };
@@ -65,6 +69,7 @@ internal sealed class JsonFormat<T> : ItemFormat<T>
         Converters = { new JsonStringEnumConverter() },
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
         IncludeFields = true,
+        NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
     };
 
     // Whatever a codec can carry can be written, and read again.
@@ -82,10 +87,11 @@ internal sealed class CsvFormat<T> : ItemFormat<T>
 {
     private readonly IReadOnlyList<string> _titles;
     private readonly Action<CsvLine, T> _write;
-    private readonly CsvLine _line = new();
+    private readonly CsvLine _line;
 
-    public CsvFormat()
+    public CsvFormat(bool escapeFormulas)
     {
+        _line = new CsvLine(escapeFormulas);
         var line = Expression.Parameter(typeof(CsvLine));
         var item = Expression.Parameter(typeof(T));
         if (CsvLine.IsValue(typeof(T)))
@@ -145,9 +151,13 @@ internal static class Columns
 }
 
 /// <summary>A line of a CSV file, as RFC 4180 has it but for its end, which is a line feed. Numbers and dates are written alike everywhere.</summary>
-internal sealed class CsvLine
+/// <remarks>Null is an empty field, and an empty string is <c>""</c>.</remarks>
+internal sealed class CsvLine(bool escapeFormulas)
 {
     private const string Moment = "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK";
+
+    /// <summary>All that readers take for separators: a spreadsheet may be set to semicolons, and others guess.</summary>
+    private static readonly SearchValues<char> NeedQuotes = SearchValues.Create(",;\t|\"\r\n");
     private readonly List<string> _values = [];
 
     public static bool IsValue(Type type) => Nullable.GetUnderlyingType(type) is { } value
@@ -158,7 +168,9 @@ internal sealed class CsvLine
     public void Add<T>(T value) => _values.Add(value switch
     {
         null => "",
-        string text => text,
+        string text => Field(text),
+        char letter => Field(letter.ToString()),
+        Enum names => Quoted(names.ToString()),
         bool isTrue => isTrue ? "true" : "false",
         DateTime moment => moment.ToString(Moment, CultureInfo.InvariantCulture),
         DateTimeOffset moment => moment.ToString(Moment, CultureInfo.InvariantCulture),
@@ -177,11 +189,18 @@ internal sealed class CsvLine
                 to.Write((byte)',');
             }
 
-            var value = _values[i];
-            to.WriteText(value.AsSpan().IndexOfAny(",\"\r\n") >= 0 ? $"\"{value.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : value);
+            to.WriteText(_values[i]);
         }
 
         to.Write((byte)'\n');
         _values.Clear();
     }
+
+    private string Field(string text) => Quoted(escapeFormulas ? SpreadsheetText.Escape(text) : text);
+
+    /// <summary>Readers drop the spaces around a value unless it is quoted.</summary>
+    private static string Quoted(string text) =>
+        text.Length == 0 || char.IsWhiteSpace(text[0]) || char.IsWhiteSpace(text[^1]) || text.AsSpan().ContainsAny(NeedQuotes)
+            ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\""
+            : text;
 }

@@ -16,12 +16,12 @@ internal static class PipelineJob
 
     /// <summary>The job that runs a pipeline, with the mapper of word counts where it begins as one.</summary>
     /// <exception cref="ArgumentException">A function uses what cannot be sent.</exception>
-    public static MapReduceOptions Of(Node node, string? output, string? format)
+    public static MapReduceOptions Of(Node node, string? output, string? format, bool escapeFormulas = false)
     {
         PipelineCheck.ThrowIfUnsendable(node, format);
         var counted = WordCount(node);
         var writer = new PlanWriter();
-        var plan = writer.Write(counted ?? node) with { Format = format };
+        var plan = writer.Write(counted ?? node) with { Format = format, EscapeFormulas = escapeFormulas };
         return new MapReduceOptions
         {
             Paths = [.. Sources(node).Select(source => source.Settings.Path).Distinct()],

@@ -16,8 +16,9 @@ public sealed partial class ClusterData
     public Dataset<string> ReadText(string path, string? encoding = null) => new(this, new TextNode(Source(path, encoding)));
 
     /// <summary>
-    /// The records of CSV files, as people and spreadsheets save them. A record needs a column for each of its properties. A value that does not fit fails the job, which names the
-    /// file, the line and the column; an empty one is null, if the property may be.
+    /// The records of CSV files and Excel workbooks (.xlsx), as people and spreadsheets save them. A record needs a column, or a
+    /// <c>key=value</c> folder, for each of its properties. A value that does not fit, a row with too many or too few fields, and a quote
+    /// that is not closed fail the job, which names the file and the line. An empty value is null, if the property may be.
     /// </summary>
     /// <param name="path">A file, a folder or a glob, as <see cref="JobOptions.Paths"/> has them.</param>
     /// <param name="options">How the files were written.</param>
@@ -29,8 +30,9 @@ public sealed partial class ClusterData
     }
 
     /// <summary>
-    /// The records of JSON Lines files: one object a line, whose properties are found by name, in whatever case. Empty lines are passed over. A value that does not fit
-    /// fails the job, which names the file and the line.
+    /// The records of JSON files: an object a line, or an array of objects. Properties find their fields by name, whatever its case, spaces
+    /// and underscores. A property needs a field unless it is nullable or has a default. A value that is missing or does not fit fails the
+    /// job, which names the file and the line.
     /// </summary>
     /// <inheritdoc cref="ReadText" path="/param"/>
     public Dataset<T> ReadJson<T>(string path, string? encoding = null) => new(this, new JsonNode<T>(Source(path, encoding)));
@@ -39,7 +41,7 @@ public sealed partial class ClusterData
     /// The records of Parquet files. Only the columns are read that the record has properties for; they are found by name, whatever its case, spaces and underscores. A value that
     /// does not fit fails the job, which names the file, the row and the column.
     /// </summary>
-    /// <param name="path">A file, a folder or a glob, as <see cref="JobOptions.Paths"/> has them. Files of a folder whose names begin with <c>_</c> are left out.</param>
+    /// <param name="path">A file, a folder or a glob, as <see cref="JobOptions.Paths"/> has them.</param>
     public Dataset<T> ReadParquet<T>(string path)
     {
         JobOptionsValidation.ThrowIfInvalid(path, encoding: null);

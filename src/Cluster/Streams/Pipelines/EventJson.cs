@@ -20,17 +20,4 @@ internal static class EventJson
         PropertyNameCaseInsensitive = true,
         TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
     };
-
-    /// <summary>Also refuses an event that lacks a constructor parameter, unless the parameter is nullable or has a default.</summary>
-    public static JsonSerializerOptions CreateStrict() => new(Create())
-    {
-        RespectNullableAnnotations = true,
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(type =>
-        {
-            foreach (var property in type.Properties.Where(property => property is { Set: not null, AssociatedParameter: { HasDefaultValue: false, IsNullable: false } }))
-            {
-                property.IsRequired = true;
-            }
-        }),
-    };
 }

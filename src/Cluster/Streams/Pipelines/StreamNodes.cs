@@ -22,14 +22,13 @@ internal interface IEventNode
 
     EventInput Open(IConnections connections);
 
-    /// <exception cref="JsonException">The text is no event of this source's type.</exception>
-    void Check(byte[] json);
+    Type EventType { get; }
 }
 
 /// <inheritdoc cref="IEventNode"/>
 internal abstract class EventNode<T>(NodeParts parts) : Node<T>(parts), IEventNode
 {
-    private JsonSerializerOptions? _strict;
+    public Type EventType => typeof(T);
 
     public ClusterStreams? Owner { get; set; }
 
@@ -39,8 +38,6 @@ internal abstract class EventNode<T>(NodeParts parts) : Node<T>(parts), IEventNo
     public override void Connect(Flow flow, Receiver<T> next) => ((StreamFlow)flow).Read(this, next);
 
     public abstract EventInput Open(IConnections connections);
-
-    public void Check(byte[] json) => _ = JsonSerializer.Deserialize<T>(json, _strict ??= EventJson.CreateStrict()) ?? throw new JsonException("It is null.");
 }
 
 /// <summary>Events of a source whose description is in the settings.</summary>

@@ -1,10 +1,12 @@
 using System.IO.Compression;
 using System.Text;
+using System.Text.Json;
 using Cluster.Data;
 using Cluster.Silo;
 using Cluster.Silo.Files;
 using Cluster.Silo.Streams.Inputs;
 using Cluster.Streams;
+using Cluster.Tests.Architecture;
 using Cluster.Tests.Hosting;
 using Cluster.Tests.Security;
 using Microsoft.Extensions.Logging;
@@ -174,12 +176,12 @@ public sealed class FileSourceTests : IDisposable
     public async Task FileThatIsNoText_IsLeftOut_AndNamed()
     {
         File.WriteAllText(Log, "one\n");
-        File.WriteAllBytes(_folder.File("app.log.1.zst"), [0x28, 0xB5, 0x2F, 0xFD, 0, 0]);
+        File.WriteAllBytes(_folder.File("app.log.1.xz"), [0xFD, 0x37, 0x7A, 0x58, 0x5A, 0]);
         _time.Advance(TimeSpan.FromMinutes(2));
         await using var run = Lines(_folder.Path);
 
         Assert.Equal(["one"], await ReadAsync(run));
-        Assert.Contains(_log.Lines, line => line.Contains("app.log.1.zst is compressed with zstd. Decompress it first: zstd -d. It is left out."));
+        Assert.Contains(_log.Lines, line => line.Contains("1.xz is compressed with xz. Decompress it first: unxz. It is left out."));
     }
 
     [Theory]
@@ -250,6 +252,66 @@ public sealed class FileSourceTests : IDisposable
     }
 
     [Fact]
+    public async Task RaggedRow_HoldsTheFileUp_UntilItIsCorrected()
+    {
+        var file = _folder.File("sales.csv");
+        File.WriteAllText(file, "product_id,city,price\n1,Ulm,2\n2,Hof,1,234.00\n");
+        await using var run = Csv(file);
+
+        Assert.Equal([new Sale(1, "Ulm", 2)], await ReadAsync(run, 1));
+        Assert.StartsWith($"Line 3 of {file} has 4 fields", (await Assert.ThrowsAsync<InputException>(() => ReadAsync(run))).Message);
+
+        File.WriteAllText(file, "product_id,city,price\n1,Ulm,2\n2,Hof,1234.00\n3,\"Bonn,1\n4,Ulm,1\n");
+        Assert.Equal([new Sale(2, "Hof", 1234)], await ReadAsync(run));
+        _time.Advance(TimeSpan.FromMinutes(2));
+        Assert.StartsWith($"Line 4 of {file} has a quote that", (await Assert.ThrowsAsync<InputException>(() => ReadAsync(run))).Message);
+    }
+
+    [Fact]
+    public async Task Folder_IsReadAsJobsReadATable()
+    {
+        foreach (var folder in new[] { "city=Ulm", "_temporary/city=Hof" })
+        {
+            Directory.CreateDirectory(_folder.File(folder));
+            File.WriteAllText(_folder.File($"{folder}/a.csv"), "note;product_id;price\n;1;1.234\n;2;2,5\nTotal;0;1.236,5\n");
+        }
+
+        await using var run = Csv(_folder.Path);
+        Assert.Equal([new Sale(1, "Ulm", 1234)], await ReadAsync(run, 1));
+        await run.RestartAsync();
+        Assert.Equal([new Sale(2, "Ulm", 2.5m), new Sale(0, "Ulm", 1236.5m)], await ReadAsync(run));
+        Assert.Contains(_log.Lines, line => line.Contains("a.csv looks like a row of totals"));
+
+        File.AppendAllText(_folder.File("city=Ulm/a.csv"), ";3;2.500\n");
+        await run.RestartAsync();
+        Assert.Equal([new Sale(3, "Ulm", 2500)], await ReadAsync(run));
+    }
+
+    [Theory]
+    [InlineData("openpyxl.xlsx", 1, 2)]
+    [InlineData("sales.csv.zst", 0, 2000)]
+    public async Task WorkbookOrZstd_IsReadThroughARestart(string name, int first, int count)
+    {
+        File.Copy(Path.Combine(Repository.Root, "tests", "data", "pipelines", name), _folder.File(name));
+        await using var run = new SourceRun<Key>(() => new CsvFileSource<Key>(
+            new(_folder.Path), Options.Create(new ClusterDataOptions()), new Logger<CsvFileSource<Key>>(_loggers), _time));
+
+        Assert.Equal([new Key(first)], await ReadAsync(run, 1));
+        await run.RestartAsync();
+        Assert.Equal(Enumerable.Range(first + 1, count - 1), (await ReadAsync(run)).Select(key => key.Id));
+    }
+
+    /// <summary>An upgrade finds the position of a source or sink by this text.</summary>
+    [Fact]
+    public void Descriptions_WithoutNewerOptions_AreStoredAsBefore()
+    {
+        Assert.Equal(
+            """{"Path":"/a","Options":{"Encoding":null,"Separator":null,"HasTitles":true,"DecimalComma":null,"HasLineBreaks":false}}""",
+            JsonSerializer.Serialize(new CsvFiles<Key>("/a", new CsvOptions())));
+        Assert.Equal("""{"Path":"/a"}""", JsonSerializer.Serialize(new CsvOutput<Key>("/a")));
+    }
+
+    [Fact]
     public async Task MissingFolder_IsNamed()
     {
         var error = await Assert.ThrowsAsync<InputException>(() => Lines(_folder.File("gone/*.log")).ReadAsync());
@@ -258,6 +320,8 @@ public sealed class FileSourceTests : IDisposable
 
     private SourceRun<string> Lines(string path) =>
         new(() => new TextFileSource(new TextFiles(path), Options.Create(new ClusterDataOptions()), new Logger<TextFileSource>(_loggers), _time));
+
+    private sealed record Key(int Id);
 
     private SourceRun<Sale> Csv(string path) =>
         new(() => new CsvFileSource<Sale>(new CsvFiles<Sale>(path), Options.Create(new ClusterDataOptions()), new Logger<CsvFileSource<Sale>>(_loggers), _time));

@@ -74,6 +74,14 @@ public sealed class FileSinkTests : IDisposable
     }
 
     [Fact]
+    public async Task Csv_ForSpreadsheets_KeepsAFormulaAsText()
+    {
+        await new CsvFileSink<Visits>(new CsvOutput<Visits>(Path) { EscapeFormulas = true }, Output).PublishAsync(1, [new("=1+1", -1)]);
+
+        Assert.Equal("Page,Clicks\n'=1+1,-1\n", File.ReadAllText(Path));
+    }
+
+    [Fact]
     public async Task FileOfSomebodyElse_IsRefused()
     {
         File.WriteAllText(Path, "mine");

@@ -151,5 +151,6 @@ internal sealed class FilesReader<T> : IStreamReader<T>
     private static bool IsOlderName(string path, string log) =>
         path.Length > log.Length && path.StartsWith(log, StringComparison.Ordinal) && path[log.Length] is '.' or '-' or '_' or '~';
 
-    private static bool IsCompressed(string path) => path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase);
+    private static bool IsCompressed(string path) =>
+        path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase) || path.EndsWith(".zst", StringComparison.OrdinalIgnoreCase);
 }

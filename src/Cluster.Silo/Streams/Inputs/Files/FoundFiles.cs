@@ -1,6 +1,7 @@
 using System.IO.Hashing;
 using System.Text;
 using Cluster.Data;
+using Cluster.Formats;
 using Cluster.Silo.Files;
 using Microsoft.Extensions.Logging;
 
@@ -34,6 +35,15 @@ internal sealed class FoundFiles(
     public Encoding? Encoding { get; } = encoding is null
         ? null
         : TextEncodings.Find(encoding) ?? throw new InputException($"This silo does not know the encoding '{encoding}'. Use a name of .NET's or Python's, as windows-1252.");
+
+    /// <inheritdoc cref="LineFormat{T}.IsTable"/>
+    public bool IsTable { get; init; }
+
+    /// <inheritdoc cref="LineFormat{T}.Workbooks"/>
+    public SheetChoice? Workbooks { get; init; }
+
+    /// <exception cref="InputException">The file is gone, cannot be read, or is no text.</exception>
+    public TextFile Open(string file) => TextFile.Open(file, Encoding, Workbooks);
 
     /// <summary>The files, those first that rest the longest. The same list again as long as nothing has changed.</summary>
     /// <param name="anew">Whether to look even if somebody else looked just before.</param>
@@ -107,7 +117,8 @@ internal sealed class FoundFiles(
         {
             try
             {
-                return InputListing.List([path], cancellationToken);
+                var listed = InputListing.List([path], cancellationToken);
+                return IsTable ? [.. listed.Where(file => DataFiles.IsData(Path.GetFullPath(path), file.Path))] : listed;
             }
             catch (InputException e) when (e.InnerException is null or FileNotFoundException or DirectoryNotFoundException)
             {
@@ -162,7 +173,7 @@ internal sealed class FoundFiles(
         {
             // The reader also asks about files beside those that the source names.
             guard?.CheckRead(file);
-            using var text = TextFile.Open(file, Encoding);
+            using var text = Open(file);
             var buffer = new byte[HeadBytes];
             var head = buffer.AsSpan(0, text.Read(buffer, 0));
             var isFull = head.Length == HeadBytes;
@@ -182,7 +193,7 @@ internal sealed class FoundFiles(
                     continue;
                 }
 
-                var isWhole = end > 0 || isFull || head.Length >= MostOfRecord || text.Format.IsGzip || (rests && !head.IsEmpty);
+                var isWhole = end > 0 || isFull || head.Length >= MostOfRecord || text.Format.IsCompressed || (rests && !head.IsEmpty);
                 var record = (end > 0 ? head[..end] : head).TrimEnd("\0\r\n"u8);
                 return isWhole ? Convert.ToHexStringLower(XxHash128.Hash(record[..Math.Min(record.Length, MostOfRecord)])) : null;
             }

@@ -11,6 +11,12 @@ internal abstract class LineFormat<T>
     /// <summary>Whether records further on in a file depend on its beginning, or errors on their lines' numbers.</summary>
     public virtual bool NeedsBeginning => true;
 
+    /// <summary>Whether the files are a table, beside which other programs leave files that are no data.</summary>
+    public virtual bool IsTable => true;
+
+    /// <summary>Which sheet of a workbook is read; null if workbooks are left out.</summary>
+    public virtual SheetChoice? Workbooks => null;
+
     /// <summary>A reader for one file, as jobs read it.</summary>
     public abstract RecordReader CreateReader(Receiver<T> next, int maxLineBytes);
 
@@ -26,13 +32,15 @@ internal sealed class TextLines : LineFormat<string>
 {
     public override bool NeedsBeginning => false;
 
+    public override bool IsTable => false;
+
     public override RecordReader CreateReader(Receiver<string> next, int maxLineBytes) => new LineRecordReader(next);
 }
 
 /// <summary>A JSON value a line.</summary>
 internal sealed class JsonLines<T> : LineFormat<T>
 {
-    public override RecordReader CreateReader(Receiver<T> next, int maxLineBytes) => new JsonReader<T>(next, maxLineBytes);
+    public override RecordReader CreateReader(Receiver<T> next, int maxLineBytes) => new JsonReader<T>(next, maxLineBytes, isGrowing: true);
 
     public override bool IsTitle(ReadOnlySpan<byte> line, int number) => line.Trim(" \t\r\n"u8) is [] or [(byte)'['];
 }
@@ -42,7 +50,10 @@ internal sealed class CsvLines<T>(CsvOptions options) : LineFormat<T>
 {
     private const byte Quote = (byte)'"';
 
-    public override RecordReader CreateReader(Receiver<T> next, int maxLineBytes) => new CsvReader<T>(next, options, maxLineBytes);
+    public override SheetChoice Workbooks => new(options.Sheet);
+
+    public override RecordReader CreateReader(Receiver<T> next, int maxLineBytes) =>
+        new CsvReader<T>(next, options, maxLineBytes, isGrowing: true);
 
     public override bool IsTitle(ReadOnlySpan<byte> line, int number) => options.HasTitles && number == 0;
 

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Cluster.Data;
+using Cluster.Formats;
 using Cluster.Silo.Files;
 using Microsoft.Win32.SafeHandles;
 
@@ -16,7 +17,7 @@ internal sealed partial class TextFile : IDisposable
     public static readonly TimeSpan RestsAfter = TimeSpan.FromMinutes(1);
 
     private readonly SafeFileHandle _file;
-    private GzipText? _text;
+    private Stream? _text;
     private long _textAt;
 
     private TextFile(string path, SafeFileHandle file, FileKey key, TextFormat format) => (Path, _file, Key, Format) = (path, file, key, format);
@@ -27,21 +28,30 @@ internal sealed partial class TextFile : IDisposable
 
     public TextFormat Format { get; }
 
+    /// <summary>What the user must know about a workbook; known once it has been read from.</summary>
+    public IReadOnlyList<string> Warnings => (_text as WorkbookText)?.Warnings ?? [];
+
     /// <summary>Opens a file.</summary>
     /// <param name="path">The file.</param>
     /// <param name="declared">The encoding of a file without a byte-order mark, or null.</param>
+    /// <param name="workbooks">Which sheet to read if it is a workbook; null to refuse workbooks.</param>
     /// <exception cref="InputException">It is gone, cannot be read, or is no text.</exception>
-    public static TextFile Open(string path, Encoding? declared)
+    public static TextFile Open(string path, Encoding? declared, SheetChoice? workbooks)
     {
         var file = Guard(path, () => OpenShared(path));
         try
         {
             Span<byte> sample = stackalloc byte[TextDetection.HeadBytes];
             var head = sample[..Fill(path, file, sample, 0)];
-            var isGzip = TextDetection.IsGzip(head);
-            if (isGzip)
+            var format = TextFormat.ContainerOf(head, path, workbooks);
+            if (format.IsWorkbook)
             {
-                using var text = new GzipText(new HandleStream(path, file), path);
+                head = [];
+                declared = null;
+            }
+            else if (format.IsCompressed)
+            {
+                using var text = TextStream.Decompress(new HandleStream(path, file), format, path);
                 head = sample[..text.ReadAtLeast(sample, sample.Length, throwOnEndOfStream: false)];
             }
 
@@ -57,7 +67,7 @@ internal sealed partial class TextFile : IDisposable
             }
 
             var key = FileKey.Of(file) ?? throw new InputException($"The input file {path} cannot be told from others: its file system gives no status.");
-            return new TextFile(path, file, key, TextFormat.Of(encoding, markBytes, isGzip));
+            return new TextFile(path, file, key, format.With(encoding, markBytes));
         }
         catch
         {
@@ -70,14 +80,37 @@ internal sealed partial class TextFile : IDisposable
     /// <exception cref="InputException">It cannot be read, or is a compressed file that is damaged or not complete.</exception>
     public int Read(Span<byte> buffer, long at)
     {
-        if (!Format.IsGzip)
+        try
         {
-            return Fill(Path, _file, buffer, at);
+            return Format.IsCompressed ? Decompress(buffer, at) : Fill(Path, _file, buffer, at);
         }
+        catch (TableException e)
+        {
+            throw new InputException(e.Message, e);
+        }
+    }
 
+    /// <summary>The whole lines in so many bytes at the beginning of the text, as UTF-8.</summary>
+    public byte[] Head(int bytes)
+    {
+        var buffer = new byte[Format.IsCompressed ? bytes : Math.Min(bytes, RandomAccess.GetLength(_file))];
+        var head = buffer.AsSpan(0, Read(buffer, Format.MarkBytes));
+        return Encoding.UTF8.GetBytes(Format.Encoding.GetString(head[..LineFeeds.EndOfLast(head, Format.LineFeed)]));
+    }
+
+    private int Decompress(Span<byte> buffer, long at)
+    {
         if (_text is null || at < _textAt)
         {
-            (_text, _textAt) = (new GzipText(new HandleStream(Path, _file), Path), 0);
+            _text?.Dispose();
+            _text = null;
+
+            // A workbook is read out of order. The handle stays this file's.
+            Stream bytes = Format.IsWorkbook
+                ? new FileStream(new SafeFileHandle(_file.DangerousGetHandle(), ownsHandle: false), FileAccess.Read)
+                : new HandleStream(Path, _file);
+            _text = TextStream.Decompress(bytes, Format, Path);
+            _textAt = 0;
         }
 
         while (_textAt < at)
@@ -101,7 +134,7 @@ internal sealed partial class TextFile : IDisposable
     public void ThrowIfCut()
     {
         var buffer = new byte[64 * 1024];
-        for (var at = 0L; Format.IsGzip && Read(buffer, at) > 0; at = _textAt)
+        for (var at = 0L; Format.IsCompressed && Read(buffer, at) > 0; at = _textAt)
         {
         }
     }

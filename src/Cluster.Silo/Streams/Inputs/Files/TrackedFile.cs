@@ -83,7 +83,7 @@ internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, Li
         TextFile? file = null;
         try
         {
-            file = TextFile.Open(path, files.Encoding);
+            file = files.Open(path);
             if (Progress.Seen > 0 && (Hash(Before(file, Math.Min(SampleBytes, Progress.Seen))) != Progress.Start || Hash(Before(file, Progress.Seen)) != Progress.End))
             {
                 file.Dispose();
@@ -91,6 +91,11 @@ internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, Li
             }
 
             file.ThrowIfCut();
+            foreach (var warning in file.Warnings)
+            {
+                files.Warn(WorkbookWarning.WithRemedy(warning));
+            }
+
             Close();
             (_file, _before) = (file, (Before(file, Progress.At), Before(file, Progress.Seen)));
             Progress = Progress with { Path = path, Key = file.Key };
@@ -110,17 +115,18 @@ internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, Li
     }
 
     /// <summary>Whether the file has something else now than what was read.</summary>
-    public bool IsReplaced() => _file is { Format.IsGzip: false } && !Before(_file, Progress.Seen).AsSpan().SequenceEqual(_before.Seen);
+    public bool IsReplaced() =>
+        _file is { Format.IsCompressed: false } && !Before(_file, Progress.Seen).AsSpan().SequenceEqual(_before.Seen);
 
     /// <summary>Whether all that another file has stands in this one.</summary>
     public bool HasAllOf(FoundFile other)
     {
         try
         {
-            using var copy = TextFile.Open(other.Path, files.Encoding);
-            using var original = TextFile.Open(Progress.Path, files.Encoding);
+            using var copy = files.Open(other.Path);
+            using var original = files.Open(Progress.Path);
             var length = (int)Math.Min(SampleBytes, other.Length);
-            return copy.Format.IsGzip
+            return copy.Format.IsCompressed
                 ? Read(copy, 0, SampleBytes).AsSpan().SequenceEqual(Read(original, 0, SampleBytes))
                 : Read(copy, 0, length).AsSpan().SequenceEqual(Read(original, 0, length))
                     && Read(copy, other.Length - length, length).AsSpan().SequenceEqual(Read(original, other.Length - length, length));
@@ -200,7 +206,7 @@ internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, Li
             try
             {
                 // Compressed files do not change, and cannot be read backwards.
-                var known = file.Format.IsGzip ? before.Length : 0;
+                var known = file.Format.IsCompressed ? before.Length : 0;
                 before.CopyTo(buffer, 0);
                 var read = known + file.Read(buffer.AsSpan(known, before.Length + size - known), Progress.At - before.Length + known);
                 if (read < before.Length || !buffer.AsSpan(0, before.Length).SequenceEqual(before))
@@ -209,7 +215,7 @@ internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, Li
                 }
 
                 var isEnd = read < before.Length + size;
-                if (read > before.Length && TryTake(file, buffer.AsSpan(0, read), isEnd && (file.Format.IsGzip || file.Rests(time))))
+                if (read > before.Length && TryTake(file, buffer.AsSpan(0, read), isEnd && (file.Format.IsCompressed || file.Rests(time))))
                 {
                     return FileState.Continues;
                 }
@@ -334,6 +340,8 @@ internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, Li
             return _reader;
         }
 
+        _reader.Warn = files.Warn;
+        _reader.ReadHead = file.Head;
         var whole = file.Format with { CanSplit = false };
         if (Progress.At == 0 || !format.NeedsBeginning)
         {
@@ -342,7 +350,7 @@ internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, Li
             return _reader;
         }
 
-        if (!file.Format.IsGzip && FileKey.Of(file.Path) == file.Key)
+        if (!file.Format.IsCompressed && FileKey.Of(file.Path) == file.Key)
         {
             var listed = InputFile.Of(file.Path).Inspect(files.Encoding, out _) with { Format = whole };
             _reader.Begin(new FileRange(listed, Progress.At, listed.Length));

@@ -1,5 +1,5 @@
 using Cluster.Data.Pipelines;
-using Cluster.Silo.Files.Records;
+using Cluster.Formats;
 using Microsoft.Extensions.Configuration;
 using Npgsql;
 
@@ -70,7 +70,7 @@ internal sealed record PostgresTable(uint Id, string Quoted, IReadOnlyList<Postg
     /// <exception cref="ClusterException">There is none, or more than one.</exception>
     public PostgresColumn Column(string name)
     {
-        var columns = Columns.Where(column => CsvLayout.Plain(column.Name) == CsvLayout.Plain(name)).ToList();
+        var columns = Columns.Where(column => ColumnNames.Match(name, column.Name) != NameMatch.None).ToList();
         return columns.Find(column => column.Name == name) ?? (columns is [var only] ? only : throw new ClusterException(
             columns.Count == 0
                 ? $"The table {Quoted} has no column for {name}. It has {string.Join(", ", Columns.Select(column => column.Name))}."

@@ -11,6 +11,10 @@ internal sealed record PipelinePlan(IReadOnlyList<PlanAssembly> Assemblies, Plan
     /// <summary>How the result file is written, by a name of <see cref="ItemFormats"/>; null when the items go to the program.</summary>
     public string? Format { get; init; }
 
+    /// <summary>Whether a CSV result keeps text from becoming a formula.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool EscapeFormulas { get; init; }
+
     /// <summary>The setting of a job that holds its pipeline.</summary>
     public const string Setting = "cluster.pipeline";
 

@@ -1,0 +1,101 @@
+using System.Text;
+using Cluster.Data;
+using Cluster.Formats;
+using nietras.SeparatedValues;
+
+namespace Cluster.Silo.Files.Records;
+
+/// <summary>The row that a record is made of, and what the beginning of its file says about each column.</summary>
+/// <param name="layout">Where the file has the columns.</param>
+/// <param name="options">What the user says of the file.</param>
+/// <param name="folders">For each property without a column, the value that a folder gives it.</param>
+/// <param name="head">Reads the whole lines in so many bytes at the beginning of the file.</param>
+internal sealed class CsvRow(CsvLayout layout, CsvOptions options, string?[] folders, Func<int, byte[]> head)
+{
+    /// <summary>
+    /// How far a file is searched for a value that settles a column's decimal sign or date order. Every split searches the same
+    /// bytes, so the result does not depend on the splits.
+    /// </summary>
+    private static readonly int[] SurveyBytes = [64 << 10, 1 << 20, 8 << 20];
+
+    private readonly List<ColumnForm[]> _surveys = [];
+    private readonly ColumnUnit[] _units = new ColumnUnit[layout.Columns.Length];
+
+    public CsvLayout Layout => layout;
+
+    public CsvOptions Options => options;
+
+    /// <summary>The reader whose current row this is.</summary>
+    public SepReader Reader { get; set; } = null!;
+
+    /// <summary>A row whose only property has a value that comes from a folder's name.</summary>
+    public static CsvRow Of(string? value) => new(new CsvLayout(',', [-1], [], 0), new CsvOptions(), [value], _ => []);
+
+    public CsvField Field(int member) =>
+        layout.Columns[member] is >= 0 and var column ? new(Reader.Current[column].Span) : new(folders[member]);
+
+    /// <summary>The unit that the numbers of a property's column have had so far.</summary>
+    public ref ColumnUnit UnitOf(int member) => ref _units[member];
+
+    /// <summary>Takes over the units of the file's first rows, for a range that begins after them.</summary>
+    public void LearnUnits()
+    {
+        for (var member = 0; member < _units.Length; member++)
+        {
+            if (layout.Columns[member] is >= 0 and var column && Survey(0)[column] is var form)
+            {
+                _units[member] = new ColumnUnit(form.Unit);
+                _units[member].Accepts(default, isZero: form is not { Unit: '\0', Kind: ValueKind.Number });
+            }
+        }
+    }
+
+    /// <summary>Whether a property's column has decimal commas; null if the file does not tell.</summary>
+    /// <param name="member">The property.</param>
+    /// <param name="isNeeded">False if the value at hand has a usual meaning, so that a short search will do.</param>
+    public bool? DecimalComma(int member, bool isNeeded) =>
+        Settle(member, static form => form.DecimalComma, isNeeded ? SurveyBytes.Length : 1);
+
+    /// <summary>Whether the dates of a property's column begin with the day; null if neither the user nor the file tells.</summary>
+    public bool? DayFirst(int member) => options.DayFirst ?? Settle(member, static form => form.DayFirst, SurveyBytes.Length);
+
+    private bool? Settle(int member, Func<ColumnForm, bool?> ask, int steps)
+    {
+        for (var step = 0; step < steps && layout.Columns[member] >= 0; step++)
+        {
+            if (ask(Survey(step)[layout.Columns[member]]) is { } answer)
+            {
+                return answer;
+            }
+        }
+
+        return null;
+    }
+
+    private ColumnForm[] Survey(int step)
+    {
+        if (step < _surveys.Count)
+        {
+            return _surveys[step];
+        }
+
+        var columns = Array.ConvertAll(layout.Titles, _ => new ColumnSurvey());
+        Span<byte> field = stackalloc byte[4 * (ColumnSurvey.LongestValue + 1)];
+        using var reader = CsvLayout.Open(head(SurveyBytes[step]), layout.Separator);
+        for (var number = 0; reader.MoveNext(); number++)
+        {
+            var row = reader.Current;
+            var count = number >= layout.Skipped && layout.Fits(row) ? Math.Min(row.ColCount, columns.Length) : 0;
+            for (var column = 0; column < count; column++)
+            {
+                // What is longer than any number or date stays so when it is cut.
+                var value = new CsvField(row[column].Span).Text.Trim();
+                value = value[..Math.Min(value.Length, ColumnSurvey.LongestValue + 1)];
+                columns[column].See(field[..Encoding.UTF8.GetBytes(value, field)], number);
+            }
+        }
+
+        _surveys.Add(ColumnForm.Decide(columns, (byte)layout.Separator, options.DecimalComma, options.DayFirst));
+        return _surveys[step];
+    }
+}

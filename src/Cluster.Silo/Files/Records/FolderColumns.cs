@@ -1,0 +1,33 @@
+using Cluster.Data.Pipelines;
+using Cluster.Formats;
+
+namespace Cluster.Silo.Files.Records;
+
+/// <summary>Gives a property that a file has no column for the value of a <c>key=value</c> folder, read as a CSV field would be.</summary>
+internal static class FolderColumns
+{
+    /// <summary>The folder that a property means, or null. Of two that match equally well, the outer one counts.</summary>
+    public static HivePartition? Find(IReadOnlyList<HivePartition> partitions, string property) =>
+        ColumnNames.Find(property, [.. partitions.Select(partition => partition.Name)], out _) is >= 0 and var found
+            ? partitions[found]
+            : null;
+
+    /// <param name="partition">The folder.</param>
+    /// <param name="type">The type of the property.</param>
+    /// <param name="mayLack">Whether a string may be null.</param>
+    /// <param name="path">The file, for errors.</param>
+    /// <param name="record">The type of the records, for errors.</param>
+    /// <exception cref="InputException">The value does not fit the property.</exception>
+    public static object? ValueOf(HivePartition partition, Type type, bool mayLack, string path, Type record)
+    {
+        try
+        {
+            return CsvColumns.Read(type, mayLack, CsvRow.Of(partition.Value));
+        }
+        catch (CsvValueException e)
+        {
+            throw new InputException(
+                $"The input file {path} does not fit {TypeNames.Of(record)} in its folder {partition.Name}=: {e.Message}");
+        }
+    }
+}

@@ -1,0 +1,149 @@
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Cluster.Silo.Files.Records;
+
+/// <summary>Where a JSON value comes from, which decides how much is demanded of it.</summary>
+internal enum JsonOrigin
+{
+    /// <summary>A file or a topic. It needs a field for each required property.</summary>
+    Input,
+
+    /// <summary>An event that is being pushed. In addition, only a nullable property may be null.</summary>
+    Push,
+
+    /// <summary>An event that was accepted earlier, perhaps by other rules. Nobody can correct it, so nothing is demanded.</summary>
+    Accepted,
+}
+
+/// <summary>Makes a record of a JSON value, by the same rules for files, pushed events and Kafka. Thread-safe.</summary>
+internal sealed class JsonRecord
+{
+    private readonly Type _type;
+    private readonly JsonSerializerOptions _options;
+    private readonly JsonSerializerOptions _exact;
+    private readonly JsonFields _fields;
+    private bool _needsMatching;
+
+    public JsonRecord(Type type, JsonOrigin origin)
+    {
+        var isStrict = origin != JsonOrigin.Accepted;
+        _type = type;
+        _options = new JsonSerializerOptions
+        {
+            Converters = { new JsonStringEnumConverter(), new UtcDateTime(), new UtcDateTimeOffset() },
+            IncludeFields = true,
+            NumberHandling = JsonNumberHandling.AllowReadingFromString | JsonNumberHandling.AllowNamedFloatingPointLiterals,
+            PropertyNameCaseInsensitive = true,
+            RespectNullableAnnotations = origin == JsonOrigin.Push,
+            TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(isStrict ? MarkRequired : _ => { }),
+        };
+        _exact = new JsonSerializerOptions(_options)
+        {
+            AllowDuplicateProperties = false,
+            RespectRequiredConstructorParameters = true,
+            UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+        };
+        _options.MakeReadOnly();
+        _exact.MakeReadOnly();
+        _fields = new JsonFields(type, _options, isStrict);
+    }
+
+    /// <summary>How the type is read: as an object, a list or a single value.</summary>
+    public JsonTypeInfo TypeInfo => _options.GetTypeInfo(_type);
+
+    /// <summary>Whether a constructor parameter needs a field: it does unless it is nullable or has a default.</summary>
+    public static bool IsRequired(JsonParameterInfo? parameter) =>
+        parameter is { IsMemberInitializer: false, HasDefaultValue: false, IsNullable: false };
+
+    /// <exception cref="JsonException">The text is no event of the type.</exception>
+    public void Check(ReadOnlySpan<byte> json) => _ = Parse(json) ?? throw new JsonException("It is null.");
+
+    /// <param name="json">One JSON value.</param>
+    /// <param name="fallbacks">For each property of the type, a field (<c>"name":value</c>) to add where the value has none.</param>
+    /// <exception cref="JsonException">The text does not fit the type.</exception>
+    public object? Parse(ReadOnlySpan<byte> json, Lazy<byte[]>?[]? fallbacks = null)
+    {
+        if (!_needsMatching && fallbacks is null)
+        {
+            try
+            {
+                return JsonSerializer.Deserialize(json, _type, _exact);
+            }
+            catch (JsonException)
+            {
+                // Values whose fields are just the properties need one pass. Where one value differs, the next ones will, too.
+                _needsMatching = true;
+            }
+        }
+
+        return JsonSerializer.Deserialize(_fields.Match(json, fallbacks), _type, _options);
+    }
+
+    private static void MarkRequired(JsonTypeInfo type)
+    {
+        var blank = new Lazy<object?>(() => BlankOf(type));
+        foreach (var property in type.Properties.Where(property => property is { Set: not null, IsExtensionData: false }))
+        {
+            property.IsRequired |= property.AssociatedParameter is { IsMemberInitializer: false } parameter
+                ? IsRequired(parameter)
+                : !property.IsSetNullable && !IsOmittedByDesign(property) && !HasInitializer(property, blank.Value);
+        }
+    }
+
+    private static bool IsOmittedByDesign(JsonPropertyInfo property) =>
+        property.AttributeProvider?.IsDefined(typeof(JsonIgnoreAttribute), inherit: true) == true;
+
+    /// <summary>An initializer shows only in a new object. A property that cannot be inspected so is taken to have one.</summary>
+    private static bool HasInitializer(JsonPropertyInfo property, object? blank)
+    {
+        var zero = property.PropertyType.IsValueType ? Activator.CreateInstance(property.PropertyType) : null;
+        return blank is null || property.Get is null || !Equals(property.Get(blank), zero);
+    }
+
+    private static object? BlankOf(JsonTypeInfo type)
+    {
+        try
+        {
+            return type.ConstructorAttributeProvider is ConstructorInfo constructor && !type.Type.IsAbstract
+                ? constructor.Invoke(new object?[constructor.GetParameters().Length])
+                : type.CreateObject?.Invoke();
+        }
+        catch (TargetInvocationException)
+        {
+            // The constructor checks its arguments.
+            return null;
+        }
+    }
+
+    /// <summary>The serializer's own converter turns a time with an offset into the silo's local time.</summary>
+    private sealed class UtcDateTime : JsonConverter<DateTime>
+    {
+        public override DateTime Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            reader.GetDateTime() is { Kind: not DateTimeKind.Local } time ? time : reader.GetDateTimeOffset().UtcDateTime;
+
+        public override DateTime ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            JsonMetadataServices.DateTimeConverter.ReadAsPropertyName(ref reader, typeToConvert, options) is var time
+            && time.Kind == DateTimeKind.Local ? time.ToUniversalTime() : time;
+
+        public override void Write(Utf8JsonWriter writer, DateTime value, JsonSerializerOptions options) => writer.WriteStringValue(value);
+    }
+
+    /// <summary>The serializer's own converter gives a time without an offset that of the silo.</summary>
+    private sealed class UtcDateTimeOffset : JsonConverter<DateTimeOffset>
+    {
+        public override DateTimeOffset Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            reader.GetDateTime() is { Kind: DateTimeKind.Unspecified } time ? new(time, TimeSpan.Zero) : reader.GetDateTimeOffset();
+
+        public override DateTimeOffset ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            JsonMetadataServices.DateTimeConverter.ReadAsPropertyName(ref reader, typeof(DateTime), options) is var time
+            && time.Kind == DateTimeKind.Unspecified
+                ? new(time, TimeSpan.Zero)
+                : JsonMetadataServices.DateTimeOffsetConverter.ReadAsPropertyName(ref reader, typeToConvert, options);
+
+        public override void Write(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(value);
+    }
+}

@@ -1,0 +1,34 @@
+using ZstdSharp;
+
+namespace Cluster.Silo.Files;
+
+/// <summary>Decompresses zstd, and names a file that is damaged or was cut off.</summary>
+/// <param name="compressed">The file's bytes.</param>
+/// <param name="path">The file, for errors.</param>
+internal sealed class ZstdText(Stream compressed, string path) : ReadStream
+{
+    private readonly DecompressionStream _text = new(compressed, checkEndOfStream: true, leaveOpen: false);
+
+    /// <exception cref="InputException">The file is damaged or was cut off.</exception>
+    public override int Read(Span<byte> buffer)
+    {
+        try
+        {
+            return _text.Read(buffer);
+        }
+        catch (Exception e) when (e is ZstdException or EndOfStreamException)
+        {
+            throw new InputException($"The input file {path} cannot be decompressed to its end ({e.Message}). 'zstd -t' checks it.", e);
+        }
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+        {
+            _text.Dispose();
+        }
+
+        base.Dispose(disposing);
+    }
+}
