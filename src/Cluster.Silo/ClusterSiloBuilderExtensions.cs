@@ -96,6 +96,7 @@ public static class ClusterSiloBuilderExtensions
         builder.AddMembership();
         builder.AddHealth();
         builder.AddLinks();
+        builder.AddMessageLimit();
         builder.AddClusterData();
         builder.AddClusterLearning();
         builder.AddClusterLocks();

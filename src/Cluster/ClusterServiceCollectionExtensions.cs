@@ -58,6 +58,7 @@ public static class ClusterServiceCollectionExtensions
             // The first of the other filters: what a host adds later sees each attempt.
             client.AddOutgoingGrainCallFilter<FailoverFilter>();
             client.AddActivityPropagation();
+            MessageLimit.AddToClient(client.Services);
             client.Services.AddOptions<ClientMessagingOptions>()
                 .Configure<IOptions<ClusterClientOptions>>((messaging, own) => messaging.ResponseTimeout = own.Value.CallTimeout);
             client.Services.AddOptions<GatewayOptions>()

@@ -46,6 +46,7 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         // .NET adds the name that a parameter has in the library.
         ArgumentException argument => (StatusCodes.Status400BadRequest, argument.Message.Replace($" (Parameter '{argument.ParamName}')", "", StringComparison.Ordinal)),
         JobNotFoundException or ModelNotFoundException or StreamNotFoundException => (StatusCodes.Status404NotFound, exception.Message),
+        MessageTooLargeException => (StatusCodes.Status413PayloadTooLarge, exception.Message),
         SagaNotFoundException => (StatusCodes.Status404NotFound, exception.Message),
         SagaInterventionException => (StatusCodes.Status409Conflict, exception.Message),
         JobFailedException => (StatusCodes.Status409Conflict, exception.Message),

@@ -133,7 +133,8 @@ internal sealed partial class LinkListener(
 
         public IConnectionBuilder Use(Func<ConnectionDelegate, ConnectionDelegate> middleware)
         {
-            Found++;
+            // The limit protects nothing that a link would pass by: links have their own.
+            if (middleware.Target is not MessageLimit) Found++;
             return this;
         }
 
