@@ -14,7 +14,13 @@ internal sealed class OnnxRuntime : IOnnxRuntime
             // Threads that wait for the next operation would keep a processor busy.
             settings.AddSessionConfigEntry("session.intra_op.allow_spinning", "0");
             // Nobody disposes it while an answer may still need it: its finalizer frees the memory.
-            return new ServedOnnxModel(new InferenceSession(file, settings), options);
+            return new ServedOnnxModel(new InferenceSession(file, settings), file, options);
+        }
+        catch (OnnxRuntimeException e) when (e.Message.Contains("Failed to construct locale", StringComparison.Ordinal))
+        {
+            throw new LearningFailedException(
+                "The model needs a locale that this silo lacks; by default en_US.UTF-8. Install it on all silos, or export the model with "
+                + $"skl2onnx's option locale='C': options={{TfidfVectorizer: {{'locale': 'C'}}}}. ONNX Runtime reports: {e.Message}");
         }
         catch (OnnxRuntimeException e)
         {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Numerics;
 using System.Text.Json;
 using Cluster.Learning.Serving;
 using Microsoft.ML.OnnxRuntime;
@@ -13,9 +14,13 @@ internal sealed class ServedOnnxModel : ServedModel
     private readonly OnnxOptions _options;
     private readonly bool _takesManyRows;
 
-    public ServedOnnxModel(InferenceSession session, OnnxOptions options)
+    /// <summary>The label of each named class; null if the model does not list its labels.</summary>
+    private readonly long[]? _labels;
+
+    public ServedOnnxModel(InferenceSession session, byte[] file, OnnxOptions options)
     {
         (_session, _options) = (session, options);
+        _labels = options.Classes.Count > 0 ? FindLabels(file) : null;
         var inputs = session.InputMetadata;
         if (inputs.FirstOrDefault(input => !input.Value.IsTensor).Key is { } other) throw new LearningFailedException($"The model's input '{other}' is no tensor, and cannot be given as a row.");
         _takesManyRows = inputs.All(input => input.Value.Dimensions is [< 0, ..]);
@@ -51,12 +56,27 @@ internal sealed class ServedOnnxModel : ServedModel
     // How many values a row has; null if the model does not say.
     private static int? CountOf(NodeMetadata input) => input.Dimensions.Skip(input.Dimensions is [< 0, ..] ? 1 : 0).Aggregate((int?)1, (count, size) => size < 0 ? null : count * size);
 
+    private long[]? FindLabels(byte[] file)
+    {
+        var output = _session.OutputMetadata.FirstOrDefault(
+            one => one.Value is { IsTensor: true, ElementDataType: TensorElementType.Int64 });
+        if (output.Key is null || OnnxLabels.Of(file, output.Key) is not { } labels) return null;
+        var count = _options.Classes.Count;
+        if (labels.Length == count) return labels;
+
+        // With another number of names, each name stands for the label that equals its place, where that can be meant.
+        return labels.All(label => label >= 0 && label < Math.Max(count, labels.Length))
+            ? [.. Enumerable.Range(0, count).Select(place => (long)place)]
+            : throw new LearningFailedException(
+                $"The model has {labels.Length} classes, from {labels.Min()} to {labels.Max()}, and there are {count} names. Name all.");
+    }
+
     private ModelPrediction[] Run(JsonElement[] rows)
     {
         if (rows.Length == 0) return [];
         var inputs = _session.InputMetadata.Select(input => Tensor(input.Key, input.Value, [.. rows.Select((row, number) => Values(row, number, input.Key))])).ToList();
         using var results = _session.Run(inputs);
-        var (labels, scores, names) = ((string[]?)null, (double[][]?)null, _options.Classes);
+        var (labels, numbers, scores, names) = ((string[]?)null, (long[]?)null, (double[][]?)null, _options.Classes);
         foreach (var result in results)
         {
             if (result.ValueType == OnnxValueType.ONNX_TYPE_SEQUENCE)
@@ -73,8 +93,8 @@ internal sealed class ServedOnnxModel : ServedModel
                 case TensorElementType.String:
                     labels ??= [.. result.AsTensor<string>()];
                     break;
-                case TensorElementType.Int64:
-                    labels ??= [.. result.AsTensor<long>().Select(Name)];
+                case TensorElementType.Int64 when labels is null:
+                    numbers ??= [.. result.AsTensor<long>()];
                     break;
                 case TensorElementType.Float:
                     scores ??= Chunk([.. result.AsTensor<float>().Select(value => (double)value)], rows.Length);
@@ -85,11 +105,23 @@ internal sealed class ServedOnnxModel : ServedModel
             }
         }
 
+        if (scores is not null && scores.Any(score => score.Any(double.IsNaN)))
+            throw new LearningFailedException("The model gives NaN: a row lacks a value that it does not fill, or its weights hold NaN.");
+        if (numbers is not null) labels = [.. numbers.Select(Name)];
         if (labels is null && scores is null) throw new LearningFailedException("The model gives neither numbers nor texts.");
         if (labels?.Length != rows.Length) labels = null;
         return [.. Enumerable.Range(0, rows.Length).Select(row => Predicted(labels?[row], scores?[row] ?? []))];
 
-        string Name(long label) => label >= 0 && label < _options.Classes.Count ? _options.Classes[(int)label] : label.ToString(CultureInfo.InvariantCulture);
+        string Name(long label, int row)
+        {
+            var place = _labels is not null ? Array.IndexOf(_labels, label)
+                : scores?.Length == numbers!.Length && scores[row] is { Length: > 1 } score && score.Length == _options.Classes.Count
+                    ? Array.IndexOf(score, score.Max())
+                : label;
+            return place >= 0 && place < _options.Classes.Count
+                ? _options.Classes[(int)place]
+                : label.ToString(CultureInfo.InvariantCulture);
+        }
 
         ModelPrediction Predicted(string? label, double[] score) => new()
         {
@@ -152,9 +184,9 @@ internal sealed class ServedOnnxModel : ServedModel
         {
             TensorElementType.Float => Create(value => (float)Number(name, value)),
             TensorElementType.Double => Create(value => Number(name, value)),
-            TensorElementType.Int64 => Create(value => (long)Number(name, value)),
-            TensorElementType.Int32 => Create(value => (int)Number(name, value)),
-            TensorElementType.Bool => Create(value => value.ValueKind == JsonValueKind.True || (value.ValueKind != JsonValueKind.False && Number(name, value) != 0)),
+            TensorElementType.Int64 => Create(value => Integer<long>(name, value)),
+            TensorElementType.Int32 => Create(value => Integer<int>(name, value)),
+            TensorElementType.Bool => Create(value => bool.TryParse(value.ToString(), out var boolean) ? boolean : Boolean(name, value)),
             TensorElementType.String => Create(value => value.ValueKind switch
             {
                 JsonValueKind.String => value.GetString()!,
@@ -166,6 +198,18 @@ internal sealed class ServedOnnxModel : ServedModel
 
         NamedOnnxValue Create<T>(Func<JsonElement, T> read) => NamedOnnxValue.CreateFromTensor(name, new DenseTensor<T>(rows.SelectMany(row => row).Select(read).ToArray(), shape));
     }
+
+    // Not through double, which has 53 bits: ids and hashes have 64.
+    private static T Integer<T>(string name, JsonElement value)
+        where T : IBinaryInteger<T>, IMinMaxValue<T> =>
+        T.TryParse(value.ToString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var integer)
+            ? integer
+            : throw new LearningFailedException(
+                $"'{name}' takes integers from {T.MinValue} to {T.MaxValue}, and {value.GetRawText()} is none.");
+
+    private static bool Boolean(string name, JsonElement value) => Number(name, value) is var number and not double.NaN
+        ? number != 0
+        : throw new LearningFailedException($"'{name}' takes true or false, and {value.GetRawText()} is neither.");
 
     private static double Number(string name, JsonElement value) => value.ValueKind switch
     {

@@ -16,6 +16,8 @@ internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<
     /// <summary>Whether the module draws random numbers, by whether it trains. Calls that do run one at a time.</summary>
     private readonly ConcurrentDictionary<bool, bool> _draws = [];
 
+    public bool NormalizesRows => Use(module => module.Module.modules().Any(layer => layer is TorchSharp.Modules.BatchNorm1d));
+
     private int Outputs => Math.Max(1, shape.Classes);
 
     public NetworkState Create(uint seed, ReadOnlyMemory<byte> stateDict)
@@ -112,11 +114,15 @@ internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<
         try
         {
             // Not load_py: it spreads a smaller tensor over a larger one without a word.
-            var (given, own) = (PyTorchUnpickler.UnpickleStateDict(new MemoryStream(stateDict.ToArray())), module.Module.state_dict());
-            if (given.Keys.Cast<string>().Except(own.Keys).FirstOrDefault() is { } extra) throw new InvalidDataException($"The network has no '{extra}'.");
+            var (given, own) = (StateDictFile.Read(stateDict), module.Module.state_dict());
+            if (given.Keys.Except(own.Keys).FirstOrDefault() is { } extra) throw new InvalidDataException($"The network has no '{extra}'.");
             using var untracked = no_grad();
             foreach (var (name, tensor) in own)
-                tensor.copy_(given[name] is Tensor value && value.shape.SequenceEqual(tensor.shape) ? value : throw new InvalidDataException($"'{name}' is missing or has another size."));
+            {
+                tensor.copy_(given.GetValueOrDefault(name) is { } value && value.shape.SequenceEqual(tensor.shape)
+                    ? value
+                    : throw new InvalidDataException($"'{name}' is missing or has another size."));
+            }
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

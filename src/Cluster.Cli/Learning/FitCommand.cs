@@ -25,7 +25,8 @@ internal sealed class FitCommand : CliCommand
 
     private readonly Option<string?> _task = new("--task")
     {
-        Description = $"Whether tree and forest predict classes or numbers. Default: classes if the target holds texts or at most {ModelPreset.MostNumericClasses} different numbers.",
+        Description = "Whether tree and forest predict classes or numbers. "
+            + $"Default: classes if the target holds strings or at most {ModelPreset.MostNumericClasses} different integers.",
         HelpName = $"{Classification}|{Regression}",
     };
 
@@ -86,6 +87,11 @@ internal sealed class FitCommand : CliCommand
         var pipeline = new Pipeline([.. ModelPreset.Steps(table.Schema, target, context.Arguments.GetValue(_scale)), estimator]);
 
         var model = await FitProgress.ShowAsync(context, progress => pipeline.FitAsync(train, target, progress, cancellationToken));
+        if (model.Report.EmptyColumns.Count > 0)
+        {
+            context.WriteNote($"left out, since no training row has a value: {string.Join(", ", model.Report.EmptyColumns)}");
+        }
+
         var score = await model.ScoreAsync(test, cancellationToken);
         if (context.Arguments.GetValue(_save) is { } file)
         {

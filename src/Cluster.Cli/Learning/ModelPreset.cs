@@ -5,14 +5,15 @@ namespace Cluster.Cli.Learning;
 /// <summary>Models by short names, with the preparation that a table needs.</summary>
 internal static class ModelPreset
 {
-    /// <summary>A column with up to so many different numbers is taken for classes where a model can predict both.</summary>
+    /// <summary>A column with up to so many different integers is taken for classes where a model can predict both.</summary>
     public const int MostNumericClasses = 20;
 
     /// <summary>The names.</summary>
     public static readonly string[] Names = ["linear", "ridge", "logistic", "svc", "svr", "tree", "forest"];
 
     /// <summary>Whether a column is taken for classes.</summary>
-    public static bool IsClass(TableColumn column) => column.Kind == ColumnKind.Category || column.Distinct <= MostNumericClasses;
+    public static bool IsClass(TableColumn column) =>
+        column.Kind == ColumnKind.Category || (column.Distinct <= MostNumericClasses && !column.HasFractions);
 
     /// <summary>The estimator of a name.</summary>
     /// <param name="name">One of <see cref="Names"/>.</param>

@@ -26,7 +26,18 @@ internal sealed class PredictCommand : CliCommand
     {
         var values = context.Arguments.GetRequiredValue(_values);
         await using var connection = await context.ConnectAsync(cancellationToken);
-        var prediction = await connection.Client.Models.PredictAsync(context.Arguments.GetRequiredValue(_name), Row(values), cancellationToken);
+        var (models, name) = (connection.Client.Models, context.Arguments.GetRequiredValue(_name));
+
+        // Both a column's name and its value may contain the sign. Then only the model knows where the name ends.
+        var inputs = Array.Exists(values, value => value.AsSpan().Count('=') > 1)
+            ? (await models.DescribeAsync(name, cancellationToken)).Inputs
+            : [];
+        var prediction = await models.PredictAsync(name, Row(values, [.. inputs.Select(input => input.Name)]), cancellationToken);
+        foreach (var warning in prediction.Warnings)
+        {
+            context.WriteNote($"warning: {warning}");
+        }
+
         if (context.Json)
         {
             context.WriteDocument(prediction, CliJson.Documents.ModelPrediction);
@@ -39,7 +50,7 @@ internal sealed class PredictCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    private static object Row(string[] values)
+    private static object Row(string[] values, string[] columns)
     {
         if (!Array.Exists(values, value => value.Contains('=', StringComparison.Ordinal)))
         {
@@ -49,8 +60,8 @@ internal sealed class PredictCommand : CliCommand
         var row = new Dictionary<string, string>();
         foreach (var value in values)
         {
-            // A column's name may have the sign, a number has none.
-            var end = value.LastIndexOf('=');
+            var end = columns.Where(column => value.StartsWith(column + "=", StringComparison.OrdinalIgnoreCase))
+                .Max(column => (int?)column.Length) ?? value.IndexOf('=', StringComparison.Ordinal);
             if (end <= 0)
             {
                 throw new CommandFailedException(ExitCode.Usage, $"'{value}' is no column with its value, such as length=39.1.");

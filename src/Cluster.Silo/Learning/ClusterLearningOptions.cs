@@ -20,4 +20,11 @@ public sealed class ClusterLearningOptions
     /// <summary>How much of a file a silo reads as one block, in bytes, 1 KiB to 1 GiB; 1 MiB by default. A table of one block is learned by one silo.</summary>
     [Range(1 << 10, 1 << 30, ErrorMessage = OutOfRange)]
     public int BlockBytes { get; set; } = 1 << 20;
+
+    /// <summary>
+    /// The size of the largest model that a training may give, in bytes, 1 MiB to 1 GiB; 1 GiB by default. The silo that drives a training
+    /// needs several times its model's size in memory.
+    /// </summary>
+    [Range(1 << 20, 1 << 30, ErrorMessage = OutOfRange)]
+    public int ModelBytes { get; set; } = 1 << 30;
 }

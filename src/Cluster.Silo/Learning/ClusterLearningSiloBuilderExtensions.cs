@@ -2,6 +2,7 @@ using Cluster;
 using Cluster.Learning.Running;
 using Cluster.Learning.Training;
 using Cluster.Silo;
+using Cluster.Silo.Messaging;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -30,6 +31,7 @@ public static class ClusterLearningSiloBuilderExtensions
 
         services.AddOptions<ClusterLearningOptions>().Bind(builder.Configuration.GetSection(ClusterLearningOptions.SectionName)).ValidateAnnotationsOnStart();
         services.TryAddSingleton(TimeProvider.System);
+        builder.AddMessageLimit();
         services.AddSingleton<NetworkRegistry>();
         services.AddSingleton<LearningHosts>();
         services.AddSingleton<LearningServices>();

@@ -1,6 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Cluster.Learning.Onnx;
 using Cluster.Learning.Protocol;
+using Cluster.Messaging.Hosting;
 
 namespace Cluster.Learning;
 
@@ -16,9 +18,6 @@ public sealed class ClusterModels
 {
     /// <summary>The most rows of one call.</summary>
     private const int MostRows = 100_000;
-
-    /// <summary>Messages end at 100 MB.</summary>
-    private const int PieceBytes = 16 << 20;
 
     private static readonly JsonSerializerOptions Options = new() { NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals };
 
@@ -44,23 +43,28 @@ public sealed class ClusterModels
     /// needs the package <c>Cluster.Learning.Onnx</c>, which the silos of <c>cluster up</c> have.
     /// </summary>
     /// <param name="name">1 to 100 letters, digits, <c>-</c>, <c>_</c> or <c>.</c></param>
-    /// <param name="onnxFile">A file on this machine.</param>
+    /// <param name="onnxFile">A file on this machine. Files with its weights, in the same folder, are published with it.</param>
     /// <param name="options">What the file does not say.</param>
     /// <param name="cancellationToken">Stops the publishing.</param>
     /// <exception cref="LearningFailedException">The file is no ONNX model, or the silos cannot run it; the message says what helps.</exception>
     /// <exception cref="ClusterUnreachableException">No silo answers.</exception>
-    public async Task<PublishedModel> PublishAsync(string name, string onnxFile, OnnxOptions? options = null, CancellationToken cancellationToken = default) =>
-        await PublishAsync(name, await File.ReadAllBytesAsync(onnxFile, cancellationToken).ConfigureAwait(false), options, cancellationToken).ConfigureAwait(false);
+    public async Task<PublishedModel> PublishAsync(
+        string name, string onnxFile, OnnxOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        var onnx = await ExternalData.ReadModelAsync(onnxFile, cancellationToken).ConfigureAwait(false);
+        return await PublishAsync(name, onnx, options, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Like <see cref="PublishAsync(string, string, OnnxOptions?, CancellationToken)"/>, with the content of a file.</summary>
     public async Task<PublishedModel> PublishAsync(string name, ReadOnlyMemory<byte> onnx, OnnxOptions? options = null, CancellationToken cancellationToken = default)
     {
         ModelNames.ThrowIfInvalid(name);
-        var upload = new ModelUpload(Guid.NewGuid(), (onnx.Length + PieceBytes - 1) / PieceBytes, onnx.Length, options ?? new OnnxOptions());
+        var size = MessageLimit.Of(_grains).PieceBytes;
+        var upload = new ModelUpload(Guid.NewGuid(), (int)((onnx.Length + size - 1L) / size), onnx.Length, options ?? new OnnxOptions());
         await Catalog.BeginAsync(upload, cancellationToken).ConfigureAwait(false);
         for (var piece = 0; piece < upload.Pieces; piece++)
         {
-            var bytes = onnx.Slice(piece * PieceBytes, Math.Min(PieceBytes, onnx.Length - piece * PieceBytes)).ToArray();
+            var bytes = Pieces.At(onnx.Span, piece * size, size);
             await _grains.GetGrain<IModelPieceGrain>(upload.KeyOf(piece)).WriteAsync(bytes, cancellationToken).ConfigureAwait(false);
         }
 

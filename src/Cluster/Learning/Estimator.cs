@@ -190,11 +190,17 @@ public abstract record TreeEstimator : Estimator
     public int MinSamplesLeaf { get; init; } = 1;
 
     /// <summary>
-    /// How many features are tried at each node: a number, or a share of them below 1. Null is the default of scikit-learn: the square root of their number for
-    /// <see cref="RandomForestClassifier"/>, and all features otherwise.
+    /// How many features are tried at each node: an integer such as <c>1</c> counts them, and <c>0.5</c> or <c>1.0</c> is a share.
+    /// Null is scikit-learn's default: the square root of their number for <see cref="RandomForestClassifier"/>, and otherwise all.
     /// </summary>
+    public FeatureCount? MaxFeatures
+    {
+        get => EncodedMaxFeatures is { } encoded ? new FeatureCount(encoded) : default(FeatureCount?);
+        init => EncodedMaxFeatures = value?.Encoded;
+    }
+
     [Id(3)]
-    public double? MaxFeatures { get; init; }
+    internal double? EncodedMaxFeatures { get; init; }
 
     /// <summary>The same number gives the same trees. Null: other ones each time.</summary>
     [Id(4)]

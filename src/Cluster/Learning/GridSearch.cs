@@ -89,6 +89,12 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
         throw new ArgumentException($"There is no setting '{setting}'. The settings are {string.Join(", ", known)}.");
     }
 
+    private static FeatureCount ToFeatureCount(object? value)
+    {
+        var number = System.Convert.ToDouble(value, CultureInfo.InvariantCulture);
+        return value is double or float or decimal or "1.0" ? (FeatureCount)number : new FeatureCount(number);
+    }
+
     private static object? Convert(PropertyInfo property, string setting, object? value)
     {
         var type = Nullable.GetUnderlyingType(property.PropertyType);
@@ -102,6 +108,7 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
         {
             return type.IsEnum && value is string name ? Enum.Parse(type, name, ignoreCase: true)
                 : type.IsInstanceOfType(value) ? value
+                : type == typeof(FeatureCount) ? ToFeatureCount(value)
                 : System.Convert.ChangeType(value, type, CultureInfo.InvariantCulture) ?? throw new InvalidCastException();
         }
         catch (Exception e) when (e is InvalidCastException or FormatException or OverflowException or ArgumentException)

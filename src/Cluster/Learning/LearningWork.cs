@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Cluster.Learning.Protocol;
+using Cluster.Messaging.Hosting;
 using Orleans.Runtime;
 
 namespace Cluster.Learning;
@@ -31,7 +32,8 @@ internal sealed class LearningWork(IGrainFactory grains)
         }
     }
 
-    private static async Task<LearningResult> FollowAsync(ILearningGrain grain, LearningTask task, IProgress<TrainingProgress>? progress, CancellationToken cancellationToken)
+    private async Task<LearningResult> FollowAsync(
+        ILearningGrain grain, LearningTask task, IProgress<TrainingProgress>? progress, CancellationToken cancellationToken)
     {
         var (answered, seen, isKnown) = (TimeProvider.System.GetTimestamp(), -1L, false);
         while (true)
@@ -39,9 +41,10 @@ internal sealed class LearningWork(IGrainFactory grains)
             cancellationToken.ThrowIfCancellationRequested();
             try
             {
-                var answer = await grain.RunAsync(isKnown ? null : task, seen, Pace, cancellationToken).ConfigureAwait(false);
+                var told = isKnown ? null : await SendAsync().ConfigureAwait(false);
+                var answer = await grain.RunAsync(told, seen, Pace, cancellationToken).ConfigureAwait(false);
                 answered = TimeProvider.System.GetTimestamp();
-                if (answer.Result is { } result)
+                if (answer.Result is { } found && await ReceiveAsync(found).ConfigureAwait(false) is { } result)
                 {
                     return result;
                 }
@@ -68,6 +71,33 @@ internal sealed class LearningWork(IGrainFactory grains)
             {
                 throw new ClusterUnreachableException($"No silo has answered for {Patience.TotalSeconds:0} s. The training can be run again when the cluster is healthy.", e);
             }
+        }
+
+        // Sends a large model ahead of its task.
+        async Task<LearningTask> SendAsync()
+        {
+            var limit = MessageLimit.Of(grains);
+            if (task is not IModelTask { Model: var model } large || model.Length <= limit.WholeBytes) return task;
+            for (var offset = 0; offset < model.Length; offset += limit.PieceBytes)
+            {
+                var piece = Pieces.At(model, offset, limit.PieceBytes);
+                await grain.WriteModelAsync(model.Length, offset, piece, cancellationToken).ConfigureAwait(false);
+                answered = TimeProvider.System.GetTimestamp();
+            }
+
+            return new LargeModelTask(large.With([]));
+        }
+
+        // Null if the driver died before the client had the whole model.
+        async Task<LearningResult?> ReceiveAsync(LearningResult result)
+        {
+            if (result is not LargeFitResult large) return result;
+            var model = await Pieces.ReadAsync(large.Length, offset =>
+            {
+                answered = TimeProvider.System.GetTimestamp();
+                return grain.ReadModelAsync(offset, cancellationToken);
+            }).ConfigureAwait(false);
+            return model is null ? null : new FitResult(model, large.Report);
         }
     }
 }

@@ -4,6 +4,10 @@ namespace Cluster.Learning;
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelReport")]
 public sealed record ModelReport
 {
+    // Null from a silo of an earlier version.
+    [Id(12)]
+    private readonly IReadOnlyList<string>? _emptyColumns;
+
     /// <summary>The name of the predicted column.</summary>
     [Id(0)]
     public required string Target { get; init; }
@@ -57,4 +61,7 @@ public sealed record ModelReport
     /// </summary>
     [Id(11)]
     public string? LayerWithoutOnnx { get; init; }
+
+    /// <summary>The columns that had no value in any training row. The model ignores them.</summary>
+    public IReadOnlyList<string> EmptyColumns { get => _emptyColumns ?? []; init => _emptyColumns = value; }
 }

@@ -22,7 +22,10 @@ public enum ImputerStrategy
     MostFrequent,
 }
 
-/// <summary>Fills missing values: numbers as <see cref="Strategy"/> says, categories with the most frequent one.</summary>
+/// <summary>
+/// Fills missing values: numbers as <see cref="Strategy"/> says, categories with the most frequent one. It leaves out a column that has no
+/// value in any training row.
+/// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.SimpleImputer")]
 public sealed record SimpleImputer : PipelineStep
 {

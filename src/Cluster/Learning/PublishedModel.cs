@@ -56,6 +56,10 @@ public sealed record ModelInput(
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelPrediction")]
 public sealed record ModelPrediction
 {
+    // Null from a silo of an earlier version.
+    [Id(4)]
+    private readonly IReadOnlyList<string>? _warnings;
+
     /// <summary>The predicted class; null for a model that predicts numbers.</summary>
     [Id(0)]
     public string? Label { get; init; }
@@ -72,6 +76,9 @@ public sealed record ModelPrediction
     [Id(3)]
     public int Version { get; init; }
 
+    /// <summary>What the model could not use of the row: a sentence for each category that did not occur in training.</summary>
+    public IReadOnlyList<string> Warnings { get => _warnings ?? []; init => _warnings = value; }
+
     /// <summary>The class or the number.</summary>
     public override string ToString() =>
         Label ?? Number?.ToString("r", CultureInfo.InvariantCulture) ?? string.Join(", ", Scores.Select(score => score.ToString("r", CultureInfo.InvariantCulture)));
@@ -85,7 +92,7 @@ public sealed record OnnxOptions
     [Id(0)]
     public IReadOnlyList<string> Columns { get; init; } = [];
 
-    /// <summary>The names of the classes, in the order of the model's outputs.</summary>
+    /// <summary>The names of the classes, in the order of the model's scores: the first for its smallest label.</summary>
     [Id(1)]
     public IReadOnlyList<string> Classes { get; init; } = [];
 }

@@ -29,6 +29,10 @@ public sealed record TableColumn(
     [property: Id(0)] string Name, [property: Id(1)] ColumnKind Kind, [property: Id(2)] long Missing, [property: Id(3)] IReadOnlyList<string> Categories,
     [property: Id(4)] int? Distinct)
 {
+    /// <summary>Whether a number of the column is no integer. Known for columns with up to 1,000 different numbers.</summary>
+    [Id(5)]
+    public bool HasFractions { get; init; }
+
     /// <inheritdoc/>
     public override string ToString()
     {

@@ -47,6 +47,7 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
         [Of<ISagaGrain>(nameof(ISagaGrain.StartAsync))] = new("start sagas", Developers, "sagas"),
         [Of<ISagaGrain>(nameof(ISagaGrain.InterveneAsync))] = new("mend sagas", Operators),
         [Of<ILearningGrain>(nameof(ILearningGrain.RunAsync))] = new("read tables and train models", Developers, "learning"),
+        [Of<ILearningGrain>(nameof(ILearningGrain.WriteModelAsync))] = new("read tables and train models", Developers, "learning"),
         [Of<IModelCatalogGrain>(nameof(IModelCatalogGrain.BeginAsync))] = new("publish models", Developers, "learning"),
         [Of<IModelCatalogGrain>(nameof(IModelCatalogGrain.PublishAsync))] = new("publish models", Developers, "learning"),
         [Of<IModelCatalogGrain>(nameof(IModelCatalogGrain.UseVersionAsync))] = new("change a model's version", Developers, "learning"),

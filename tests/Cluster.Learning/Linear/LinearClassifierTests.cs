@@ -165,7 +165,8 @@ public sealed class LinearClassifierTests
     [InlineData(-1.0, 1.0, "must hold class numbers")]
     public void LogisticRegression_TargetWithoutClasses_IsRefused(double one, double other, string message)
     {
-        var error = Assert.Throws<InvalidOperationException>(() => Tables.Train(new LogisticRegression().Start(), new FeatureBlock(0, [[1, 2]], [one, other])));
+        var table = new FeatureBlock(0, [[1, 2]], [one, other]);
+        var error = Assert.ThrowsAny<InvalidOperationException>(() => Tables.Train(new LogisticRegression().Start(), table));
         Assert.Contains(message, error.Message, StringComparison.Ordinal);
     }
 

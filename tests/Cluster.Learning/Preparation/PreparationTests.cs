@@ -46,8 +46,8 @@ public sealed class PreparationTests
     public void SimpleImputer_ColumnWithoutValues_IsRefusedButByAConstant()
     {
         var table = new FeatureBlock(0, [[1, 2], [double.NaN, double.NaN]], new double[2]);
-        var error = Assert.Throws<InvalidOperationException>(() => Tables.Train(new SimpleImputer().Start(), table));
-        Assert.Contains("Column 1", error.Message, StringComparison.Ordinal);
+        var error = Assert.Throws<EmptyColumnsException>(() => Tables.Train(new SimpleImputer().Start(), table));
+        Assert.Equal([1], error.Columns);
         var filled = Tables.Train(new SimpleImputer { Strategy = ImputerStrategy.Constant, FillValue = 7 }.Start(), table).Transform(table);
         Assert.Equal([7, 7], filled.Columns[1]);
     }

@@ -27,7 +27,8 @@ internal sealed class LearningCluster : IAsyncDisposable
     /// <summary>The silo that drives a task now.</summary>
     public InProcessSiloHandle? Driver => Silos.Silos.FirstOrDefault(silo => silo.ServiceProvider.GetRequiredService<LearningServices>().Driven > 0);
 
-    public static async Task<LearningCluster> StartAsync(short silos, Action<ISiloBuilder>? configure = null, bool losesASilo = false)
+    public static async Task<LearningCluster> StartAsync(
+        short silos, Action<ISiloBuilder>? configure = null, bool losesASilo = false, Action<IClientBuilder>? configureClient = null)
     {
         var builder = new InProcessTestClusterBuilder(silos);
         builder.ConfigureSilo((_, silo) =>
@@ -37,6 +38,7 @@ internal sealed class LearningCluster : IAsyncDisposable
             silo.AddOnnxModels();
             configure?.Invoke(silo);
         });
+        builder.ConfigureClient(client => configureClient?.Invoke(client));
         if (losesASilo)
         {
             // A call to a killed silo ends only by its time-out. Elsewhere a stall would fail the calls that nobody repeats.

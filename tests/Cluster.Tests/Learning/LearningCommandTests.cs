@@ -88,6 +88,36 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
         Assert.Contains(message, run.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Fit_FewPricesWithFractions_IsARegression()
+    {
+        using var folder = new TemporaryFolder();
+        var rows = Enumerable.Range(10, 18).Select(row => $"{row},{5 * row}.25\n");
+        var file = folder.File("prices.csv", "area,price\n" + string.Concat(rows));
+
+        var fitted = (await RunAsync("learning", "fit", file, "--target", "price", "--json")).Document;
+
+        Assert.Empty(fitted.GetProperty("classes").EnumerateArray());
+        Assert.InRange(fitted.GetProperty("score").GetDouble(), 0.8, 1);
+    }
+
+    [Fact]
+    public async Task Predict_EqualsSignsInNamesAndValues_AreToldApart_AndAnUnknownCategoryIsReported()
+    {
+        using var folder = new TemporaryFolder();
+        var rows = Enumerable.Range(0, 12).Select(row => row % 2 == 0 ? "<=50K,1,basic\n" : ">50K,1,gold\n");
+        var file = folder.File("bands.csv", "band,age>=40,offer\n" + string.Concat(rows));
+        await RunAsync("learning", "fit", file, "--target", "offer", "--model", "tree", "--publish", "band");
+
+        var known = await RunAsync("learning", "predict", "band", "band=<=50K", "age>=40=1");
+        var unknown = await RunAsync("learning", "predict", "band", "band=none", "age>=40=1");
+        var json = await RunAsync("learning", "predict", "band", "band=none", "age>=40=1", "--json");
+
+        Assert.Equal(("basic", ""), (known.Output.Trim(), known.Error));
+        Assert.StartsWith("warning: 'none' did not occur in column 'band'", unknown.Error, StringComparison.Ordinal);
+        Assert.Single(json.Document.GetProperty("warnings").EnumerateArray());
+    }
+
     private async Task<JsonElement> FitAsync(string table, string options, string target = "target") => (await RunAsync(
         ["learning", "fit", LearningCluster.File(table + ".csv"), "--target", target, "--test-size", "0.2", "--random-state", "42", "--json", "--model", .. options.Split(' ')])).Document;
 

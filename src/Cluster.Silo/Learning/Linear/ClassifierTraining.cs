@@ -81,8 +81,7 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
             var columns = Range.Columns.Length;
             var counts = merged.Sums[^((int)Range.Target.Largest + 1)..];
             var classes = Enumerable.Range(0, counts.Length).Where(number => counts[number] != default).ToArray();
-            if (classes.Length < 2)
-                throw new InvalidOperationException($"All rows belong to class {classes[0]}. A classifier needs rows of at least two classes.");
+            if (classes.Length < 2) throw new OneClassException(classes[0]);
             var functions = classes.Length == 2 ? 1 : classes.Length;
             if (functions * (columns + 1L) > MostCoefficients)
             {

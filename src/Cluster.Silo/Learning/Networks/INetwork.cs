@@ -7,6 +7,9 @@ namespace Cluster.Learning.Training;
 /// <summary>Computes with a neural network. It keeps no weights between calls. Features and outputs lie row after row. Safe for use by many threads at once.</summary>
 internal interface INetwork : IDisposable
 {
+    /// <summary>Whether a layer takes statistics over the rows of a call, and so cannot train on a single row.</summary>
+    bool NormalizesRows { get; }
+
     /// <summary>The first weights: those of a PyTorch file, or random ones if it is empty.</summary>
     NetworkState Create(uint seed, ReadOnlyMemory<byte> stateDict);
 

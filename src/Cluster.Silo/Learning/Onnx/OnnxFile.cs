@@ -6,7 +6,7 @@ namespace Cluster.Learning.Onnx;
 internal sealed class OnnxFile
 {
     private readonly Dictionary<string, ProtoField> _constants = [];
-    private readonly Dictionary<string, ProtoField[]> _attributes = [];
+    private readonly Dictionary<string, ProtoField> _attributes = [];
 
     private OnnxFile()
     {
@@ -24,7 +24,7 @@ internal sealed class OnnxFile
         {
             if (field.Number == 7) isModel = true;
             if (field.Number == 7) file.ReadGraph(field);
-            if (field.Number == 14) file.Metadata[TextOf(field, 1)] = TextOf(field, 2);
+            if (field.Number == 14) file.Metadata[field.TextOf(1)] = field.TextOf(2);
         }
         return isModel ? file : throw new InvalidDataException("This is no ONNX file: it has no model.");
     }
@@ -41,8 +41,6 @@ internal sealed class OnnxFile
     /// <summary>The numbers of an attribute that is a tensor.</summary>
     public double[] AttributeDoubles(string name) => NumbersOf<double>(Find(name).First(field => field.Number == 5).Message);
 
-    private static string TextOf(ProtoField message, int number) => message.Message.Where(field => field.Number == number).Select(field => field.Text).FirstOrDefault("");
-
     private static T[] NumbersOf<T>(IEnumerable<ProtoField> tensor)
         where T : struct => MemoryMarshal.Cast<byte, T>((tensor.FirstOrDefault(field => field.Number == 9).Bytes ?? default).Span).ToArray();
 
@@ -52,7 +50,7 @@ internal sealed class OnnxFile
         where T : struct =>
         _constants.TryGetValue(name, out var tensor) && tensor.Message.Any(field => field.Number == 2 && field.Value == (long)type) ? NumbersOf<T>(tensor.Message) : throw Lacking(name);
 
-    private ProtoField[] Find(string name) => _attributes.TryGetValue(name, out var attribute) ? attribute : throw Lacking(name);
+    private IEnumerable<ProtoField> Find(string name) => _attributes.TryGetValue(name, out var found) ? found.Message : throw Lacking(name);
 
     private void ReadGraph(ProtoField graph)
     {
@@ -60,11 +58,11 @@ internal sealed class OnnxFile
         {
             if (part.Number == 1)
             {
-                foreach (var attribute in part.Message.Where(field => field.Number == 5)) _attributes[TextOf(attribute, 1)] = [.. attribute.Message];
+                foreach (var attribute in part.Message.Where(field => field.Number == 5)) _attributes[attribute.TextOf(1)] = attribute;
             }
             else if (part.Number == 5)
             {
-                _constants[TextOf(part, 8)] = part;
+                _constants[part.TextOf(8)] = part;
             }
         }
     }

@@ -5,6 +5,9 @@ namespace Cluster.Learning.Onnx;
 /// <summary>Trees as an operation of ONNX, and back.</summary>
 internal static class TreeGraph
 {
+    /// <summary>The fewest bytes that a node takes in a file: two doubles, its mode, and five integers.</summary>
+    public const int FewestNodeBytes = 32;
+
     /// <summary>For each row the mean of what the trees say: the probability of each class, or a number.</summary>
     public static string Add(OnnxGraph graph, string features, TreeModel model)
     {
@@ -32,7 +35,8 @@ internal static class TreeGraph
                 foreach (var value in values) all += value;
                 for (var output = 0; output < values.Length; output++)
                 {
-                    if (isClassifier && values[output] == 0) continue;
+                    // Of two classes, ONNX Runtime takes a lone weight s for a margin, and answers [-s, s].
+                    if (values.Length > 2 && values[output] == 0) continue;
                     leafTrees.Add(number);
                     leafNodes.Add(node);
                     leafOutputs.Add(output);

@@ -35,9 +35,8 @@ internal sealed record SimpleImputer
         protected override TrainingStep<FittedImputer> Next(TableRange merged)
         {
             merged.CheckFinite();
-            var empty = Array.FindIndex(merged.Columns, range => range.Missing == merged.Rows);
-            if (empty >= 0 && Options.Strategy != ImputerStrategy.Constant)
-                throw new InvalidOperationException($"Column {empty}, counted from 0, has no values at all. Leave it out, or fill it with a constant.");
+            int[] empty = [.. merged.Columns.Index().Where(column => column.Item.Missing == merged.Rows).Select(column => column.Index)];
+            if (empty.Length > 0 && Options.Strategy != ImputerStrategy.Constant) throw new EmptyColumnsException(empty);
             return Options.Strategy switch
             {
                 ImputerStrategy.Mean => new MeanPass([.. merged.Columns.Select(range => SliceFormat.For(range))]),
@@ -63,6 +62,13 @@ internal sealed record SimpleImputer
         protected override TrainingStep<FittedImputer> Next(ValueCounts merged) =>
             new Trained<FittedImputer>(new FittedImputer([.. merged.Columns.Select(counts => counts.OrderByDescending(pair => pair.Value).ThenBy(pair => pair.Key).First().Key)]));
     }
+}
+
+/// <summary>Thrown when columns have no value to fill the missing ones with.</summary>
+/// <param name="columns">Their places among the columns to fill.</param>
+internal sealed class EmptyColumnsException(int[] columns) : Exception($"Columns {string.Join(", ", columns)} have no values.")
+{
+    public int[] Columns { get; } = columns;
 }
 
 /// <summary>Puts <paramref name="Values"/> in the place of missing ones, by column.</summary>

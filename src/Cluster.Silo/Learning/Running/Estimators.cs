@@ -61,9 +61,10 @@ internal static class Estimators
         MinSamplesLeaf = options.MinSamplesLeaf,
         RandomState = options.RandomState,
         MaxBins = options.MaxBins,
-        MaxFeatures = options.MaxFeatures is not { } features ? training.MaxFeatures
+        MaxFeatures = options.EncodedMaxFeatures is not { } features ? training.MaxFeatures
+            : double.IsPositiveInfinity(features) ? MaxFeatures.All
             : features < 1 ? MaxFeatures.Share(features)
             : features == Math.Floor(features) && features <= int.MaxValue ? MaxFeatures.Exactly((int)features)
-            : throw new TableException($"MaxFeatures is {features}. Give a whole number of features, or a share of them below 1."),
+            : throw new TableException($"MaxFeatures is {features}. Give a whole number of features, or a share of them up to 1.0."),
     };
 }

@@ -1,4 +1,5 @@
 using Cluster.Formats;
+using Cluster.Learning.Protocol;
 using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
@@ -9,7 +10,7 @@ namespace Cluster.Learning.Running;
 /// </summary>
 internal sealed class Fleet(LearningServices services) : IAsyncDisposable
 {
-    /// <summary>Larger work is not sent, but done where the driver is: messages end at 100 MB.</summary>
+    /// <summary>Larger work is not sent, but done where the driver is.</summary>
     private const int MostBytes = 64 << 20;
 
     /// <summary>How often all silos may be lost before the training fails.</summary>
@@ -45,7 +46,7 @@ internal sealed class Fleet(LearningServices services) : IAsyncDisposable
             var shares = Share(open, units);
             var known = shares.Min(share => _known.GetValueOrDefault(share.Key));
             var packed = await Task.Run(() => Pack.ToBytes(work, _kept, known), cancellationToken);
-            if (packed.Length > MostBytes)
+            if (packed.Length > Math.Min(MostBytes, services.Messages.WholeBytes))
             {
                 _here ??= new TrainingMemory(Guid.NewGuid(), services.Blocks, services.Networks);
                 var here = await services.ComputeAsync(work, open, _here, cancellationToken);
@@ -115,6 +116,12 @@ internal sealed class Fleet(LearningServices services) : IAsyncDisposable
                 while (!call.IsCompleted && services.Hosts.IsActive(silo)) await Task.WhenAny(call, Task.Delay(Pause, services.Time, cancellationToken));
                 if (!call.IsCompleted) return null;
                 var answer = await call;
+                if (answer.Length > 0)
+                {
+                    var host = services.Hosts.At(silo);
+                    var result = await Pieces.ReadAsync(answer.Length, offset => host.ReadResultAsync(_training, order.Number, offset));
+                    answer = result is null ? new WorkAnswer(WorkState.Unknown) : new WorkAnswer(WorkState.Done, result);
+                }
                 if (answer.State is WorkState.Done or WorkState.Failed) return answer;
                 if (answer.State == WorkState.OtherVersion) return null;
                 (answered, isKnown) = (services.Time.GetTimestamp(), answer.State == WorkState.Running);

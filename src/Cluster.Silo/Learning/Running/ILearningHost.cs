@@ -12,6 +12,10 @@ internal interface ILearningHost : IGrainService
     [Alias("Run"), ResponseTimeout("00:00:10")]
     Task<WorkAnswer> RunAsync([Immutable] WorkOrder order, TimeSpan wait);
 
+    /// <summary>A piece of a result that was too large for its answer; null if the silo no longer has it.</summary>
+    [Alias("ReadResult"), ResponseTimeout("00:00:10")]
+    Task<byte[]?> ReadResultAsync(Guid training, int order, int offset);
+
     /// <summary>Forgets a training.</summary>
     [Alias("Close"), ResponseTimeout("00:00:05")]
     Task CloseAsync(Guid training);
@@ -67,7 +71,13 @@ internal sealed record WorkOrder([property: Id(0)] Guid Training, [property: Id(
 /// <param name="Result">The packed result of all units together; null if there is nothing in them.</param>
 /// <param name="Error">Why it failed.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.WorkAnswer")]
-internal sealed record WorkAnswer([property: Id(0)] WorkState State, [property: Id(1)] byte[]? Result = null, [property: Id(2)] string? Error = null);
+internal sealed record WorkAnswer(
+    [property: Id(0)] WorkState State, [property: Id(1)] byte[]? Result = null, [property: Id(2)] string? Error = null)
+{
+    /// <summary>The length of a result that the driver must read in pieces; else 0.</summary>
+    [Id(3)]
+    public int Length { get; init; }
+}
 
 /// <summary>Whether an order is done.</summary>
 internal enum WorkState

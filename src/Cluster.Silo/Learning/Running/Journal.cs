@@ -1,3 +1,4 @@
+using Cluster.Learning.Protocol;
 using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
@@ -10,9 +11,6 @@ namespace Cluster.Learning.Running;
 /// <param name="task">Tells the training apart from others. It is the same for all its drivers.</param>
 internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisposable
 {
-    /// <summary>Larger notes are not sent: messages end at 100 MB. Such a step would be repeated.</summary>
-    private const int MostBytes = 64 << 20;
-
     private readonly Guid _driver = Guid.NewGuid();
     private readonly SortedDictionary<int, NotedStep> _steps = [];
     private readonly HashSet<int> _unsent = [];
@@ -33,10 +31,14 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
         {
             // Each note refers to those before it.
             var kept = new Dictionary<int, object>();
-            for (var number = 0; number < best.Notes.Count; number++)
+            for (var number = 0; number < best.Notes.Count;)
             {
-                if (await services.Hosts.At(best.Silo).ReadNoteAsync(task, best.Notes.Driver, number) is not { } note) break;
+                var note = await ReadNextAsync(0);
+                if (note?.Length == sizeof(int)) note = await Pieces.ReadAsync(BitConverter.ToInt32(note), ReadNextAsync);
+                if (note is null) break;
                 foreach (var step in (await Task.Run(() => Pack.FromBytes<NotedSteps>(note, null, kept))).Steps) _steps[step.Part] = step;
+
+                Task<byte[]?> ReadNextAsync(int _) => services.Hosts.At(best.Silo).ReadNoteAsync(task, best.Notes.Driver, number++);
             }
         }
         catch (Exception e) when (e is OtherVersionException or OrleansException or TimeoutException or IOException)
@@ -105,9 +107,9 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
         try
         {
             var packed = await Task.Run(() => Pack.ToBytes(steps, _kept, _known));
-            if (packed.Length > MostBytes) return;
             var count = _kept.Count;
-            await services.Hosts.At(_holder).NoteAsync(new TrainingNote(task, _driver, rounds, packed, isWhole));
+            foreach (var (number, note) in Cut(packed).Index())
+                await services.Hosts.At(_holder).NoteAsync(new TrainingNote(task, _driver, rounds, note, isWhole && number == 0));
             _known = count;
         }
         catch (Exception e) when (e is OrleansException or TimeoutException or IOException)
@@ -115,6 +117,13 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
             _holder = null;
         }
     }
+
+    // Steps that exceed a message become a note of four bytes with their length, and a note for each piece.
+    private IEnumerable<byte[]> Cut(byte[] packed) => packed.Length <= services.Messages.WholeBytes
+        ? [packed]
+        : Enumerable.Range(0, (packed.Length - 1) / services.Messages.PieceBytes + 1)
+            .Select(piece => Pieces.At(packed, piece * services.Messages.PieceBytes, services.Messages.PieceBytes))
+            .Prepend(BitConverter.GetBytes(packed.Length));
 }
 
 /// <summary>A step of a training.</summary>

@@ -1,4 +1,6 @@
+using System.Text;
 using Cluster.Formats;
+using Cluster.Learning.Onnx;
 using Cluster.Learning.Protocol;
 using Cluster.Learning.Serving;
 using Cluster.Learning.Training;
@@ -46,8 +48,13 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         var columns = source.Files[0].Names.Zip(profile.Columns).Select((column, i) => SourceColumn.From(column.First, i, column.Second, source.Settings)).ToArray();
         source = source with { Columns = columns };
         var schema = new TableSchema([.. columns.Select(column => new TableColumn(column.Name, (ColumnKind)column.Kind, column.Missing, column.Categories, column.Distinct))]);
+        schema = new([.. schema.Columns.Zip(profile.Columns, (one, found) => one with { HasFractions = HasFractions(one, found) })]);
         return new ReadResult(Pack.ToBytes(source), schema, source.Rows);
     }
+
+    private static bool HasFractions(TableColumn column, ColumnProfile profile) => column.Kind == ColumnKind.Number
+        && profile.Values?.Select(Encoding.UTF8.GetBytes).Any(text =>
+            (NumberText.TryParse(text, false, out var number) || NumberText.TryParse(text, true, out number)) && number % 1 != 0) == true;
 
     private async Task<FitResult> FitAsync(Fleet fleet, FitTask task)
     {
@@ -56,10 +63,19 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         var table = await OpenAsync(fleet, task.Train);
         var source = table.Source;
         var target = await FindTargetAsync(fleet, table, task, estimator.IsClassifier);
-        var features = await PrepareAsync(fleet, table, steps, target.Column.Index);
+        var (features, empty) = await PrepareAsync(fleet, table, steps, target.Column.Index);
         var view = View(table, features, target.Column);
         _step = Estimators.Name(estimator);
-        var model = await Estimators.TrainAsync(estimator, new Trainer(this, fleet, view, cancellationToken));
+        Predictor model;
+        try
+        {
+            model = await Estimators.TrainAsync(estimator, new Trainer(this, fleet, view, cancellationToken));
+        }
+        catch (OneClassException e)
+        {
+            throw new TableException(
+                $"All training rows have '{target.Classes[e.Number]}' in column '{task.Target}'. Give rows of at least two classes.", e);
+        }
 
         var names = new FeatureNames(
             [.. features.Numbers.Select(index => source.Columns[index].Name)],
@@ -74,11 +90,31 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
             Features = names.Of(features),
             Rows = rows,
             Rounds = _rounds,
+            EmptyColumns = empty,
         });
-        return new FitResult(await Task.Run(() => ModelFile.Write(stored, report), cancellationToken), report);
+        var file = await Task.Run(() => ModelFile.Write(stored, report), cancellationToken);
+        CheckSize(file.Length);
+        return new FitResult(file, report);
     }
 
-    private FitResult Open(OpenTask task) => new(task.Model, ModelFile.Open(task.Model, services.Networks).Report);
+    private void CheckSize(long bytes)
+    {
+        if (bytes <= services.Options.ModelBytes) return;
+        throw new TableException(
+            $"The model would take {bytes / 1048576.0:N1} MB or more, and the limit is {services.Options.ModelBytes >> 20:N0} MB "
+            + "(Cluster:Learning:ModelBytes). Train on fewer rows, or limit trees with MaxDepth, MinSamplesLeaf or NEstimators.");
+    }
+
+    private FitResult Open(OpenTask task)
+    {
+        var (model, report) = ModelFile.Open(task.Model, services.Networks);
+        // Earlier versions wrote trees for two classes in a way that ONNX Runtime misreads. Saving the model again repairs its file.
+        var hasTwoClasses = model.Model is TreeClassPredictor { Model.Trees: [{ Outputs: 2 }, ..] };
+        return new(hasTwoClasses ? ModelFile.Write(model, report) : task.Model, report);
+    }
+
+    // A large model takes seconds, in which the grain must answer its client.
+    private Task<StoredModel> OpenAsync(byte[] model) => Task.Run(() => ModelFile.Open(model, services.Networks).Model, cancellationToken);
 
     private StateDictResult ToStateDict(StateDictTask task) => ModelFile.Open(task.Model, services.Networks).Model.Model is NetworkPredictor model
         ? new StateDictResult(model.Network.ToStateDict(model.State))
@@ -86,7 +122,7 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
 
     private async Task<ScoreResult> ScoreAsync(Fleet fleet, ScoreTask task)
     {
-        var (table, model) = (await OpenAsync(fleet, task.Rows), ModelFile.Open(task.Model, services.Networks).Model);
+        var (table, model) = (await OpenAsync(fleet, task.Rows), await OpenAsync(task.Model));
         var source = table.Source;
         var view = View(table, model.FeaturesOf(source), model.TargetOf(source));
         var classes = model.Classes.Length == 0 ? 0 : model.Classes.Length + 1;
@@ -97,7 +133,7 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
 
     private async Task<PredictResult> PredictAsync(Fleet fleet, PredictTask task)
     {
-        var (table, model) = (await OpenAsync(fleet, task.Rows), ModelFile.Open(task.Model, services.Networks).Model);
+        var (table, model) = (await OpenAsync(fleet, task.Rows), await OpenAsync(task.Model));
         var source = table.Source;
         var view = View(table, model.FeaturesOf(source), null);
         var rows = RowPart.Select(source.Rows, view.Selections);
@@ -155,6 +191,9 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
             }
             foreach (var tree in grown.Model.Trees) trees[tree.Number] = tree.Tree;
             open.RemoveAll(number => trees[number] is not null);
+
+            // The trees of a forest are about equally large, so the first ones tell whether it will fit.
+            CheckSize(trees.Sum(tree => tree?.Nodes ?? 0L) * TreeGraph.FewestNodeBytes * trees.Length / (trees.Length - open.Count));
         }
         return trees;
     }
@@ -271,10 +310,16 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
             throw new TableException(
                 $"Column '{column.Name}' has {values.Length:N0} different numbers, and a classifier takes up to {ColumnProfile.MostCategories:N0} classes. Use a regression, such as Ridge or RandomForestRegressor.");
         }
+        if (Array.FindIndex(values, value => !double.IsInteger(value)) is var fraction and >= 0)
+        {
+            throw new TableException(
+                $"Column '{column.Name}' has numbers such as {Scores.Text(values[fraction])}, which are no classes. Use a regression, "
+                + "such as Ridge or RandomForestRegressor, or name the column in TableOptions.Categories (--category).");
+        }
         return (new TargetColumn(index, values, null, values.Length), [.. values.Select(Scores.Text)]);
     }
 
-    private Task<Preparation> PrepareAsync(Fleet fleet, OpenTable table, IReadOnlyList<PipelineStep> steps, int target)
+    private Task<(Preparation, string[])> PrepareAsync(Fleet fleet, OpenTable table, IReadOnlyList<PipelineStep> steps, int target)
     {
         var preparer = new Preparer(table.Source, (step, columns) =>
         {

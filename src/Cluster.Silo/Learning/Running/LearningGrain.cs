@@ -14,7 +14,11 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
 
     private readonly CancellationTokenSource _stop = new();
     private ITimer? _abandonment;
+    private IGrainTimer? _leaving;
     private LearningAnswer? _answer;
+    private byte[]? _upload;
+    private int _uploaded;
+    private byte[]? _download;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public async Task<LearningAnswer> RunAsync(LearningTask? task, long seen, TimeSpan wait, CancellationToken cancellationToken)
@@ -23,7 +27,9 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
         _abandonment.Change(Abandoned, Timeout.InfiniteTimeSpan);
         if (_answer is null)
         {
+            if (task is LargeModelTask large) task = _upload?.Length == _uploaded ? ((IModelTask)large.Task).With(_upload!) : null;
             if (task is null) return new LearningAnswer(-1, IsUnknown: true);
+            _leaving?.Dispose();
             _answer = new LearningAnswer(0);
             // Who has seen an answer asks again: the driver before this one is gone.
             _ = DriveAsync(task, isRepeated: seen >= 0);
@@ -37,18 +43,26 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
             return new LearningAnswer(-1, IsUnknown: true);
         }
 
-        if (_answer.Result is not null || _answer.Error is not null)
-        {
-            this.RegisterGrainTimer(
-                _ =>
-                {
-                    DeactivateOnIdle();
-                    return Task.CompletedTask;
-                },
-                Remembered,
-                Timeout.InfiniteTimeSpan);
-        }
+        if (_answer.Result is not null || _answer.Error is not null) LeaveAfter(_download is null ? Remembered : Abandoned);
         return _answer;
+    }
+
+    public Task WriteModelAsync(int length, int offset, byte[] piece, CancellationToken cancellationToken)
+    {
+        // Any other piece is a repeated one, or follows pieces that a dead silo received: then the client starts again.
+        if (_answer is not null || offset != _uploaded) return Task.CompletedTask;
+        piece.CopyTo(_upload ??= new byte[length], offset);
+        _uploaded += piece.Length;
+        LeaveAfter(Abandoned);
+        return Task.CompletedTask;
+    }
+
+    public Task<byte[]?> ReadModelAsync(int offset, CancellationToken cancellationToken)
+    {
+        if (_download is null) return Task.FromResult<byte[]?>(null);
+        var piece = Pieces.At(_download, offset, services.Messages.PieceBytes);
+        LeaveAfter(offset + piece.Length < _download.Length ? Abandoned : Remembered);
+        return Task.FromResult<byte[]?>(piece);
     }
 
     public async Task CancelAsync(CancellationToken cancellationToken)
@@ -61,6 +75,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
     public void Dispose()
     {
         _abandonment?.Dispose();
+        _leaving?.Dispose();
         _stop.Cancel();
     }
 
@@ -77,6 +92,8 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
             var learner = new Learner(services, journal, TellProgress, _stop.Token);
             var result = await learner.RunAsync(task);
             services.Trainings.End(id, null);
+            if (result is FitResult fitted && fitted.Model.Length > services.Messages.WholeBytes)
+                (_download, result) = (fitted.Model, new LargeFitResult(fitted.Model.Length, fitted.Report));
             Tell(new LearningAnswer(0, Result: result));
         }
         catch (Exception e) when (!_stop.IsCancellationRequested)
@@ -96,6 +113,19 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
             services.Trainings.Add(id, progress);
             Tell(new LearningAnswer(0, progress));
         }
+    }
+
+    private void LeaveAfter(TimeSpan silence)
+    {
+        _leaving?.Dispose();
+        _leaving = this.RegisterGrainTimer(
+            _ =>
+            {
+                DeactivateOnIdle();
+                return Task.CompletedTask;
+            },
+            silence,
+            Timeout.InfiniteTimeSpan);
     }
 
     private void Tell(LearningAnswer answer)

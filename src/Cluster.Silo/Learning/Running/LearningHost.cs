@@ -1,3 +1,4 @@
+using Cluster.Learning.Protocol;
 using Cluster.Learning.Training;
 using Microsoft.Extensions.Logging;
 
@@ -53,7 +54,16 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
 
         var answer = training.Answer;
         await Task.WhenAny(answer, Task.Delay(wait, services.Time));
-        return answer.IsCompleted ? await answer : new WorkAnswer(WorkState.Running);
+        if (!answer.IsCompleted) return new WorkAnswer(WorkState.Running);
+        var done = await answer;
+        return done.Result?.Length > services.Messages.WholeBytes ? new WorkAnswer(WorkState.Done) { Length = done.Result.Length } : done;
+    }
+
+    public async Task<byte[]?> ReadResultAsync(Guid training, int order, int offset)
+    {
+        if (!_trainings.TryGetValue(training, out var hosted) || hosted.Order != order) return null;
+        hosted.LastCall = services.Time.GetTimestamp();
+        return (await hosted.Answer).Result is { } result ? Pieces.At(result, offset, services.Messages.PieceBytes) : null;
     }
 
     public Task CloseAsync(Guid training)
@@ -106,8 +116,8 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
     /// <summary>One training on this silo.</summary>
     private sealed class HostedTraining(Guid id, LearningServices services) : IDisposable
     {
-        /// <summary>Messages end at 100 MB.</summary>
-        private const int MostBytes = 90 << 20;
+        /// <summary>The driver holds the result in one array.</summary>
+        private const int MostBytes = 1 << 30;
 
         private readonly TrainingMemory _memory = new(id, services.Blocks, services.Networks);
         private CancellationTokenSource _stop = new();

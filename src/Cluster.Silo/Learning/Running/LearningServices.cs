@@ -1,5 +1,6 @@
 using Cluster.Formats;
 using Cluster.Learning.Training;
+using Cluster.Messaging.Hosting;
 using Cluster.Silo;
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Files;
@@ -10,8 +11,8 @@ namespace Cluster.Learning.Running;
 
 /// <summary>What the trainings of a silo share.</summary>
 internal sealed partial class LearningServices(
-    WorkerSet workers, LearningHosts hosts, NetworkRegistry networks, ILocalSiloDetails silo, IOptions<ClusterLearningOptions> options, TimeProvider time, ILogger<LearningGrain> logger,
-    FileGuard files)
+    WorkerSet workers, LearningHosts hosts, NetworkRegistry networks, ILocalSiloDetails silo, IOptions<ClusterLearningOptions> options,
+    MessageLimit messages, TimeProvider time, ILogger<LearningGrain> logger, FileGuard files)
 {
     private int _driven;
 
@@ -28,6 +29,8 @@ internal sealed partial class LearningServices(
     public ClusterLearningOptions Options { get; } = options.Value;
 
     public FileGuard Files { get; } = files;
+
+    public MessageLimit Messages { get; } = messages;
 
     public TimeProvider Time { get; } = time;
 
@@ -76,6 +79,7 @@ internal sealed partial class LearningServices(
     public string Describe(Exception failure)
     {
         // A file may be missing on one machine only.
+        if (failure is MessageTooLargeException) return failure.Message;
         if (failure is InputException) return $"{failure.Message} (on silo {silo.Name})";
         if (failure is TableException or InvalidCellException or InvalidOperationException or ArgumentException or ArithmeticException) return failure.Message;
         Failed(Logger, failure);

@@ -13,6 +13,9 @@ internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState 
     /// <summary>The weights and Adam's two numbers for each must fit into one note of the <see cref="Journal"/>.</summary>
     private const int MostNumbers = 5_000_000;
 
+    /// <summary>BatchNorm sees the rows of one shard, and the statistics of fewer rows are too noisy to learn from.</summary>
+    private const int FewestNormalizedRows = 8;
+
     /// <summary>How many steps are done.</summary>
     public int Step { get; private init; }
 
@@ -38,7 +41,11 @@ internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState 
         Check(options.MaxEpochs >= 0 && options.MaxEpochs <= int.MaxValue / steps, $"MaxEpochs is {options.MaxEpochs}. Give 0 to {int.MaxValue / steps:N0}.");
 
         var seed = options.RandomState!.Value;
-        var state = networks.Find(shape).Create(seed, options.StateDict);
+        var network = networks.Find(shape);
+        var state = network.Create(seed, options.StateDict);
+        Check(
+            Array.TrueForAll(state.Weights, float.IsFinite) && !Array.Exists(state.Buffers, float.IsNaN),
+            $"Network '{shape.Name}' starts with weights or buffers that are NaN or infinite. Check its StateDict and its initialization.");
         var (count, all) = (state.Weights.Length, state.Weights.Length + state.Buffers.Length);
         Check(all <= MostNumbers, $"Network '{shape.Name}' has {all:N0} parameters and buffers; up to {MostNumbers:N0} can be trained. Make it smaller.");
         Optimizer optimizer = options.Optimizer == NeuralNetOptimizer.Sgd
@@ -46,7 +53,14 @@ internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState 
             : new Adam(options.LearningRate, options.WeightDecay, new float[count], new float[count]);
 
         // No more shards than a step has rows, so that each has some in every step.
-        return new NetworkTraining(new Batches(rows, (int)Math.Min(options.Shards, rows / steps), steps, seed), options.MaxEpochs * steps, state, optimizer);
+        var shards = rows / steps;
+        if (network.NormalizesRows && options.MaxEpochs > 0)
+        {
+            Check(shards > 1, $"Network '{shape.Name}' has BatchNorm1d, which cannot train on a step of one row. Raise BatchSize.");
+            shards = Math.Max(1, shards / FewestNormalizedRows);
+        }
+        var batches = new Batches(rows, (int)Math.Min(options.Shards, shards), steps, seed);
+        return new NetworkTraining(batches, options.MaxEpochs * steps, state, optimizer);
     }
 
     /// <summary>The training after a step with the gradients of all shards.</summary>
@@ -57,6 +71,13 @@ internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState 
         var (weights, optimizer) = Optimizer.Step(State.Weights, gradient);
         if (!double.IsFinite(gradient.Loss) || !Array.TrueForAll(weights, float.IsFinite))
             throw new TableException($"The training diverged in step {Step + 1}: the loss or a weight is not finite. Lower LearningRate, or put a StandardScaler into the pipeline.");
+        // A mask may hold infinities from the start.
+        if (gradient.Buffers.Where((value, i) => !float.IsFinite(value) && value != State.Buffers[i]).Any())
+        {
+            throw new TableException(
+                $"The training diverged in step {Step + 1}: a buffer, such as BatchNorm's running_var, is not finite. "
+                + "Raise BatchSize, lower Shards, or put a StandardScaler into the pipeline.");
+        }
         var (epochLoss, endsEpoch) = (EpochLoss + gradient.Loss, (Step + 1) % Batches.StepsPerEpoch == 0);
         return this with
         {

@@ -1,3 +1,4 @@
+using Cluster.Formats;
 using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
@@ -105,6 +106,8 @@ internal sealed record NetworkPredictor(NetworkRegistry Networks, NetworkShape S
         foreach (var rows in Enumerable.Range(0, block.Rows).Chunk(RowsAtOnce))
         {
             var values = Network.Predict(State, [.. rows.SelectMany(row => block.Columns.Select(column => (float)column[row]))]);
+            if (!Array.TrueForAll(values, float.IsFinite))
+                throw new TableException($"Network '{Shape.Name}' gives NaN or infinity: its weights hold NaN, or a number is too large.");
             for (var i = 0; i < values.Length; i++) outputs[i % outputs.Length][rows[i / outputs.Length]] = values[i];
         }
         return classes == 0 ? (outputs[0], null) : (Numbers(TreeClassifier.MostProbable(outputs, block.Rows)), outputs);

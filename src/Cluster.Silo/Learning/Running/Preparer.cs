@@ -8,12 +8,16 @@ namespace Cluster.Learning.Running;
 /// <param name="trainer">Gives a trainer over some columns, for a step of this name.</param>
 internal sealed class Preparer(TableSource source, Func<string, Preparation, Trainer> trainer)
 {
+    private readonly List<int> _empty = [];
+
     /// <summary>Finds the values to fill in, the scales and the categories.</summary>
     /// <param name="steps">The steps of the pipeline.</param>
     /// <param name="offered">The places of the columns that may be features: all but the target and the dropped ones.</param>
     /// <exception cref="TableException">The steps do not fit the columns.</exception>
-    public async Task<Preparation> FitAsync(IReadOnlyList<PipelineStep> steps, int[] offered)
+    /// <returns>The preparation, and the columns that it leaves out since they have no value.</returns>
+    public async Task<(Preparation Features, string[] Empty)> FitAsync(IReadOnlyList<PipelineStep> steps, int[] offered)
     {
+        _empty.AddRange(OfKind(offered, SourceColumnKind.Empty));
         var groups = steps[0] is ColumnTransformer transformer ? Groups(transformer, offered) : [(offered, steps)];
         var (numbers, categories) = (new List<Preparation>(), new List<Preparation>());
         foreach (var (columns, own) in groups)
@@ -24,13 +28,21 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
             if (OfKind(columns, SourceColumnKind.Category) is [_, ..] others) categories.Add(await FitCategoriesAsync(others, own));
         }
 
-        return new Preparation([.. numbers.SelectMany(group => group.Numbers)], [.. categories.SelectMany(group => group.Categories)])
+        numbers.RemoveAll(group => group.Width == 0);
+        categories.RemoveAll(group => group.Width == 0);
+        string[] empty = [.. _empty.Order().Select(column => source.Columns[column].Name)];
+        if (numbers.Count + categories.Count == 0 && empty.Length > 0)
+            throw new TableException($"No training row has a value in {string.Join(", ", empty)}, and there is no other feature.");
+
+        var features = new Preparation(
+            [.. numbers.SelectMany(group => group.Numbers)], [.. categories.SelectMany(group => group.Categories)])
         {
             NumberFill = Join(numbers, group => group.NumberFill?.Values, double.NaN) is { } values ? new FittedImputer(values) : null,
             Scaler = Join(numbers, group => group.Scaler?.Means, 0) is { } means ? new FittedScaler(means, Join(numbers, group => group.Scaler?.Deviations, 1)!) : null,
             CategoryFill = Join(categories, group => group.CategoryFill?.Values, double.NaN) is { } codes ? new FittedImputer(codes) : null,
             Encoder = categories.Count == 0 ? null : categories[0].Encoder! with { Categories = [.. categories.SelectMany(group => group.Encoder!.Categories)] },
         };
+        return (features, empty);
     }
 
     // One value for each column of all groups. A group without the step gets the value that changes nothing; null if no group has the step.
@@ -65,9 +77,8 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
     private async Task<Preparation> FitNumbersAsync(int[] columns, IReadOnlyList<PipelineStep> steps)
     {
         var numbers = new Preparation(columns, []);
-        if (steps.OfType<SimpleImputer>().FirstOrDefault() is { } imputer)
-            numbers = numbers with { NumberFill = await FillAsync(numbers, imputer.Strategy) };
-        if (steps.OfType<StandardScaler>().FirstOrDefault() is { } scaler)
+        if (steps.OfType<SimpleImputer>().FirstOrDefault() is { } imputer) numbers = await FillAsync(numbers, imputer.Strategy);
+        if (numbers.Width > 0 && steps.OfType<StandardScaler>().FirstOrDefault() is { } scaler)
             numbers = numbers with { Scaler = await trainer("scaling", numbers).RunAsync(new Training.StandardScaler { WithMean = scaler.WithMean, WithDeviation = scaler.WithStd }.Start()) };
         return numbers;
     }
@@ -77,11 +88,26 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
         var encoder = steps.OfType<OneHotEncoder>().FirstOrDefault()
             ?? throw new TableException($"Column '{source.Columns[columns[0]].Name}' holds texts. Put a OneHotEncoder into the pipeline, or drop the column.");
         var categories = new Preparation([], Array.ConvertAll(columns, column => new CategoryColumn(column)));
-        if (steps.Any(step => step is SimpleImputer))
-            categories = categories with { CategoryFill = await FillAsync(categories, ImputerStrategy.MostFrequent) };
+        if (steps.Any(step => step is SimpleImputer)) categories = await FillAsync(categories, ImputerStrategy.MostFrequent);
+        if (categories.Width == 0) return categories;
         return categories with { Encoder = await trainer("categories", categories).RunAsync(new Training.OneHotEncoder { IgnoreUnknown = encoder.IgnoreUnknown }.Start()) };
     }
 
-    private Task<FittedImputer> FillAsync(Preparation columns, ImputerStrategy strategy) =>
-        trainer("missing values", columns).RunAsync(new Training.SimpleImputer { Strategy = (Training.ImputerStrategy)strategy }.Start());
+    // The columns are all numbers or all categories. As in scikit-learn, those without any value are left out.
+    private async Task<Preparation> FillAsync(Preparation columns, ImputerStrategy strategy)
+    {
+        if (columns.Width == 0) return columns;
+        try
+        {
+            var imputer = new Training.SimpleImputer { Strategy = (Training.ImputerStrategy)strategy };
+            var fill = await trainer("missing values", columns).RunAsync(imputer.Start());
+            return columns.Numbers.Length > 0 ? columns with { NumberFill = fill } : columns with { CategoryFill = fill };
+        }
+        catch (EmptyColumnsException e)
+        {
+            _empty.AddRange(e.Columns.Select(columns.SourceOf));
+            CategoryColumn[] categories = [.. columns.Categories.ExceptBy(_empty, category => category.Index)];
+            return await FillAsync(new Preparation([.. columns.Numbers.Except(_empty)], categories), strategy);
+        }
+    }
 }

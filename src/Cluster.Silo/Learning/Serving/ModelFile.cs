@@ -106,6 +106,7 @@ internal static class ModelFile
         try
         {
             var file = OnnxFile.Read(bytes);
+            ExternalData.ThrowIfAny(bytes);
             if (!file.Metadata.TryGetValue(Key, out var json)) return null;
             var document = JsonSerializer.Deserialize<ModelDocument>(json, Options)!;
             if (document.Format > Format) throw new TableException("A later version of Cluster saved this model. Update the silos to use it.");

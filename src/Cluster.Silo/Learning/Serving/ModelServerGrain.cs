@@ -64,6 +64,6 @@ internal sealed class ModelServerGrain(IServiceProvider services, NetworkRegistr
             bytes.Write(await GrainFactory.GetGrain<IModelPieceGrain>(file.KeyOf(piece)).ReadAsync(CancellationToken.None)
                 ?? throw new LearningFailedException("The model was deleted."));
         }
-        return await Task.Run(() => ServedModel.Open(bytes.ToArray(), file.Options, _runtime, networks));
+        return await Task.Run(() => ServedModel.Open(bytes.GetBuffer(), file.Options, _runtime, networks));
     }
 }

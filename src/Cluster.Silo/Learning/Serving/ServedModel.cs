@@ -19,9 +19,10 @@ internal abstract class ServedModel
         try
         {
             var read = ModelFile.Read(file, networks);
-            if (read is ({ Model: NetworkPredictor network }, var report))
+            if (read is ({ Model: NetworkPredictor network } model, var report))
             {
-                if (!networks.Has(network.Shape.Name) && report.LayerWithoutOnnx is null && runtime is not null) return runtime.Load(file, options);
+                if (!networks.Has(network.Shape.Name) && report.LayerWithoutOnnx is null && runtime is not null)
+                    return new ServedTrainedModel(model, report, runtime.Load(file, new OnnxOptions()));
 
                 // A network that is missing or has changed is refused now, and not at each call.
                 network.Network.Predict(network.State, new float[network.Shape.Features]);

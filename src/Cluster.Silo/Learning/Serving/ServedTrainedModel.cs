@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Cluster.Formats;
 using Cluster.Learning.Running;
 using Cluster.Learning.Training;
 
@@ -8,24 +9,37 @@ namespace Cluster.Learning.Serving;
 /// <summary>A model that was trained here: rows are objects with its columns by name.</summary>
 internal sealed class ServedTrainedModel : ServedModel
 {
-    private readonly StoredModel _model;
-    private readonly Dictionary<string, int> _columns = [];
-    private readonly Dictionary<string, double>[] _categories;
+    private const int MostNamed = 20;
 
-    public ServedTrainedModel(StoredModel model, ModelReport report)
+    private readonly StoredModel _model;
+    private readonly ServedModel? _onnx;
+    private readonly HashSet<string> _ignored;
+    private readonly Dictionary<string, int> _columns = [];
+    private readonly KnownCategories[] _categories;
+
+    /// <param name="model">The model.</param>
+    /// <param name="report">What its training found.</param>
+    /// <param name="onnx">Runs the model's file, on a silo that lacks its network.</param>
+    public ServedTrainedModel(StoredModel model, ModelReport report, ServedModel? onnx = null)
     {
-        _model = model;
+        (_model, _onnx) = (model, onnx);
+        _ignored = new([model.Target, .. report.EmptyColumns], StringComparer.OrdinalIgnoreCase);
         var (numbers, categories) = (model.Names.Numbers, model.Names.Categories);
         string[] names = [.. numbers, .. categories.Select(category => category.Name)];
         foreach (var (index, name) in names.Index()) _columns[name] = index;
         // As in tables, upper and lower case count only where names differ in nothing else.
         foreach (var group in names.Index().GroupBy(column => column.Item, StringComparer.OrdinalIgnoreCase).Where(group => group.Count() == 1))
             _columns.TryAdd(group.Key.ToUpperInvariant(), group.First().Index);
-        _categories = [.. categories.Select((category, i) => model.Features.Encoder!.Categories[i].ToDictionary(code => category.Categories[(int)code], code => code))];
+        _categories = [.. categories.Select((category, i) =>
+            new KnownCategories(model.Features.Encoder!.Categories[i].ToDictionary(code => category.Categories[(int)code])))];
         Description = new ModelDescription
         {
             Kind = report.Estimator,
-            Inputs = [.. numbers.Select(name => new ModelInput(name, [])), .. categories.Select((category, i) => new ModelInput(category.Name, [.. _categories[i].Keys], true))],
+            Inputs =
+            [
+                .. numbers.Select(name => new ModelInput(name, [])),
+                .. categories.Select((category, i) => new ModelInput(category.Name, [.. _categories[i].Names], true)),
+            ],
             Classes = model.Classes,
             Report = report,
         };
@@ -43,6 +57,7 @@ internal sealed class ServedTrainedModel : ServedModel
             Array.Fill(column, double.NaN);
         }
 
+        var warnings = new List<string>?[rows.Length];
         for (var row = 0; row < rows.Length; row++)
         {
             if (rows[row].ValueKind != JsonValueKind.Object)
@@ -51,21 +66,57 @@ internal sealed class ServedTrainedModel : ServedModel
             {
                 if (!_columns.TryGetValue(field.Name, out var column) && !_columns.TryGetValue(field.Name.ToUpperInvariant(), out column))
                 {
-                    if (field.Name.Equals(_model.Target, StringComparison.OrdinalIgnoreCase)) continue;
+                    if (_ignored.Contains(field.Name)) continue;
                     throw new LearningFailedException($"The model has no column '{field.Name}'. Its columns are {string.Join(", ", Description.Inputs.Select(input => input.Name))}.");
                 }
-                columns[column][row] = column < numbers ? Number(field) : Category(field, column - numbers);
+                columns[column][row] = column < numbers ? Number(field) : Category(field, column - numbers, ref warnings[row]);
             }
         }
 
         ThrowIfMissing(columns);
-        var (values, scores) = _model.Model.PredictWithScores(_model.Features.Make(0, column => columns[column], new double[rows.Length]), _model.Classes.Length);
+        try
+        {
+            var predictions = _onnx?.Predict([.. rows.Select((_, row) => Spell(columns, row))]) ?? Predict(columns, rows.Length);
+            return predictions.Select((prediction, row) => warnings[row] is { } some ? prediction with { Warnings = some } : prediction);
+        }
+        catch (InvalidCellException e) when (e.Column is { } feature)
+        {
+            var name = Description.Inputs[_model.Features.SourceOf(feature)].Name;
+            throw new LearningFailedException($"Row {e.Row + 1} has an infinite value in column '{name}'.");
+        }
+        catch (TableException e)
+        {
+            throw new LearningFailedException(e.Message);
+        }
+    }
+
+    private IEnumerable<ModelPrediction> Predict(double[][] columns, int rows)
+    {
+        var features = _model.Features.Make(0, column => columns[column], new double[rows]);
+        var (values, scores) = _model.Model.PredictWithScores(features, _model.Classes.Length);
         return values.Select((value, row) => new ModelPrediction
         {
             Label = _model.Classes.Length > 0 ? _model.Classes[(int)value] : null,
             Number = _model.Classes.Length > 0 ? null : value,
             Scores = scores is null ? [] : [.. scores.Select(column => column[row])],
         });
+    }
+
+    // A row as the file takes it, with the categories spelled as in training. NUL stands for an unknown one.
+    private JsonElement Spell(double[][] columns, int row)
+    {
+        var fields = new Dictionary<string, string?>();
+        foreach (var (column, input) in _onnx!.Description.Inputs.Index())
+        {
+            fields[input.Name] = columns[column][row] switch
+            {
+                double.NaN => null,
+                var number when !input.IsText => number.ToString("r", CultureInfo.InvariantCulture),
+                < 0 => "\0",
+                var code => _model.Names.Categories[column - _model.Names.Numbers.Length].Categories[(int)code],
+            };
+        }
+        return JsonSerializer.SerializeToElement(fields);
     }
 
     private static double Number(JsonProperty field) => field.Value.ValueKind switch
@@ -78,14 +129,21 @@ internal sealed class ServedTrainedModel : ServedModel
         _ => throw new LearningFailedException($"Column '{field.Name}' holds numbers, and {field.Value.GetRawText()} is none."),
     };
 
-    private double Category(JsonProperty field, int index)
+    private double Category(JsonProperty field, int index, ref List<string>? warnings)
     {
         var text = field.Value.ValueKind == JsonValueKind.String ? field.Value.GetString()! : field.Value.GetRawText();
         if (field.Value.ValueKind == JsonValueKind.Null || text.Length == 0) return double.NaN;
-        if (_categories[index].TryGetValue(text, out var code)) return code;
-        if (_model.Features.Encoder!.IgnoreUnknown) return -1;
+        if (_categories[index].Find(text, field.Value.ValueKind) is { } code) return code;
+        var unknown = $"'{text}' did not occur in column '{field.Name}' during the training.";
+        if (_model.Features.Encoder!.IgnoreUnknown)
+        {
+            (warnings ??= []).Add($"{unknown} The prediction takes it for none of the known categories.");
+            return -1;
+        }
+        var names = _categories[index].Names;
         throw new LearningFailedException(
-            $"'{text}' did not occur in column '{field.Name}' during the training. Known are {string.Join(", ", _categories[index].Keys)}. Train with a OneHotEncoder that has IgnoreUnknown set to predict others.");
+            $"{unknown} Known are {string.Join(", ", names.Take(MostNamed))}{(names.Count > MostNamed ? " and more" : "")}. "
+            + "Train with a OneHotEncoder that has IgnoreUnknown set to predict others.");
     }
 
     private void ThrowIfMissing(double[][] columns)

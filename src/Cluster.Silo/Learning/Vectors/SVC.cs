@@ -17,7 +17,7 @@ internal sealed record SVC : SupportVectorTraining<SupportVectorClassifier>
     protected override SupportProblem[] Problems(long[] rows)
     {
         var pairs = SupportVectorClassifier.Pairs(rows);
-        if (pairs.Length == 0) throw new InvalidOperationException("All rows have the same class; a classifier needs at least two.");
+        if (pairs.Length == 0) throw new OneClassException(Array.FindIndex(rows, count => count > 0));
         return
         [
             .. pairs.Select(pair => new SupportProblem(

@@ -20,6 +20,14 @@ internal interface ILearningGrain : IGrainWithGuidKey
     [Alias("Run"), Idempotent, AlwaysInterleave]
     Task<LearningAnswer> RunAsync(LearningTask? task, long seen, TimeSpan wait, CancellationToken cancellationToken);
 
+    /// <summary>Receives the next piece of the model of a <see cref="LargeModelTask"/>.</summary>
+    [Alias("WriteModel"), Idempotent, AlwaysInterleave]
+    Task WriteModelAsync(int length, int offset, [Immutable] byte[] piece, CancellationToken cancellationToken);
+
+    /// <summary>A piece of the model of a <see cref="LargeFitResult"/>; null if this silo does not have it.</summary>
+    [Alias("ReadModel"), Idempotent, AlwaysInterleave]
+    Task<byte[]?> ReadModelAsync(int offset, CancellationToken cancellationToken);
+
     /// <summary>Stops the work, if it runs.</summary>
     [Alias("Cancel"), Idempotent, AlwaysInterleave]
     Task CancelAsync(CancellationToken cancellationToken);
@@ -38,6 +46,18 @@ internal interface ITrainingListGrain : IGrainWithIntegerKey
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.LearningTask")]
 internal abstract record LearningTask;
 
+/// <summary>A task that carries a model.</summary>
+internal interface IModelTask
+{
+    byte[] Model { get; }
+
+    LearningTask With(byte[] model);
+}
+
+/// <summary>An <see cref="IModelTask"/> without its model, which the client has sent in pieces.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Learning.LargeModelTask")]
+internal sealed record LargeModelTask([property: Id(0)] LearningTask Task) : LearningTask;
+
 /// <summary>Find out what the files of a table hold.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ReadTask")]
 internal sealed record ReadTask([property: Id(0)] IReadOnlyList<string> Paths, [property: Id(1)] TableOptions Options) : LearningTask;
@@ -48,19 +68,31 @@ internal sealed record FitTask([property: Id(0)] TableRows Train, [property: Id(
 
 /// <summary>Find out what a saved model is.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.OpenTask")]
-internal sealed record OpenTask([property: Id(0)] byte[] Model) : LearningTask;
+internal sealed record OpenTask([property: Id(0)] byte[] Model) : LearningTask, IModelTask
+{
+    public LearningTask With(byte[] model) => this with { Model = model };
+}
 
 /// <summary>Write the weights of a network as PyTorch does.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.StateDictTask")]
-internal sealed record StateDictTask([property: Id(0)] byte[] Model) : LearningTask;
+internal sealed record StateDictTask([property: Id(0)] byte[] Model) : LearningTask, IModelTask
+{
+    public LearningTask With(byte[] model) => this with { Model = model };
+}
 
 /// <summary>Compare what a model predicts with what a table holds.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ScoreTask")]
-internal sealed record ScoreTask([property: Id(0)] TableRows Rows, [property: Id(1)] byte[] Model) : LearningTask;
+internal sealed record ScoreTask([property: Id(0)] TableRows Rows, [property: Id(1)] byte[] Model) : LearningTask, IModelTask
+{
+    public LearningTask With(byte[] model) => this with { Model = model };
+}
 
 /// <summary>Predict the target of all rows.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.PredictTask")]
-internal sealed record PredictTask([property: Id(0)] TableRows Rows, [property: Id(1)] byte[] Model) : LearningTask;
+internal sealed record PredictTask([property: Id(0)] TableRows Rows, [property: Id(1)] byte[] Model) : LearningTask, IModelTask
+{
+    public LearningTask With(byte[] model) => this with { Model = model };
+}
 
 /// <summary>Some rows of a table.</summary>
 /// <param name="Source">The table, in the silos' own form.</param>
@@ -115,6 +147,10 @@ internal sealed record ReadResult([property: Id(0)] byte[] Source, [property: Id
 /// <param name="Report">What the training found.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.FitResult")]
 internal sealed record FitResult([property: Id(0)] byte[] Model, [property: Id(1)] ModelReport Report) : LearningResult;
+
+/// <summary>A <see cref="FitResult"/> whose model the client reads in pieces.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Learning.LargeFitResult")]
+internal sealed record LargeFitResult([property: Id(0)] int Length, [property: Id(1)] ModelReport Report) : LearningResult;
 
 /// <summary>The result of a <see cref="StateDictTask"/>.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.StateDictResult")]

@@ -11,6 +11,18 @@ internal sealed class ProtoWriter
     /// <summary>What was written so far.</summary>
     public ReadOnlySpan<byte> Written => _bytes.WrittenSpan;
 
+    /// <inheritdoc cref="Written"/>
+    public ReadOnlyMemory<byte> Memory => _bytes.WrittenMemory;
+
+    /// <summary>Fields that are encoded already.</summary>
+    public ProtoWriter Fields(ReadOnlySpan<byte> encoded)
+    {
+        // One allocation for a large value, where Write would double the buffer again and again.
+        encoded.CopyTo(_bytes.GetSpan(encoded.Length));
+        _bytes.Advance(encoded.Length);
+        return this;
+    }
+
     public ProtoWriter Number(int field, long value)
     {
         Varint((ulong)field << 3);
@@ -30,8 +42,7 @@ internal sealed class ProtoWriter
     {
         Varint((ulong)field << 3 | ProtoField.Length);
         Varint((ulong)value.Length);
-        _bytes.Write(value);
-        return this;
+        return Fields(value);
     }
 
     public ProtoWriter Text(int field, string value) => Bytes(field, Encoding.UTF8.GetBytes(value));

@@ -12,6 +12,9 @@ internal readonly record struct ProtoField(int Number, long Value, ReadOnlyMemor
     /// <summary>The mark of fields that begin with their length.</summary>
     public const int Length = 2;
 
+    /// <summary>How many bytes the field takes in its message.</summary>
+    public int Size { get; private init; }
+
     public string Text => Encoding.UTF8.GetString(Content.Span);
 
     public IEnumerable<ProtoField> Message => Read(Content);
@@ -32,31 +35,29 @@ internal readonly record struct ProtoField(int Number, long Value, ReadOnlyMemor
 
     private ReadOnlyMemory<byte> Content => Bytes ?? throw Damaged();
 
+    /// <summary>The first string with this number in the field's message; empty if there is none.</summary>
+    public string TextOf(int number) => Message.Where(inner => inner.Number == number).Select(inner => inner.Text).FirstOrDefault("");
+
     /// <summary>The fields of a message.</summary>
     /// <exception cref="InvalidDataException">The bytes are none.</exception>
     public static IEnumerable<ProtoField> Read(ReadOnlyMemory<byte> message)
     {
         for (var place = 0; place < message.Length;)
         {
+            var start = place;
             var tag = Varint(message.Span, ref place);
-            var number = (int)(tag >> 3);
-            switch (tag & 7)
+
+            // Other readers drop the upper bits, and would see another field.
+            var number = tag <= uint.MaxValue ? (int)(tag >> 3) : throw Damaged();
+            ProtoField read = (tag & 7) switch
             {
-                case 0:
-                    yield return new ProtoField(number, (long)Varint(message.Span, ref place), null);
-                    break;
-                case 1:
-                    yield return new ProtoField(number, BinaryPrimitives.ReadInt64LittleEndian(Take(message, ref place, 8).Span), null);
-                    break;
-                case Length:
-                    yield return new ProtoField(number, 0, Take(message, ref place, Varint(message.Span, ref place)));
-                    break;
-                case 5:
-                    yield return new ProtoField(number, BinaryPrimitives.ReadInt32LittleEndian(Take(message, ref place, 4).Span), null);
-                    break;
-                default:
-                    throw Damaged();
-            }
+                0 => new(number, (long)Varint(message.Span, ref place), null),
+                1 => new(number, BinaryPrimitives.ReadInt64LittleEndian(Take(message, ref place, 8).Span), null),
+                Length => new(number, 0, Take(message, ref place, Varint(message.Span, ref place))),
+                5 => new(number, BinaryPrimitives.ReadInt32LittleEndian(Take(message, ref place, 4).Span), null),
+                _ => throw Damaged(),
+            };
+            yield return read with { Size = place - start };
         }
     }
 

@@ -1,0 +1,27 @@
+using System.Globalization;
+
+namespace Cluster.Learning;
+
+/// <summary>
+/// The value of <see cref="TreeEstimator.MaxFeatures"/>. As in scikit-learn, an integer counts features and a floating-point number up to
+/// 1.0 is a share of them: <c>1</c> is one feature, and <c>1.0</c> is all.
+/// </summary>
+public readonly record struct FeatureCount
+{
+    internal FeatureCount(double encoded) => Encoded = encoded;
+
+    /// <summary>A share below 1, a count, or infinity for all features. Silos that take 1 for a count refuse infinity.</summary>
+    internal double Encoded { get; }
+
+    /// <summary>This many features.</summary>
+    public static implicit operator FeatureCount(long count) => new(count);
+
+    /// <summary>This share of the features. A whole number above 1 is a count.</summary>
+    public static implicit operator FeatureCount(double share) => new(share == 1 ? double.PositiveInfinity : share);
+
+    /// <summary>The count or the share.</summary>
+    public static implicit operator double(FeatureCount features) => double.IsPositiveInfinity(features.Encoded) ? 1 : features.Encoded;
+
+    /// <summary>The count or the share, as it is written in C#.</summary>
+    public override string ToString() => double.IsPositiveInfinity(Encoded) ? "1.0" : Encoded.ToString(CultureInfo.InvariantCulture);
+}
