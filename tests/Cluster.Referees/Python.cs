@@ -13,6 +13,13 @@ internal static class Python
     public static void SkipIfMissing() =>
         Assert.SkipUnless(IsInstalled, "It needs CLUSTER_PYTHON: a Python with the packages of .ci/referees.txt, as .ci/run installs it.");
 
+    /// <summary>Skips the calling test unless Python has a module that only <c>.ci/full</c> installs.</summary>
+    public static async Task SkipWithoutAsync(string module)
+    {
+        var found = await RunAsync("import importlib.util, sys; print(int(importlib.util.find_spec(sys.argv[1]) is not None))", module);
+        Assert.SkipWhen(found.GetInt32() == 0, $"It needs the module {module} in CLUSTER_PYTHON, as .ci/full installs it.");
+    }
+
     /// <summary>Runs a script and returns the JSON that it printed, if any. A script that fails, fails the test.</summary>
     public static async Task<JsonElement> RunAsync(string script, params string[] arguments)
     {

@@ -18,6 +18,10 @@ internal static class Networks
             .AddTorchNetwork("perceptron", Perceptron)
             .AddTorchNetwork("images", (_, outputs) => Sequential(
                 Unflatten(1, [1, 8, 8]), Sequential(Conv2d(1, 8, 3, padding: 1), BatchNorm2d(8), ReLU(), MaxPool2d(2)), Flatten(), Dropout(0.1), Linear(128, 32), Tanh(), Linear(32, outputs)))
+            .AddTorchNetwork("normalized", (features, outputs) => Sequential(
+                Linear(features, 16), BatchNorm1d(16), ReLU(), Dropout(0.1), Linear(16, outputs)))
+            .AddTorchNetwork("pixel", (features, outputs) => Sequential(
+                Unflatten(1, [features, 1, 1]), BatchNorm2d(features), Flatten(), Linear(features, outputs)))
             .AddTorchNetwork("residual", (features, outputs) => new Residual(features, outputs))
             .AddTorchNetwork("seven", (features, _) => Linear(features, 7)), losesASilo);
     }

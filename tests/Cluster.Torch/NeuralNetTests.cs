@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Cluster.Learning;
+using Cluster.Referees;
 using Cluster.Tests.Hosting;
 using Cluster.Tests.Learning;
 using TorchSharp.PyBridge;
@@ -166,6 +167,102 @@ public sealed class NeuralNetTests : IDisposable
         Assert.Contains("StateDict does not fit", await FitAsync(Images with { Network = "perceptron", StateDict = await File.ReadAllBytesAsync(_folder.File("one.pt"), Token) }));
 
         Task<string> FitAsync(Estimator estimator) => FailureAsync(estimator.FitAsync(table, "target", null, Token));
+    }
+
+    [Fact]
+    public async Task BatchNorm_WithFewRowsInAStep_LearnsOrSaysWhatHelps()
+    {
+        await using var cluster = await Networks.StartAsync(1);
+        var (table, _) = (await ReadAsync(cluster, "iris")).TrainTestSplit(0.2, 42);
+        var options = new NeuralNetClassifier("normalized") { BatchSize = 8, LearningRate = 0.01, RandomState = 1 };
+
+        var model = await new Pipeline(new StandardScaler(), options).FitAsync(table, "target", null, Token);
+
+        Assert.InRange((await model.ScoreAsync(table, Token)).Score, 0.9, 1);
+        Assert.Contains("cannot train on a step of one row", await FitAsync(options with { BatchSize = 1 }));
+        Assert.Contains("running_var, is not finite", await FitAsync(options with { Network = "pixel" }));
+
+        Task<string> FitAsync(Estimator estimator) => FailureAsync(estimator.FitAsync(table, "target", null, Token));
+    }
+
+    [Fact]
+    public async Task NaN_InWeightsOrOutputs_IsAnError()
+    {
+        await using var cluster = await Networks.StartAsync(1);
+        var (table, options) = (await ReadAsync(cluster, "iris"), new NeuralNetClassifier("perceptron") { MaxEpochs = 0, RandomState = 1 });
+        using var broken = Networks.Perceptron(4, 3);
+        nn.init.constant_(broken.parameters().First(), float.NaN);
+        broken.save_py(_folder.File("nan.pt"));
+        var start = options with { StateDict = await File.ReadAllBytesAsync(_folder.File("nan.pt"), Token) };
+        var model = await options.FitAsync(table, "target", null, Token);
+
+        Assert.Contains("starts with weights or buffers that are NaN", await FailureAsync(start.FitAsync(table, "target", null, Token)));
+        var huge = model.Report.Features.ToDictionary(name => name, _ => 1e300);
+        Assert.Contains("gives NaN or infinity", await FailureAsync(ServeAsync(cluster, model, [huge])));
+    }
+
+    [Fact]
+    public async Task Networks_TwoClassesManyClassesAndNumbers_AnswerTheSameInPythonsOnnxRuntime()
+    {
+        Python.SkipIfMissing();
+        await using var cluster = await Networks.StartAsync(1);
+        var check = new OnnxCheck(cluster.Client, _folder.Path);
+        var (classifier, regressor) = (Images with { Network = "normalized" }, new NeuralNetRegressor("perceptron") { RandomState = 1 });
+        (string, Estimator)[] networks = [("breast_cancer", classifier), ("digits", Images), ("diabetes", regressor)];
+
+        foreach (var (name, network) in networks)
+        {
+            var model = await new Pipeline(new StandardScaler(), network).FitAsync(await ReadAsync(cluster, name), "target", null, Token);
+            await check.AddAsync(name, model, OnnxCheck.Rows(LearningCluster.File(name + ".csv"))[..100]);
+        }
+
+        await check.AssertSameAnswersAsync();
+    }
+
+    [Fact]
+    public async Task OnnxFile_OnSilosWithoutTorch_FindsAndReportsCategories()
+    {
+        await using var cluster = await Networks.StartAsync(1);
+        await using var plain = await LearningCluster.StartAsync(1);
+        await File.WriteAllTextAsync(_folder.File("fees.csv"), "age,member,fee\n1,True,1\n2,False,9\n", Token);
+        var table = await cluster.Client.Learning.ReadAsync(_folder.File("fees.csv"), null, Token);
+        var pipeline = new Pipeline(new OneHotEncoder { IgnoreUnknown = true }, new NeuralNetRegressor("perceptron") { RandomState = 1 });
+        var model = await pipeline.FitAsync(table, "fee", null, Token);
+
+        await plain.Client.Models.PublishAsync("fees", model, Token);
+        object[] rows = [new { age = 1, member = true }, new { age = 1, member = "?!" }];
+        var answers = await plain.Client.Models.PredictManyAsync("fees", rows, Token);
+
+        Assert.Equal((await model.PredictValuesAsync(table, Token))[0], answers[0].Number!.Value, 1e-5);
+        Assert.Equal([0, 1], answers.Select(answer => answer.Warnings.Count));
+    }
+
+    [Fact]
+    public async Task StateDict_WithTransposedTensorsAndViews_ReturnsToPyTorchUnchanged()
+    {
+        await Python.SkipWithoutAsync("torch");
+        await using var cluster = await Networks.StartAsync(1);
+        var (given, saved) = (_folder.File("given.pt"), _folder.File("saved.pt"));
+        await Python.RunAsync(
+            """
+            import sys, torch
+            flat = torch.rand(200)
+            views = {'0.bias': flat[1:33:2], '2.weight': flat[100:148].view(3, 16), '2.bias': torch.rand(1).expand(3)}
+            torch.save({'0.weight': torch.rand(4, 16, dtype=torch.float64).t(), **views}, sys.argv[1])
+            """,
+            given);
+        var options = new NeuralNetClassifier("perceptron") { MaxEpochs = 0, StateDict = await File.ReadAllBytesAsync(given, Token) };
+
+        await (await options.FitAsync(await ReadAsync(cluster, "iris"), "target", null, Token)).SaveStateDictAsync(saved, Token);
+
+        await Python.RunAsync(
+            """
+            import sys, torch
+            given, saved = torch.load(sys.argv[1]), torch.load(sys.argv[2])
+            torch.testing.assert_close(dict(saved), {name: tensor.float() for name, tensor in given.items()}, rtol=0, atol=0)
+            """,
+            given,
+            saved);
     }
 
     private static bool IsNear(double one, double other) => Math.Abs(one - other) <= 1e-5 * Math.Max(1, Math.Abs(one));

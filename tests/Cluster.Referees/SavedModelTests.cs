@@ -1,0 +1,78 @@
+using Cluster.Learning;
+using Cluster.Tests.Architecture;
+using Cluster.Tests.Hosting;
+
+namespace Cluster.Referees;
+
+/// <summary>Python's ONNX Runtime runs the models that the cluster saves. Cluster.Torch does the same for networks.</summary>
+public sealed class SavedModelTests(RefereedCluster cluster) : IDisposable
+{
+    private static readonly string Data = Path.Combine(Repository.Root, "tests", "data", "learning");
+
+    private static readonly Estimator[] Classifiers =
+    [
+        new LogisticRegression(),
+        new LinearSVC(),
+        new SVC(),
+        new SVC { Kernel = SupportVectorKernel.Linear },
+        new SVC { Kernel = SupportVectorKernel.Poly, Coef0 = 1 },
+        new DecisionTreeClassifier { RandomState = 1 },
+        new DecisionTreeClassifier { RandomState = 1, MaxDepth = 2 },
+        new DecisionTreeClassifier { MinSamplesSplit = 1000 },
+        new RandomForestClassifier { RandomState = 1, NEstimators = 20 },
+        new RandomForestClassifier { RandomState = 1, NEstimators = 20, MaxDepth = 3, MaxBins = 16 },
+    ];
+
+    private static readonly Estimator[] Regressors =
+    [
+        new LinearRegression(),
+        new Ridge(),
+        new SVR { C = 100 },
+        new SVR { Kernel = SupportVectorKernel.Linear },
+        new SVR { Kernel = SupportVectorKernel.Poly },
+        new DecisionTreeRegressor { RandomState = 1 },
+        new RandomForestRegressor { RandomState = 1, NEstimators = 20 },
+    ];
+
+    private readonly TemporaryFolder _folder = new();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task EveryEstimator_TwoClassesManyClassesAndNumbers_AnswersTheSameInOnnxRuntime()
+    {
+        var (check, penguins) = (new OnnxCheck(cluster.Client, _folder.Path), Path.Combine(Data, "penguins.csv"));
+        var table = await cluster.Client.Learning.ReadAsync(penguins, null, Token);
+        List<Dictionary<string, string>> rows = [.. OnnxCheck.Rows(penguins), new() { ["island"] = "Texel" }];
+        PipelineStep[] preparation = [new SimpleImputer(), new StandardScaler(), new OneHotEncoder { IgnoreUnknown = true }];
+
+        foreach (var (target, estimators) in new[] { ("sex", Classifiers), ("species", Classifiers), ("body_mass_g", Regressors) })
+        {
+            var (train, _) = table.DropMissing(target).TrainTestSplit(0.3, 1);
+            foreach (var estimator in estimators)
+            {
+                var model = await new Pipeline([.. preparation, estimator]).FitAsync(train, target, null, Token);
+                await check.AddAsync($"{target}: {estimator}", model, rows);
+            }
+        }
+
+        await check.AssertSameAnswersAsync();
+    }
+
+    [Fact]
+    public async Task TwoClassForest_SavedByAnEarlierVersion_AnswersRightly_AndIsRepairedBySavingIt()
+    {
+        var (check, file) = (new OnnxCheck(cluster.Client, _folder.Path), Path.Combine(Data, "onnx", "forest_3ca0306.onnx"));
+        List<Dictionary<string, string>> rows = [new() { ["x"] = "1" }, new() { ["x"] = "20" }];
+
+        await cluster.Client.Models.PublishAsync("earlier", file, null, Token);
+        var served = await cluster.Client.Models.PredictManyAsync("earlier", rows, Token);
+        var loaded = await check.AddAsync("earlier", await cluster.Client.Learning.LoadOnnxAsync(file, Token), rows);
+
+        Assert.Equal(["no", "yes", "no", "yes"], served.Concat(loaded).Select(answer => answer.Label));
+        Assert.Equal([1, 0, 0, 1], served.SelectMany(answer => answer.Scores));
+        await check.AssertSameAnswersAsync();
+    }
+}
