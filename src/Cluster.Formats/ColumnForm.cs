@@ -16,7 +16,7 @@ internal enum ValueKind
     Boolean,
     Date,
 
-    /// <summary>Digits that are text: they have leading zeros, or do not fit 64 bits.</summary>
+    /// <summary>Digits that are text: they have leading zeros, are phone numbers, or do not fit 64 bits.</summary>
     Id,
     Text,
 }
@@ -100,7 +100,7 @@ internal sealed record ColumnForm(ValueKind Kind)
         static string Invariant(IFormattable value) => value.ToString(null, CultureInfo.InvariantCulture);
     }
 
-    private static bool IsCode(ColumnSurvey column) => column.Seen.HasFlag(Traits.LeadingZero);
+    private static bool IsCode(ColumnSurvey column) => column.Seen.HasFlag(Traits.Code);
 
     private static bool IsAddresses(ColumnSurvey column) => !column.Seen.HasFlag(Traits.NoAddress);
 

@@ -13,6 +13,8 @@ internal sealed class ColumnSurvey
     /// <summary>A double holds every integer of so many digits.</summary>
     private const int SafeDigits = 15;
 
+    private const int PhoneDigits = 8;
+
     private static readonly SearchValues<char> PlainLetters = SearchValues.Create("0123456789.eE+-");
 
     private ColumnUnit _unit;
@@ -25,7 +27,9 @@ internal sealed class ColumnSurvey
 
         /// <summary>A value that is not in invariant form, or a marker of a missing value.</summary>
         NotPlain = 1 << 0,
-        LeadingZero = 1 << 1,
+
+        /// <summary>Digits with a leading zero, or a phone number with a plus.</summary>
+        Code = 1 << 1,
         BeyondDouble = 1 << 2,
         BeyondLong = 1 << 3,
         FractionByPoint = 1 << 4,
@@ -105,6 +109,26 @@ internal sealed class ColumnSurvey
         else if (!SeeShortNumber(field, line)) SeeOther(field, line);
     }
 
+    /// <summary>The survey of a column whose file gives its type, as Parquet does.</summary>
+    /// <param name="kind">What it holds.</param>
+    /// <param name="values">How many values there are.</param>
+    /// <param name="missing">How many are missing.</param>
+    /// <param name="first">One of the values.</param>
+    public static ColumnSurvey OfTyped(ValueKind kind, long values, long missing, Example first)
+    {
+        return values == 0 ? new() { Missing = missing } : kind switch
+        {
+            ValueKind.Integer => Numeric(Traits.None),
+            ValueKind.Number => Numeric(Traits.FractionByPoint),
+            ValueKind.Id => Numeric(Traits.BeyondDouble),
+            ValueKind.Date => new() { Missing = missing, Dates = values, NoNumber = first },
+            _ => new() { Missing = missing, Texts = values, NoNumber = first, NoDate = first },
+        };
+
+        ColumnSurvey Numeric(Traits traits) =>
+            new() { Missing = missing, Numbers = values, NoDate = first, Seen = traits | Traits.NoAddress };
+    }
+
     /// <summary>Adds what another survey has seen in other rows.</summary>
     public void Merge(ColumnSurvey other)
     {
@@ -147,7 +171,7 @@ internal sealed class ColumnSurvey
 
         var whole = point < 0 ? digits.Length : point;
         if (whole is 0 or > SafeDigits || digits.Length > LongestValue || Unit == '%') return false;
-        if (digits[0] == '0' && whole > 1) Seen |= Traits.LeadingZero;
+        if (digits[0] == '0' && whole > 1) Seen |= Traits.Code;
         if (point >= 0)
         {
             Seen |= Traits.FractionByPoint;
@@ -218,7 +242,8 @@ internal sealed class ColumnSurvey
         if (isScaled || text.Contains('.')) Seen |= Traits.FractionByPoint;
         if (isScaled || mark >= 0) Seen |= Traits.FractionByComma;
         if (!IsPlainNumber(text)) Seen |= Traits.NotPlain;
-        if (text is ['0', >= '0' and <= '9', ..]) Seen |= Traits.LeadingZero;
+        var isPhone = text is ['+', .. { Length: >= PhoneDigits } digits] && !digits.ContainsAnyExceptInRange('0', '9');
+        if (isPhone || text is ['0', >= '0' and <= '9', ..]) Seen |= Traits.Code;
         if (byPoint || text.Count('.') != 3 || !System.Net.IPAddress.TryParse(text, out _)) Seen |= Traits.NoAddress;
         if (!byPoint && mark >= 0 && (unit != default || isScaled || text.Contains('.') || text[mark..] is [_, '0', _, ..]))
         {

@@ -16,7 +16,7 @@ internal static class CsvDetection
     /// <param name="sample">The first bytes of the text, at most <see cref="SampleBytes"/>.</param>
     /// <param name="settings">What the user says of it.</param>
     /// <param name="path">The file, for errors.</param>
-    /// <exception cref="TableException">The text has no rows, or may be read in two ways.</exception>
+    /// <exception cref="TableException">The text is no table.</exception>
     public static (CsvDialect Dialect, CsvStart Start) Detect(ReadOnlySpan<byte> sample, CsvSettings settings, string path)
     {
         var (skipped, declared) = DeclaredSeparator(sample);
@@ -34,12 +34,13 @@ internal static class CsvDetection
         if (first < 0) throw new TableException($"{path} is no table: no row has a value in most of its {width} columns. Give the separator if it is another than {Name(separator)}.");
 
         var data = rows[(first + 1)..];
-        var decimalComma = settings.DecimalComma ?? DecimalComma(data, path);
         var hasHeader = settings.HasHeader ?? HasHeader(rows[first].Fields, data, settings);
-        if (!hasHeader) first = FirstOfData(rows, first, width, path);
+        // A column does not vanish because most rows end before it.
+        if (hasHeader) width = Math.Max(width, Array.FindLastIndex(rows[first].Fields, field => field.Length > 0) + 1);
+        else first = FirstOfData(rows, first, width, path);
         var start = hasHeader ? rows[first].Next : rows[first].Start;
         var names = hasHeader ? Names(rows[first].Fields, width) : [.. Enumerable.Range(1, width).Select(number => number.ToString(CultureInfo.InvariantCulture))];
-        return (new CsvDialect(separator, decimalComma, hasHeader, names), start with { Offset = start.Offset + skipped });
+        return (new CsvDialect(separator, hasHeader, names), start with { Offset = start.Offset + skipped });
     }
 
     /// <summary>The name of a separator for a person.</summary>
@@ -85,28 +86,6 @@ internal static class CsvDetection
     private static int Width(List<Row> rows) =>
         rows.Count == 0 ? 0 : rows.GroupBy(row => row.Fields.Length).OrderByDescending(group => group.Count()).ThenByDescending(group => group.Key).First().Key;
 
-    private static bool DecimalComma(List<Row> rows, string path)
-    {
-        var (commas, points) = (0, 0);
-        (Row Row, byte[] Field)? ambiguous = null;
-        foreach (var row in rows)
-        {
-            foreach (var field in row.Fields)
-            {
-                if (NumberText.DecimalComma(field, out var isAmbiguous) is { } comma) _ = comma ? commas++ : points++;
-                // 1.234 has a point; only 1,234 is written in both ways.
-                else if (isAmbiguous && field.Contains((byte)',')) ambiguous ??= (row, field);
-            }
-        }
-
-        if (commas == 0 && points == 0 && ambiguous is { } found)
-        {
-            throw new TableException(
-                $"{path} has '{Encoding.UTF8.GetString(found.Field)}' in line {found.Row.Start.Line}, and no other number tells whether its comma is a decimal sign. Say which sign is: a comma or a point.");
-        }
-        return commas > points;
-    }
-
     // Without a header, what looks like a title may be a row with few values, or a header that is shorter than the rows.
     private static int FirstOfData(List<Row> rows, int first, int width, string path)
     {
@@ -134,18 +113,27 @@ internal static class CsvDetection
         var isSame = false;
         for (var column = 0; column < first.Length; column++)
         {
-            var values = data.Where(row => row.Fields.Length > column && !IsMissing(row.Fields[column]))
-                .Select(row => IsNumber(row.Fields[column])).ToArray();
-            if (values.Count(isNumber => isNumber) * 2 <= values.Length || first[column].Length == 0) continue;
-            // A text above numbers is their name.
-            if (!IsNumber(first[column]) && !IsMissing(first[column])) return true;
+            var kinds = data.Where(row => row.Fields.Length > column && !IsMissing(row.Fields[column]))
+                .Select(row => KindOf(row.Fields[column])).ToList();
+            var usual = kinds.CountBy(kind => kind).FirstOrDefault(kind => kind.Value * 2 > kinds.Count, new(ValueKind.Text, 0)).Key;
+            if (usual == ValueKind.Text || first[column].Length == 0) continue;
+            // Anything else above numbers, dates or booleans is their name.
+            if (KindOf(first[column]) != usual && !IsMissing(first[column])) return true;
             isSame = true;
         }
         return !isSame;
 
         bool IsMissing(byte[] field) => settings.IsMissing(field) || MissingValues.Contains(field);
+    }
 
-        static bool IsNumber(byte[] field) => NumberText.IsNumber(field) || MissingValues.IsNotFinite(field);
+    private static ValueKind KindOf(byte[] field)
+    {
+        if (NumberText.IsNumber(field) || MissingValues.IsNotFinite(field)) return ValueKind.Number;
+        var text = Encoding.UTF8.GetString(field);
+        var isTime = text.Contains(':') && TimeOnly.TryParse(text, CultureInfo.InvariantCulture, out _);
+        return isTime || (DateText.Parse(text, true) ?? DateText.Parse(text, false)) is not null ? ValueKind.Date
+            : bool.TryParse(text, out _) ? ValueKind.Boolean
+            : ValueKind.Text;
     }
 
     private static string[] Names(byte[][] header, int width)

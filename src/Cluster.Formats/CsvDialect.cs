@@ -4,10 +4,9 @@ namespace Cluster.Formats;
 
 /// <summary>How the files of a table are written.</summary>
 /// <param name="Separator">What stands between fields.</param>
-/// <param name="DecimalComma">Whether numbers have a decimal comma.</param>
 /// <param name="HasHeader">Whether a row with the names of the columns comes first.</param>
 /// <param name="Names">The names of the columns; those of a table without a header are 1, 2, 3 and so on.</param>
-internal sealed record CsvDialect(byte Separator, bool DecimalComma, bool HasHeader, string[] Names);
+internal sealed record CsvDialect(byte Separator, bool HasHeader, string[] Names);
 
 /// <summary>What a user says of the files of a table. What is null is guessed.</summary>
 /// <param name="Separator">What stands between fields.</param>
@@ -25,7 +24,10 @@ internal sealed record CsvSettings(byte? Separator = null, bool? DecimalComma = 
 
     private readonly byte[][] _missing = [.. Usual.Concat(Missing ?? []).Where(text => text.Length > 0).Select(Encoding.UTF8.GetBytes)];
 
-    /// <summary>Whether a field has no value.</summary>
+    /// <summary>Whether the day comes before the month in dates like 01/02/2024.</summary>
+    public bool? DayFirst { get; init; }
+
+    /// <summary>Whether a field is missing even among categories. Numbers have more markers: <see cref="MissingValues"/>.</summary>
     public bool IsMissing(ReadOnlySpan<byte> field)
     {
         if (field.IsEmpty) return true;

@@ -47,22 +47,6 @@ internal static class NumberText
             && new CsvNumbers(decimalComma, ';').TryParse(letters[..length], out number) && double.IsFinite(number);
     }
 
-    /// <summary>What a text says of the decimal sign: true for a comma, false for a point, null for nothing.</summary>
-    /// <param name="text">The text, in UTF-8.</param>
-    /// <param name="isAmbiguous">Whether it is one number with a comma and another one with a point, such as 1,234.</param>
-    public static bool? DecimalComma(ReadOnlySpan<byte> text, out bool isAmbiguous)
-    {
-        isAmbiguous = false;
-        if (!text.ContainsAny((byte)',', (byte)'.')) return null;
-        var (asPoint, asComma) = (TryParse(text, false, out var point), TryParse(text, true, out var comma));
-        if (asPoint == asComma)
-        {
-            isAmbiguous = asPoint && point != comma;
-            return null;
-        }
-        return asComma;
-    }
-
     // Most numbers have few digits. Then both the digits and the power of ten are exact, and one division rounds as it must.
     private static bool TryParseShort(ReadOnlySpan<byte> text, byte sign, out double number)
     {

@@ -9,7 +9,8 @@ internal sealed class TableArguments
 {
     private readonly Argument<string[]> _paths = new("PATH")
     {
-        Description = "CSV or Parquet files with the same columns, folders and quoted globs (*, ?, **). The silos read them: they must mean the same there.",
+        Description = "CSV, Parquet, JSON or Excel files with the same columns, folders and quoted globs (*, ?, **). "
+            + "The silos read them: they must mean the same there.",
         Arity = ArgumentArity.OneOrMore,
     };
 
@@ -20,6 +21,18 @@ internal sealed class TableArguments
     };
 
     private readonly Option<string?> _decimal = new("--decimal") { Description = "The decimal sign. Default: guessed.", HelpName = "point|comma" };
+
+    private readonly Option<string?> _dateOrder = new("--date-order")
+    {
+        Description = "What comes first in dates like 01/02/2024. Default: what the other dates show.",
+        HelpName = "day|month",
+    };
+
+    private readonly Option<string?> _sheet = new("--sheet")
+    {
+        Description = "The sheet of Excel workbooks. Default: the first with data.",
+        HelpName = "NAME",
+    };
 
     private readonly Option<bool> _noHeader = new("--no-header") { Description = "The first row has values and no names; the columns are called 1, 2, 3 and so on." };
 
@@ -35,7 +48,11 @@ internal sealed class TableArguments
         HelpName = "NAME",
     };
 
-    public TableArguments() => _decimal.AcceptOnlyFromAmong("point", "comma");
+    public TableArguments()
+    {
+        _decimal.AcceptOnlyFromAmong("point", "comma");
+        _dateOrder.AcceptOnlyFromAmong("day", "month");
+    }
 
     public void AddTo(Command command)
     {
@@ -45,6 +62,8 @@ internal sealed class TableArguments
         command.Add(_missing);
         command.Add(_separator);
         command.Add(_decimal);
+        command.Add(_dateOrder);
+        command.Add(_sheet);
         command.Add(_noHeader);
         command.Add(_encoding);
     }
@@ -63,6 +82,8 @@ internal sealed class TableArguments
                 var text => throw new CommandFailedException(ExitCode.Usage, $"--separator {text} is more than one character. Write a tab as tab."),
             },
             DecimalSign = arguments.GetValue(_decimal) switch { "comma" => ',', "point" => '.', _ => null },
+            DayFirst = arguments.GetValue(_dateOrder) is { } first ? first == "day" : null,
+            Sheet = arguments.GetValue(_sheet),
             HasHeader = arguments.GetValue(_noHeader) ? false : null,
             MissingValues = arguments.GetValue(_missing) ?? [],
             Categories = arguments.GetValue(_categories) ?? [],

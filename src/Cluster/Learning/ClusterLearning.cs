@@ -22,7 +22,7 @@ public sealed class ClusterLearning
     internal ClusterLearning(IGrainFactory grains) => (_grains, _work) = (grains, new LearningWork(grains));
 
     /// <summary>Finds out what a table holds. Its rows stay where they are.</summary>
-    /// <param name="path">A CSV or Parquet file, a folder or a glob, as an absolute path that all silos have. CSV files may be compressed with gzip.</param>
+    /// <param name="path">A CSV, Parquet, JSON or Excel file, a folder or a glob, as an absolute path that all silos have.</param>
     /// <param name="options">How the files are written; what is not set is guessed.</param>
     /// <param name="cancellationToken">Ends the reading.</param>
     /// <exception cref="LearningFailedException">A file is missing or is no table; the message names the line.</exception>

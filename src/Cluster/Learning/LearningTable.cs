@@ -21,6 +21,13 @@ public sealed class LearningTable
     /// <summary>How many rows the table has.</summary>
     public long Rows { get; }
 
+    /// <summary>
+    /// What may not be read as it was meant: a row of totals, other sheets of a workbook, a column whose values are all different.
+    /// The warning about a column goes away when the column is dropped.
+    /// </summary>
+    public IReadOnlyList<string> Warnings =>
+        [.. Schema.FileWarnings ?? [], .. Schema.Columns.Select(column => column.Warning).OfType<string>()];
+
     internal LearningWork Work { get; }
 
     internal TableRows Selected => _rows;
@@ -31,7 +38,7 @@ public sealed class LearningTable
     {
         ArgumentNullException.ThrowIfNull(columns);
         var names = columns.Select(name => Schema.Find(name).Name).ToList();
-        var schema = new TableSchema([.. Schema.Columns.Where(column => !names.Contains(column.Name))]);
+        var schema = Schema with { Columns = [.. Schema.Columns.Where(column => !names.Contains(column.Name))] };
         return new LearningTable(Work, _rows with { Dropped = [.. _rows.Dropped, .. names] }, schema, Rows);
     }
 

@@ -28,6 +28,14 @@ public sealed record TableOptions
     [Id(5)]
     public string? Encoding { get; init; }
 
+    /// <summary>Whether 01/02/2024 is 1 February (true) or 2 January (false). Needed only where no date of the table settles it.</summary>
+    [Id(6)]
+    public bool? DayFirst { get; init; }
+
+    /// <summary>The sheet of Excel workbooks. By default the first visible one with data.</summary>
+    [Id(7)]
+    public string? Sheet { get; init; }
+
     internal void Validate()
     {
         if (Separator is { } separator && (!char.IsAscii(separator) || separator is '"' or '\n' or '\r'))
@@ -38,11 +46,6 @@ public sealed record TableOptions
         if (DecimalSign is not (null or '.' or ','))
         {
             throw new ArgumentException($"The decimal sign '{DecimalSign}' is neither a point nor a comma.");
-        }
-
-        if (DecimalSign is { } sign && sign == Separator)
-        {
-            throw new ArgumentException($"'{sign}' cannot be both the separator and the decimal sign.");
         }
     }
 }

@@ -7,6 +7,10 @@ namespace Cluster.Learning;
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TableSchema")]
 public sealed record TableSchema([property: Id(0)] IReadOnlyList<TableColumn> Columns)
 {
+    /// <summary>The warnings that concern no single column. Null from a silo that knows of none.</summary>
+    [Id(1)]
+    internal IReadOnlyList<string>? FileWarnings { get; init; }
+
     /// <summary>The column of that name. Upper and lower case count only where two names differ in nothing else.</summary>
     /// <exception cref="ArgumentException">There is no such column.</exception>
     public TableColumn Find(string name) =>
@@ -29,9 +33,12 @@ public sealed record TableColumn(
     [property: Id(0)] string Name, [property: Id(1)] ColumnKind Kind, [property: Id(2)] long Missing, [property: Id(3)] IReadOnlyList<string> Categories,
     [property: Id(4)] int? Distinct)
 {
-    /// <summary>Whether a number of the column is no integer. Known for columns with up to 1,000 different numbers.</summary>
+    /// <summary>Whether a number of the column is no integer.</summary>
     [Id(5)]
     public bool HasFractions { get; init; }
+
+    [Id(6)]
+    internal string? Warning { get; init; }
 
     /// <inheritdoc/>
     public override string ToString()
@@ -52,13 +59,13 @@ public sealed record TableColumn(
 /// <summary>What a column holds.</summary>
 public enum ColumnKind
 {
-    /// <summary>Numbers.</summary>
+    /// <summary>Numbers; also percentages, amounts of money, and dates as the days since 1970-01-01.</summary>
     Number,
 
     /// <summary>One of up to 1,000 texts.</summary>
     Category,
 
-    /// <summary>More texts than categories can be, such as names; in Parquet also times, lists and records. Such a column cannot be used.</summary>
+    /// <summary>Too many texts for categories; in Parquet also times of day, lists and records. Such a column cannot be used.</summary>
     Text,
 
     /// <summary>No value in any row. Such a column cannot be used.</summary>

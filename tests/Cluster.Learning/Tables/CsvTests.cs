@@ -64,6 +64,11 @@ public sealed class CsvTests
     [InlineData("1,2\n3,4\n5,6\n", "1,2", 3)]
     [InlineData("5.1,a\n4.9,b\n4.7,b\n", "1,2", 3)]
     [InlineData("x,y\na,b\nc,d\n", "x,y", 2)]
+    [InlineData("city,2023,2024\nOslo,5,6\nRome,7,8\n", "city,2023,2024", 2)]
+    [InlineData("2024-01-01,login\n2024-01-02,logout\n", "1,2", 2)]
+    [InlineData("country,1/22/20,1/23/20\nPeru,1,2\n", "country,1/22/20,1/23/20", 1)]
+    [InlineData("a,b,c\n1,2\n3,4\n", "a,b,c", 2)]
+    [InlineData("1,,\n2,3,4\n5,6,7\n", "1,2,3", 3)]
     public void Header_IsFound(string text, string names, int rows)
     {
         var table = Read(text);
@@ -83,8 +88,51 @@ public sealed class CsvTests
     [InlineData("a;b\n1,234;5\n2,345;6\n", "'1,234' in line 2")]
     [InlineData("a,b\n1,2\n1,2,3\n", "Line 3 of table.csv has 3 fields; the table has 2 columns")]
     [InlineData("a,b,c\n1,2,3\n4,5,6\nSource: the zoo\n", "Line 4 of table.csv has 1 field")]
+    [InlineData("id,name,amount\n1,tea,1,234\n2,jam,2,345\n", "Line 2 of table.csv has 4 fields; the table has 3 columns")]
+    [InlineData("a,b\n1,01/02/2024\n", "'01/02/2024' in line 2 of table.csv, and no other date tells")]
     [InlineData("", "no rows")]
     public void Fault_OfTheFile_IsNamedWithItsLine(string text, string message) => Assert.Contains(message, Assert.Throws<TableException>(() => Read(text)).Message);
+
+    [Theory]
+    [InlineData("a,b\nx,1\ny,2\nTotal,3\n", "The last row of table.csv (line 4) looks like a row of totals")]
+    [InlineData("a,b,c\n1,2,3\n4,5\n6,7,8\n", "Line 3 of table.csv has 2 fields")]
+    [InlineData("a,b\n1,$5\n2,€5\n", "'€5' in line 3 of table.csv, whose unit differs")]
+    [InlineData("a,b\n1,\"1,5\"\n2,\"2,5\"\n", "Give the decimal sign")]
+    [InlineData("a,b\n1,2025-01-01\n", "holds dates")]
+    public void Table_ThatMayBeMeantOtherwise_IsReadWithAWarning(string text, string warning)
+    {
+        var warnings = new List<string>();
+        Read(text, bytes: 1, warnings: warnings);
+        Assert.Contains(warning, Assert.Single(warnings));
+    }
+
+    [Fact]
+    public void Categories_ThatAreNearlyAllDifferent_GetAWarning()
+    {
+        var text = "weight,kind\n" + string.Concat(Enumerable.Range(0, 30).Select(row => $"{row} kg,k{row % 3}\n"));
+        Assert.Equal([true, false], Read(text).Columns.Select(column => column.Warning is not null));
+    }
+
+    [Theory]
+    [InlineData("12%", 0.12)]
+    [InlineData(" -$5 ", -5.0)]
+    [InlineData("1970-01-02T12:00:00+06:00", 1.25)]
+    [InlineData("15/01/1970", 14.0)]
+    [InlineData("n/a", double.NaN)]
+    [InlineData("01/02/2025", null)]
+    [InlineData("1,234", null)]
+    public void SingleValue_IsReadUnlessItHasTwoMeanings(string text, double? expected) =>
+        Assert.Equal(expected, FeatureText.TryNumber(text, out var number) ? number : null);
+
+    [Theory]
+    [InlineData("true", 0)]
+    [InlineData("1067.0", 1)]
+    [InlineData("07", 3)]
+    [InlineData("7", -1)]
+    [InlineData("1.10", -1)]
+    [InlineData("9007199254740992", -1)]
+    public void Category_IsFoundByWhatItMeans(string text, int index) =>
+        Assert.Equal(index, new CategoryMatch(["True", "01067", "007", "07", "9007199254740993", "1.1"]).IndexOf(text));
 
     [Fact]
     public void Text_AmongManyNumbers_IsNamed()
@@ -123,24 +171,23 @@ public sealed class CsvTests
     public void Number_IsRead(string text, bool decimalComma, double? expected) =>
         Assert.Equal(expected, NumberText.TryParse(Encoding.UTF8.GetBytes(text), decimalComma, out var number) ? number : null);
 
-    private static (SourceColumn[] Columns, double[][] Values) Read(string text, CsvSettings? settings = null, long bytes = long.MaxValue)
+    private static (SourceColumn[] Columns, double[][] Values) Read(
+        string text, CsvSettings? settings = null, long bytes = long.MaxValue, List<string>? warnings = null)
     {
         settings ??= new CsvSettings();
         var file = Encoding.UTF8.GetBytes(text);
         var (dialect, start) = CsvDetection.Detect(file, settings, "table.csv");
-        long row = 0;
-        var blocks = new List<Func<CsvBlock>>();
-        foreach (var part in CsvPart.Cut(new MemoryStream(file[(int)start.Offset..]), dialect.Separator, start, bytes))
-        {
-            var first = row;
-            blocks.Add(() => new CsvBlock(new MemoryStream(file[(int)part.Offset..]), "table.csv", dialect, settings, first, part.Line, part.Rows));
-            row += part.Rows;
-        }
+        var parts = CsvPart.Cut(new MemoryStream(file[(int)start.Offset..]), "table.csv", dialect, start, bytes, warnings ?? [], default);
 
         // In any order, as silos answer.
-        var profile = (TableProfile)blocks.Select(block => (Partial)block().Profile()).Reverse().Aggregate((one, other) => one.Merge(other));
-        var columns = dialect.Names.Index().Select(name => SourceColumn.From(name.Item, name.Index, profile.Columns[name.Index], settings)).ToArray();
-        var loaded = blocks.Select(block => block().Load(columns)).ToList();
+        var profile = (TableProfile)parts.Select((part, number) => (Partial)TableProfile.Of(number, 0, Block(part).Profile()))
+            .Reverse().Aggregate((one, other) => one.Merge(other));
+        var columns = SourceColumns.Decide(dialect.Names, profile, [new("table.csv", dialect.Separator, settings.DecimalComma)], settings);
+        warnings?.AddRange(columns.Select(column => column.Warning).OfType<string>());
+        var loaded = parts.ConvertAll(part => Block(part).Load(columns));
         return (columns, [.. columns.Select((_, column) => loaded.SelectMany(values => values[column]).ToArray())]);
+
+        CsvBlock Block(CsvPart part) =>
+            new(new MemoryStream(file[(int)part.Offset..]), "table.csv", dialect, settings, 0, part.Line, part.Rows);
     }
 }

@@ -4,44 +4,60 @@ using Cluster.Silo.Files;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>A CSV file of a table.</summary>
+/// <summary>A CSV file of a table, or another file that is read as CSV text.</summary>
 /// <param name="File">The file.</param>
 /// <param name="Dialect">How it is written.</param>
 /// <param name="Start">Where its rows begin.</param>
 internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart Start) : TableFile(File, Dialect.Names)
 {
+    private bool IsJson => JsonText.IsJson(File.Path);
+
     /// <summary>Finds out how a file is written.</summary>
-    public static CsvTableFile Open(InputFile file, CsvSettings settings)
+    public static CsvTableFile Open(InputFile file, CsvSettings settings, CancellationToken cancellationToken)
     {
+        if (JsonText.IsJson(file.Path))
+        {
+            var names = JsonText.Names(() => OpenText(file, 0), file.Path, cancellationToken);
+            return names.Length > 0
+                ? new CsvTableFile(file, new CsvDialect((byte)',', HasHeader: true, names), new CsvStart(0, 1))
+                : throw new TableException($"{file.Path} has no rows.");
+        }
+
         using var text = OpenText(file, 0);
         var sample = new byte[CsvDetection.SampleBytes];
         var length = text.ReadAtLeast(sample, sample.Length, throwOnEndOfStream: false);
+        if (text is WorkbookText) settings = settings with { Separator = (byte)',' };
         var (dialect, start) = CsvDetection.Detect(sample.AsSpan(0, length), settings, file.Path);
         return new CsvTableFile(file, dialect, start);
     }
 
-    public override IEnumerable<RowRange> Cut(long bytes, CancellationToken cancellationToken)
+    public override SurveyedFile Surveyed(CsvSettings settings) =>
+        new(File.Path, Dialect.Separator, IsJson || File.Format is { IsWorkbook: true } ? false : settings.DecimalComma);
+
+    public override IEnumerable<RowRange> Cut(long bytes, List<string> warnings, CancellationToken cancellationToken)
     {
-        using var text = OpenText(File, Start.Offset);
+        using var text = OpenRows(Start.Offset);
+        warnings.AddRange((text as WorkbookText)?.Warnings ?? []);
         // What is compressed or decoded can only be read from its beginning, and is one part.
-        return CsvPart.Cut(text, Dialect.Separator, Start, CanSeek(File) ? bytes : null, cancellationToken).Select(part => new RowRange(part.Offset, part.Line, part.Rows));
+        return CsvPart.Cut(text, File.Path, Dialect, Start, CanSeek(File) && !IsJson ? bytes : null, warnings, cancellationToken)
+            .Select(part => new RowRange(part.Offset, part.Line, part.Rows));
     }
 
-    public override TableProfile Profile(TablePart part, CsvSettings settings)
+    public override (ColumnProfile, ColumnSurvey)[] Profile(TablePart part, CsvSettings settings)
     {
-        using var text = OpenText(File, part.Range.Position);
+        using var text = OpenRows(part.Range.Position);
         return Block(part, settings, text).Profile();
     }
 
     public override double[][] Load(TablePart part, CsvSettings settings, SourceColumn[] columns)
     {
-        using var text = OpenText(File, part.Range.Position);
+        using var text = OpenRows(part.Range.Position);
         return Block(part, settings, text).Load(columns);
     }
 
     public override string PlaceOf(RowRange range, long row)
     {
-        using var text = OpenText(File, range.Position);
+        using var text = OpenRows(range.Position);
         var reader = new CsvTokenizer(text, Dialect.Separator, range.Line);
         for (var next = 0; next <= row && reader.Read(); next++)
         {
@@ -75,5 +91,8 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
         }
     }
 
-    private CsvBlock Block(TablePart part, CsvSettings settings, Stream text) => new(text, File.Path, Dialect, settings, part.FirstRow, part.Range.Line, part.Range.Rows);
+    private Stream OpenRows(long offset) => IsJson ? new JsonText(() => OpenText(File, 0), File.Path, Names) : OpenText(File, offset);
+
+    private CsvBlock Block(TablePart part, CsvSettings settings, Stream text) =>
+        new(text, File.Path, Dialect, settings, part.File, part.Range.Line, part.Range.Rows);
 }

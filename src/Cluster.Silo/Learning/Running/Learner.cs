@@ -1,4 +1,3 @@
-using System.Text;
 using Cluster.Formats;
 using Cluster.Learning.Onnx;
 using Cluster.Learning.Protocol;
@@ -45,16 +44,9 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         await Task.Run(() => services.Files.CheckInputs(task.Paths, cancellationToken), cancellationToken);
         var source = await Task.Run(() => TableSource.Find(task, services.Options.BlockBytes, cancellationToken), cancellationToken);
         var profile = (TableProfile)(await ComputeAsync(fleet, new ProfileWork(source), source))!;
-        var columns = source.Files[0].Names.Zip(profile.Columns).Select((column, i) => SourceColumn.From(column.First, i, column.Second, source.Settings)).ToArray();
-        source = source with { Columns = columns };
-        var schema = new TableSchema([.. columns.Select(column => new TableColumn(column.Name, (ColumnKind)column.Kind, column.Missing, column.Categories, column.Distinct))]);
-        schema = new([.. schema.Columns.Zip(profile.Columns, (one, found) => one with { HasFractions = HasFractions(one, found) })]);
-        return new ReadResult(Pack.ToBytes(source), schema, source.Rows);
+        source = await Task.Run(() => source.With(profile), cancellationToken);
+        return new ReadResult(Pack.ToBytes(source), source.ToSchema(), source.Rows);
     }
-
-    private static bool HasFractions(TableColumn column, ColumnProfile profile) => column.Kind == ColumnKind.Number
-        && profile.Values?.Select(Encoding.UTF8.GetBytes).Any(text =>
-            (NumberText.TryParse(text, false, out var number) || NumberText.TryParse(text, true, out number)) && number % 1 != 0) == true;
 
     private async Task<FitResult> FitAsync(Fleet fleet, FitTask task)
     {

@@ -8,13 +8,14 @@ using Parquet.Schema;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>A Parquet file of a table. Each row group is a part. Texts, truth values and dates are categories, as they are in a CSV file.</summary>
+/// <summary>A Parquet file of a table. Each row group is a part. Texts and booleans are categories, and dates are numbers.</summary>
 internal sealed record ParquetTableFile(InputFile File, string[] Names) : TableFile(File, Names)
 {
     /// <summary>Reads the names of a file's columns.</summary>
     public static ParquetTableFile Open(InputFile file) => Read(file, reader => new ParquetTableFile(file, [.. reader.Schema.Fields.Select(field => field.Name)]));
 
-    public override IEnumerable<RowRange> Cut(long bytes, CancellationToken cancellationToken) => Read(File, reader =>
+    public override IEnumerable<RowRange> Cut(
+        long bytes, List<string> warnings, CancellationToken cancellationToken) => Read(File, reader =>
     {
         var (ranges, first) = (new List<RowRange>(), 1L);
         foreach (var (number, group) in reader.RowGroups.Index().Where(group => group.Item.RowCount > 0))
@@ -25,39 +26,78 @@ internal sealed record ParquetTableFile(InputFile File, string[] Names) : TableF
         return ranges;
     });
 
-    public override TableProfile Profile(TablePart part, CsvSettings settings) => new(ReadColumns(part, (group, field, _) =>
+    public override (ColumnProfile, ColumnSurvey)[] Profile(TablePart part, CsvSettings settings) => ReadColumns(part, (group, field, _) =>
     {
-        var rows = part.Range.Rows;
         if (Numbers(group, field, settings) is { } numbers)
         {
             var present = Array.FindAll(numbers, number => !double.IsNaN(number));
-            return new ColumnProfile(rows - present.Length, present.Length, 0, null, Few(present.Distinct().Select(Scores.Text)));
+            var kind = IsDate(field) ? ValueKind.Date
+                : !IsInteger(field) ? ValueKind.Number
+                : Array.Exists(present, number => Math.Abs(number) >= 1L << 53) ? ValueKind.Id
+                : ValueKind.Integer;
+            return Describe(kind, present.Length, Few(Texts(group, field, numbers).OfType<string>().Distinct()));
         }
 
         // Lists, records and the like count as texts that are all different: the user is asked to drop the column.
-        if (Texts(group, field, settings) is not { } texts) return new ColumnProfile(0, 0, rows, null, null);
-        var missing = texts.Count(text => text is null);
-        return new ColumnProfile(missing, 0, rows - missing, null, Few(texts.OfType<string>().Distinct()));
-    }));
+        return Texts(group, field, settings) is { } texts
+            ? Describe(ValueKind.Text, texts.Count(text => text is not null), Few(texts.OfType<string>().Distinct()))
+            : Describe(ValueKind.Text, part.Range.Rows, null);
+
+        (ColumnProfile, ColumnSurvey) Describe(ValueKind kind, int count, HashSet<string>? values)
+        {
+            var (missing, example) = (part.Range.Rows - count, new Example(part.Range.Line, values?.FirstOrDefault() ?? "text"));
+            return (new ColumnProfile(missing, values), ColumnSurvey.OfTyped(kind, count, missing, example));
+        }
+    });
 
     public override double[][] Load(TablePart part, CsvSettings settings, SourceColumn[] columns) => ReadColumns(part, (group, field, index) =>
     {
-        if (columns[index].Kind is not (SourceColumnKind.Number or SourceColumnKind.Category)) return [];
+        if (!columns[index].IsLoaded) return [];
         var numbers = Numbers(group, field, settings);
-        if (numbers is not null && columns[index].Kind == SourceColumnKind.Number) return numbers;
-        var texts = numbers is null ? Texts(group, field, settings)! : Array.ConvertAll(numbers, number => double.IsNaN(number) ? null : Scores.Text(number));
+        // A file in which the column is empty may give it any type.
+        if (columns[index].Kind == SourceColumnKind.Number) return numbers ?? [.. Enumerable.Repeat(double.NaN, part.Range.Rows)];
+        var texts = numbers is null ? Texts(group, field, settings)! : Texts(group, field, numbers);
         var places = columns[index].Categories.Index().ToDictionary(category => category.Item, category => category.Index);
-        return Array.ConvertAll(texts, text => text is null ? double.NaN : places[text]);
+        return texts.Select(text => text is null ? double.NaN : places[text]).ToArray();
     });
+
+    public override SurveyedFile Surveyed(CsvSettings settings) => new(File.Path, 0, false);
 
     public override string PlaceOf(RowRange range, long row) => $"row {range.Line + row} of {File.Path}";
 
     private static HashSet<string>? Few(IEnumerable<string> distinct) =>
         distinct.Take(ColumnProfile.MostCategories + 1).ToHashSet() is { Count: <= ColumnProfile.MostCategories } few ? few : null;
 
+    private static bool IsDate(Field field) => field is DataField { IsArray: false } column
+        && (column.ClrType == typeof(DateOnly) || column.ClrType == typeof(DateTime));
+
+    private static bool IsInteger(Field field) =>
+        field is DecimalDataField { Scale: 0 } || Type.GetTypeCode(((DataField)field).ClrType) is >= TypeCode.SByte and <= TypeCode.UInt64;
+
+    // The numbers of a column as categories. Dates and long integers are read again, since a double does not keep all their digits.
+    private static IEnumerable<string?> Texts(ParquetRowGroupReader group, Field field, double[] numbers)
+    {
+        var column = (DataField)field;
+        if (IsDate(field))
+        {
+            return Values(group, column, (DateTime? time) => time)
+                .Select(time => time is { } clock ? new DateText(clock, null, clock.TimeOfDay != TimeSpan.Zero).ToString() : null);
+        }
+
+        return IsInteger(field) && Array.Exists(numbers, number => Math.Abs(number) >= 1e15)
+            ? Values(group, column, (decimal? exact) => exact)
+                .Select((exact, row) => double.IsNaN(numbers[row]) ? null : exact?.ToString(CultureInfo.InvariantCulture))
+            : numbers.Select(number => double.IsNaN(number) ? null : Scores.Text(number));
+    }
+
     // Null for a column of another type.
     private static double[]? Numbers(ParquetRowGroupReader group, Field field, CsvSettings settings)
     {
+        if (IsDate(field))
+        {
+            return Values(group, (DataField)field, (DateTime? time) => time is null ? double.NaN : FeatureText.Days(time.Value));
+        }
+
         if (field is not DataField { IsArray: false } column || column is TimeDataField || !ParquetColumns.IsNumber(column.ClrType)) return null;
         var missing = Array.ConvertAll(settings.Missing ?? [], text => double.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : double.NaN);
         return Values(group, column, (double? value) => value is { } number && Array.IndexOf(missing, number) < 0 ? number : double.NaN);
@@ -67,7 +107,6 @@ internal sealed record ParquetTableFile(InputFile File, string[] Names) : TableF
     private static string?[]? Texts(ParquetRowGroupReader group, Field field, CsvSettings settings) => field is not DataField { IsArray: false } column ? null
         : column.ClrType == typeof(ReadOnlyMemory<char>) ? Values(group, column, (string? text) => text is "" || settings.Missing?.Contains(text) == true ? null : text)
         : column.ClrType == typeof(bool) ? Values(group, column, (bool? truth) => truth is null ? null : truth.Value ? "true" : "false")
-        : column.ClrType == typeof(DateOnly) ? Values(group, column, (DateOnly? day) => day?.ToString("o", CultureInfo.InvariantCulture))
         : null;
 
     private static TResult[] Values<T, TResult>(ParquetRowGroupReader group, DataField field, Func<T, TResult> convert)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Cluster.Formats;
 using Cluster.Learning.Training;
 
@@ -12,15 +11,21 @@ namespace Cluster.Learning.Running;
 /// <param name="Model">The model itself.</param>
 internal sealed record StoredModel(string Target, string[] Classes, FeatureNames Names, Preparation Features, Predictor Model)
 {
-    /// <summary>How the features are made from the columns of a table.</summary>
-    /// <exception cref="TableException">The table lacks a column, or has another kind of values in it.</exception>
+    /// <summary>
+    /// How the features are made from the columns of a table. Its few rows may look like another kind than the training's did:
+    /// rooms 1 and 2 are numbers until 3+ occurs.
+    /// </summary>
+    /// <exception cref="TableException">The table lacks a column, or has values in it that the model cannot use.</exception>
     public Preparation FeaturesOf(TableSource source) => Features with
     {
-        Numbers = Array.ConvertAll(Names.Numbers, name => Find(source, name, SourceColumnKind.Number)),
+        Numbers = Array.ConvertAll(Names.Numbers, name => Find(source, name)),
+        NumberCodes = Array.ConvertAll(Names.Numbers, name => AsNumbers(source.Columns[Find(source, name)])),
         Categories = Array.ConvertAll(Names.Categories, category =>
         {
-            var index = Find(source, category.Name, SourceColumnKind.Category);
-            return new CategoryColumn(index, Codes(source.Columns[index], category.Categories, -1));
+            var index = Find(source, category.Name);
+            return source.Columns[index].Kind == SourceColumnKind.Number
+                ? new CategoryColumn(index, Numbers: NumbersOf(category.Name, category.Categories))
+                : new CategoryColumn(index, Codes(source.Columns[index], category.Categories, -1));
         }),
     };
 
@@ -30,24 +35,46 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
         var index = source.IndexOf(Target);
         if (index < 0) throw new TableException($"The table has no column '{Target}' to compare the predictions with.");
         var column = source.Columns[index];
-        if (column.Kind == SourceColumnKind.Category) return new TargetColumn(index, null, Codes(column, Classes, Classes.Length), Classes.Length);
-        if (column.Kind != SourceColumnKind.Number) throw new TableException($"Column '{Target}' holds nothing that can be compared with the predictions.");
-        // Classes that are texts can be none of these numbers.
-        var numbers = Classes.Length == 0 ? null : Array.ConvertAll(Classes, name => double.TryParse(name, CultureInfo.InvariantCulture, out var number) ? number : double.NegativeInfinity);
-        return new TargetColumn(index, numbers, null, Classes.Length);
+        if (!column.IsLoaded) throw new TableException($"Column '{Target}' holds nothing that can be compared with the predictions.");
+        if (Classes.Length == 0) return new TargetColumn(index, null, AsNumbers(column), 0);
+        return column.Kind == SourceColumnKind.Category
+            ? new TargetColumn(index, null, Codes(column, Classes, Classes.Length), Classes.Length)
+            : new TargetColumn(index, NumbersOf(Target, Classes), null, Classes.Length);
     }
 
-    private static int Find(TableSource source, string name, SourceColumnKind kind)
+    private static int Find(TableSource source, string name)
     {
         var index = source.IndexOf(name);
         if (index < 0) throw new TableException($"The model needs a column '{name}', which the table does not have.");
-        return source.Columns[index].Kind == kind || source.Columns[index].Kind == SourceColumnKind.Empty
+        return source.Columns[index].Kind is not (SourceColumnKind.Text or SourceColumnKind.RowNames)
             ? index
-            : throw new TableException($"Column '{name}' held {(kind == SourceColumnKind.Number ? "numbers" : "categories")} when the model was trained, and does not in this table.");
+            : throw new TableException(
+                $"Column '{name}' holds neither numbers nor up to {ColumnProfile.MostCategories:N0} different texts in this table.");
     }
 
-    private static double[] Codes(SourceColumn column, string[] known, double unknown) =>
-        Array.ConvertAll(column.Categories, category => Array.IndexOf(known, category) is var code and >= 0 ? code : unknown);
+    // The number that each category of a column is; null for a column of another kind.
+    private static double[]? AsNumbers(SourceColumn column) => column.Kind != SourceColumnKind.Category ? null : Array.ConvertAll(
+        column.Categories,
+        text => column.Warning is null && FeatureText.TryNumber(text, out var number) ? number : throw new TableException(
+            $"Column '{column.Name}' held numbers when the model was trained, and does not in this table. "
+            + (column.Warning ?? $"It has '{text}'.")));
+
+    // The number that each known category is, or NaN. A number column has no long ids, and its 7 is 007 only if 7 is not known.
+    private static double[] NumbersOf(string name, string[] known)
+    {
+        var numbers = Array.ConvertAll(known, text => FeatureText.TryNumber(text, out var x) && Math.Abs(x) < 1L << 53 ? x : double.NaN);
+        numbers = [.. numbers.Select((x, i) => known[i] is ['0', >= '0' and <= '9', ..] && numbers.AsSpan().Count(x) > 1 ? double.NaN : x)];
+        var twice = Array.FindIndex(numbers, x => !double.IsNaN(x) && numbers.AsSpan().Count(x) > 1);
+        return twice < 0 ? numbers : throw new TableException(
+            $"Column '{name}' holds numbers in this table, and the model knows '{known[twice]}' in several spellings. "
+            + "Name the column in TableOptions.Categories when you read the table.");
+    }
+
+    private static double[] Codes(SourceColumn column, string[] known, double unknown)
+    {
+        var match = new CategoryMatch(known);
+        return Array.ConvertAll(column.Categories, category => match.IndexOf(category) is var code and >= 0 ? code : unknown);
+    }
 }
 
 /// <summary>The columns that a model was trained on.</summary>

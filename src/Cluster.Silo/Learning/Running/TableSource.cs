@@ -1,3 +1,4 @@
+using System.Text;
 using Cluster.Formats;
 using Cluster.Learning.Protocol;
 using Cluster.Learning.Training;
@@ -14,8 +15,18 @@ namespace Cluster.Learning.Running;
 /// <param name="Columns">The columns; none until all rows were looked at.</param>
 internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts, CsvSettings Settings, SourceColumn[] Columns)
 {
+    private const int MostWarnings = 10;
+
+    /// <summary>The columns whose values are in the names of folders. They come after those of the files.</summary>
+    public string[] Partitions { get; init; } = [];
+
+    /// <summary>What the user should know about the files. Each column has its own warning.</summary>
+    public string[] Warnings { get; init; } = [];
+
     /// <summary>How many rows the table has.</summary>
     public long Rows => Parts.Length == 0 ? 0 : Parts[^1].FirstRow + Parts[^1].Range.Rows;
+
+    private string[] Names => [.. Files[0].Names, .. Partitions];
 
     /// <summary>Looks for the files, finds out how they are written and cuts them into parts.</summary>
     /// <exception cref="TableException">A file is no table, or the files are different tables.</exception>
@@ -24,14 +35,16 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     {
         var options = task.Options;
         var settings = new CsvSettings((byte?)options.Separator, options.DecimalSign is { } sign ? sign == ',' : null, options.HasHeader, [.. options.MissingValues], [.. options.Categories]);
+        settings = settings with { DayFirst = options.DayFirst };
+        var warnings = new List<string>();
         var files = new List<TableFile>();
         var parts = new List<TablePart>();
         long rows = 0;
         foreach (var input in List(task, cancellationToken))
         {
-            TableFile file = input.IsParquet ? ParquetTableFile.Open(input) : CsvTableFile.Open(input, settings);
-            if (files.Count > 0) ThrowIfOtherColumns(files[0], file);
-            foreach (var range in file.Cut(partBytes, cancellationToken))
+            TableFile file = input.IsParquet ? ParquetTableFile.Open(input) : CsvTableFile.Open(input, settings, cancellationToken);
+            file = file with { Places = PlacesOf(files.Count > 0 ? files[0] : file, file) };
+            foreach (var range in file.Cut(partBytes, warnings, cancellationToken))
             {
                 parts.Add(new TablePart(files.Count, range, rows));
                 rows += range.Rows;
@@ -40,11 +53,36 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         }
 
         if (rows == 0) throw new TableException($"{files[0].File.Path} has no rows below the names of its columns.");
-        var unknown = settings.Categories!.FirstOrDefault(name => !files[0].Names.Contains(name));
-        return unknown is null
-            ? new TableSource(Guid.NewGuid(), [.. files], [.. parts], settings, [])
-            : throw new TableException($"The table has no column '{unknown}'. Its columns are {string.Join(", ", files[0].Names)}.");
+        if (warnings.Count - MostWarnings is > 0 and var more) warnings = [.. warnings[..MostWarnings], $"And {more:N0} more warnings."];
+        var source = new TableSource(Guid.NewGuid(), [.. files], [.. parts], settings, [])
+        {
+            Partitions = PartitionsOf(files, task.Paths),
+            Warnings = [.. warnings],
+        };
+        return settings.Categories!.Except(source.Names).FirstOrDefault() is { } unknown
+            ? throw new TableException($"The table has no column '{unknown}'. Its columns are {string.Join(", ", source.Names)}.")
+            : source;
     }
+
+    /// <summary>The table with its columns, now that all rows were looked at.</summary>
+    /// <exception cref="TableException">A column has no clear meaning.</exception>
+    public TableSource With(TableProfile profile) =>
+        this with { Columns = SourceColumns.Decide(Names, profile, [.. Files.Select(file => file.Surveyed(Settings))], Settings) };
+
+    /// <summary>The table as clients see it.</summary>
+    public TableSchema ToSchema() => new([.. Columns.Select(column =>
+        new TableColumn(column.Name, (ColumnKind)column.Kind, column.Missing, column.Categories, column.Distinct)
+        {
+            HasFractions = column.HasFractions,
+            Warning = column.Warning,
+        })])
+    {
+        FileWarnings = Warnings,
+    };
+
+    /// <summary>The warnings about the files, and about the columns that are not dropped.</summary>
+    public string[] WarningsWithout(IReadOnlyList<string> dropped) =>
+        [.. Warnings, .. Columns.Where(column => !dropped.Contains(column.Name)).Select(column => column.Warning).OfType<string>()];
 
     /// <summary>The place of a column, or -1. Upper and lower case count only where two names differ in nothing else.</summary>
     public int IndexOf(string name)
@@ -56,10 +94,30 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     }
 
     /// <summary>Finds out what the columns hold in a part.</summary>
-    public TableProfile Profile(int part) => Files[Parts[part].File].Profile(Parts[part], Settings);
+    public TableProfile Profile(int part)
+    {
+        var (place, file) = (Parts[part], Files[Parts[part].File]);
+        var own = file.Profile(place, Settings);
+        var partitions = Partitions.Select(name =>
+        {
+            var (counter, value) = (new ColumnCounter(Settings), file.Partition(name));
+            for (var row = 0; row < place.Range.Rows; row++) counter.See(value, place.Range.Line);
+            return (counter.Profile, counter.Survey);
+        });
+        return TableProfile.Of(part, place.File, [.. file.Places.Select(column => own[column]), .. partitions]);
+    }
 
     /// <summary>Loads the columns of a part.</summary>
-    public double[][] Load(int part) => Files[Parts[part].File].Load(Parts[part], Settings, Columns);
+    public double[][] Load(int part)
+    {
+        var (place, file) = (Parts[part], Files[Parts[part].File]);
+        var own = file.Load(place, Settings, [.. Columns.Zip(file.Places).OrderBy(column => column.Second).Select(column => column.First)]);
+        var partitions = Columns[file.Places.Length..].Select(column =>
+            column.IsLoaded && new ColumnLoader(column, place.File, Settings).TryRead(file.Partition(column.Name), out var value)
+                ? Enumerable.Repeat(value, place.Range.Rows).ToArray()
+                : []);
+        return [.. file.Places.Select(column => own[column]), .. partitions];
+    }
 
     /// <summary>The number of the part that holds a row.</summary>
     public int PartOf(long row) => Array.FindLastIndex(Parts, part => part.FirstRow <= row);
@@ -73,20 +131,38 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
 
     private static IEnumerable<InputFile> List(ReadTask task, CancellationToken cancellationToken)
     {
-        var listed = InputListing.List(task.Paths, cancellationToken);
+        var listed = InputListing.ListTable(task.Paths, cancellationToken);
         var parquet = listed.Where(ParquetFiles.IsParquet).ToList();
-        // Spark leaves notes such as _SUCCESS beside the Parquet files that it writes.
-        var texts = listed.Except(parquet).Where(file => parquet.Count == 0 || !IsNote(file)).ToList();
-        return TextInspection.Inspect(texts, task.Options.Encoding, cancellationToken)
-            .Concat(parquet.Where(file => parquet.TrueForAll(IsNote) || !IsNote(file)).Select(file => file with { IsParquet = true }))
+        return TextInspection.InspectTable([.. listed.Except(parquet)], task.Options.Encoding, task.Options.Sheet, cancellationToken)
+            .Concat(parquet.Select(file => file with { IsParquet = true }))
             .OrderBy(file => file.Path, StringComparer.Ordinal);
-
-        bool IsNote(InputFile file) => Path.GetFileName(file.Path).StartsWith('_') && !task.Paths.Contains(file.Path);
     }
 
-    private static void ThrowIfOtherColumns(TableFile first, TableFile other)
+    // A folder that every path spells out, as in /runs/seed=1/train.csv, is the table's place and not a feature.
+    private static string[] PartitionsOf(List<TableFile> files, IReadOnlyList<string> paths)
     {
-        if (other.Names.Length == first.Names.Length && (other is CsvTableFile { Dialect.HasHeader: false } || other.Names.SequenceEqual(first.Names))) return;
+        var ofFiles = files.ConvertAll(file => HivePartitions.Of(file.File.Path));
+        return [.. ofFiles[0]
+            .Where(partition => !paths.All(path => HivePartitions.Of($"{path}/").Contains(partition)))
+            .Select(partition => partition.Name)
+            .Where(name => !files[0].Names.Contains(name) && ofFiles.TrueForAll(file => file.Any(partition => partition.Name == name)))];
+    }
+
+    // Where a file has each column of the first file.
+    private static int[] PlacesOf(TableFile first, TableFile other)
+    {
+        if (other.Names.Length == first.Names.Length)
+        {
+            if (other is CsvTableFile { Dialect.HasHeader: false } || other.Names.SequenceEqual(first.Names))
+            {
+                return [.. Enumerable.Range(0, first.Names.Length)];
+            }
+
+            var places = Array.ConvertAll(first.Names, name => ColumnNames.Find(name, other.Names, out var rival) is >= 0 and var place
+                && rival < 0 && ColumnNames.Match(name, other.Names[place]) > NameMatch.Letters ? place : -1);
+            if (!places.Contains(-1) && places.Distinct().Count() == places.Length) return places;
+        }
+
         throw new TableException(
             $"{other.File.Path} has other columns than {first.File.Path}: {string.Join(", ", other.Names)} in place of {string.Join(", ", first.Names)}. Read them as two tables.");
     }
@@ -97,11 +173,21 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
 /// <param name="Names">The names of its columns.</param>
 internal abstract record TableFile(InputFile File, string[] Names)
 {
+    /// <summary>For each column of the table, its place in this file.</summary>
+    public int[] Places { get; init; } = [];
+
+    /// <summary>The value of a column that is in the name of a folder, in UTF-8.</summary>
+    public byte[] Partition(string name) =>
+        Encoding.UTF8.GetBytes(HivePartitions.Of(File.Path).First(partition => partition.Name == name).Value ?? "");
+
+    /// <summary>What the meaning of the file's values depends on.</summary>
+    public abstract SurveyedFile Surveyed(CsvSettings settings);
+
     /// <summary>Cuts the file into ranges that can be read alone, of about <paramref name="bytes"/> each where the format allows it.</summary>
-    public abstract IEnumerable<RowRange> Cut(long bytes, CancellationToken cancellationToken);
+    public abstract IEnumerable<RowRange> Cut(long bytes, List<string> warnings, CancellationToken cancellationToken);
 
     /// <summary>Finds out what the columns hold in a part.</summary>
-    public abstract TableProfile Profile(TablePart part, CsvSettings settings);
+    public abstract (ColumnProfile, ColumnSurvey)[] Profile(TablePart part, CsvSettings settings);
 
     /// <summary>Loads the columns of a part: numbers as they are, a category as its place in the sorted list, a missing value as NaN.</summary>
     public abstract double[][] Load(TablePart part, CsvSettings settings, SourceColumn[] columns);

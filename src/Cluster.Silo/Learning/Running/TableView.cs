@@ -31,10 +31,12 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
         {
             var (index, row) = (Features.Categories[e.Column].Index, selected is null ? e.Row : selected[e.Row]);
             var (column, code) = (Source.Columns[index], columns[index].Length == 0 ? double.NaN : columns[index][row - place.FirstRow]);
+            var value = double.IsNaN(code) || column.Kind == SourceColumnKind.Number ? Scores.Text(code) : column.Categories[(int)code];
             throw new TableException(
                 double.IsNaN(code)
                     ? $"Column '{column.Name}' has no value in {Source.PlaceOf(row)}. {FillThem}"
-                    : $"Column '{column.Name}' has '{column.Categories[(int)code]}' in {Source.PlaceOf(row)}, which did not occur in training. Set IgnoreUnknown of the OneHotEncoder to encode it as zeros.",
+                    : $"Column '{column.Name}' has '{value}' in {Source.PlaceOf(row)}, which did not occur in training. "
+                        + "Set IgnoreUnknown of the OneHotEncoder to encode it as zeros.",
                 e);
         }
     }
@@ -115,15 +117,15 @@ internal sealed record RowPart(uint RandomState, double TestSize, bool IsTest, b
 
 /// <summary>How the target is read.</summary>
 /// <param name="Index">The place of its column.</param>
-/// <param name="Classes">The numbers that are classes, ascending; null for a quantity and for texts.</param>
-/// <param name="Codes">For each category of the column its class; null if they are the same.</param>
+/// <param name="Classes">The number that each class is; null for a quantity and for texts.</param>
+/// <param name="Codes">For each category of the column its class or number; null if they are the same.</param>
 /// <param name="Others">The class of what was not seen in training.</param>
 internal sealed record TargetColumn(int Index, double[]? Classes, double[]? Codes, double Others)
 {
     /// <summary>The target as models predict it: a number, or the number of a class.</summary>
     public double Read(double value) =>
         double.IsNaN(value) ? value
-        : Classes is not null ? Array.BinarySearch(Classes, value) is var place and >= 0 ? place : Others
+        : Classes is not null ? Array.IndexOf(Classes, value) is var place and >= 0 ? place : Others
         : Codes is not null ? Codes[(int)value]
         : value;
 }
@@ -131,9 +133,11 @@ internal sealed record TargetColumn(int Index, double[]? Classes, double[]? Code
 /// <summary>A column of categories.</summary>
 /// <param name="Index">Its place in the table.</param>
 /// <param name="Codes">For each category the one of the model; null if they are the same.</param>
-internal sealed record CategoryColumn(int Index, double[]? Codes = null)
+/// <param name="Numbers">Where the table has numbers in the column: the number that each category of the model is.</param>
+internal sealed record CategoryColumn(int Index, double[]? Codes = null, double[]? Numbers = null)
 {
-    public double[] Read(double[] values) => Codes is null ? values : Array.ConvertAll(values, value => double.IsNaN(value) ? value : Codes[(int)value]);
+    public double[] Read(double[] values) => Codes is null && Numbers is null ? values : Array.ConvertAll(
+        values, value => double.IsNaN(value) ? value : Codes?[(int)value] ?? Array.IndexOf(Numbers!, value));
 }
 
 /// <summary>How the features of a model are made from columns: numbers first, then categories.</summary>
@@ -141,6 +145,9 @@ internal sealed record CategoryColumn(int Index, double[]? Codes = null)
 /// <param name="Categories">The category columns.</param>
 internal sealed record Preparation(int[] Numbers, CategoryColumn[] Categories)
 {
+    /// <summary>For each number column that the table has as categories, the number that each of them is.</summary>
+    public double[]?[]? NumberCodes { get; init; }
+
     /// <summary>Fills missing numbers. A column that is not filled has NaN for its value.</summary>
     public FittedImputer? NumberFill { get; init; }
 
@@ -159,7 +166,8 @@ internal sealed record Preparation(int[] Numbers, CategoryColumn[] Categories)
     /// <summary>Makes the features of some rows.</summary>
     public FeatureBlock Make(long firstRow, Func<int, double[]> column, double[] target)
     {
-        var numbers = new FeatureBlock(firstRow, Array.ConvertAll(Numbers, index => column(index)), target);
+        double[][] values = [.. Numbers.Select((index, i) => new CategoryColumn(index, NumberCodes?[i]).Read(column(index)))];
+        var numbers = new FeatureBlock(firstRow, values, target);
         if (NumberFill is not null) numbers = NumberFill.Transform(numbers);
         if (Scaler is not null) numbers = Scaler.Transform(numbers);
         if (Categories.Length == 0) return numbers;

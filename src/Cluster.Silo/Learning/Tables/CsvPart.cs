@@ -9,22 +9,46 @@ namespace Cluster.Learning.Training;
 internal readonly record struct CsvPart(long Offset, long Line, int Rows)
 {
     private const int MostRows = 1 << 16;
+    private const int LongestLabel = 32;
 
     /// <summary>
     /// Cuts a text into parts. It is read from its beginning, since only who has read all quotes before a line break knows whether a row ends there.
     /// </summary>
     /// <param name="text">The text from <paramref name="start"/> on.</param>
-    /// <param name="separator">What stands between fields.</param>
+    /// <param name="path">The file, for messages.</param>
+    /// <param name="dialect">How it is written.</param>
     /// <param name="start">Where the rows begin.</param>
     /// <param name="bytes">About how many bytes a part has; null for a single part.</param>
+    /// <param name="warnings">Gets what the user should know about the rows.</param>
     /// <param name="cancellationToken">Stops the reading.</param>
-    public static List<CsvPart> Cut(Stream text, byte separator, CsvStart start, long? bytes, CancellationToken cancellationToken = default)
+    /// <exception cref="TableException">A row does not fit the table.</exception>
+    public static List<CsvPart> Cut(
+        Stream text, string path, CsvDialect dialect, CsvStart start, long? bytes, List<string> warnings,
+        CancellationToken cancellationToken)
     {
-        var reader = new CsvTokenizer(text, separator, start.Line);
+        var reader = new CsvTokenizer(text, dialect.Separator, start.Line, path);
+        var width = dialect.Names.Length;
+        var hasShortRows = false;
+        Span<byte> label = stackalloc byte[LongestLabel];
+        var (labelLength, lastLine) = (0, 0L);
         var parts = new List<CsvPart>();
         var part = default(CsvPart);
         while (reader.Read())
         {
+            // Some programs leave out the empty fields at the end of a row. A single field is a note.
+            if (reader.Count >= width || (reader.Count == 1 && width > 2))
+            {
+                reader.ThrowIfRagged(width);
+            }
+            else if (!hasShortRows)
+            {
+                hasShortRows = true;
+                warnings.Add($"{RowFaults.Ragged(path, reader.Line, reader.Count, width)} Its last columns are read as missing.");
+            }
+
+            var first = 0;
+            while (reader[first].IsEmpty) first++;
+            (labelLength, lastLine) = (reader[first].TryCopyTo(label) ? reader[first].Length : 0, reader.Line);
             if (part.Rows == 0) part = new CsvPart(start.Offset + reader.Start, reader.Line, 0);
             part = part with { Rows = checked(part.Rows + 1) };
             if (bytes is not null && (part.Rows == MostRows || start.Offset + reader.End - part.Offset >= bytes))
@@ -35,6 +59,7 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
             }
         }
         if (part.Rows > 0) parts.Add(part);
+        if (TotalsRow.Is(label[..labelLength])) warnings.Add($"{TotalsRow.Warning(path, lastLine)} Remove it from the file.");
         return parts;
     }
 }

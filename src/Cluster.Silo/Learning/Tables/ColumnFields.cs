@@ -1,0 +1,61 @@
+using System.Text;
+using Cluster.Formats;
+
+namespace Cluster.Learning.Training;
+
+/// <summary>Collects what the fields of a column are, in one part of a table.</summary>
+internal sealed class ColumnCounter(CsvSettings settings)
+{
+    /// <summary>Fields up to this length are looked up without making a string.</summary>
+    public const int ShortField = 256;
+
+    private HashSet<string>? _values = [];
+    private long _missing;
+
+    public ColumnSurvey Survey { get; } = new();
+
+    public ColumnProfile Profile => new(_missing, _values);
+
+    public static ReadOnlySpan<char> Decode(ReadOnlySpan<byte> field, Span<char> text) =>
+        field.Length <= text.Length ? text[..Encoding.UTF8.GetChars(field, text)] : Encoding.UTF8.GetString(field);
+
+    public void See(ReadOnlySpan<byte> field, long line)
+    {
+        var isMissing = settings.IsMissing(field);
+        Survey.See(isMissing ? default : field, line);
+        if (isMissing) _missing++;
+        else if (_values is not null) AddValue(field);
+    }
+
+    private void AddValue(ReadOnlySpan<byte> field)
+    {
+        _values!.GetAlternateLookup<ReadOnlySpan<char>>().Add(Decode(field, stackalloc char[ShortField]));
+        if (_values.Count > ColumnProfile.MostCategories) _values = null;
+    }
+}
+
+/// <summary>Turns the fields of a column into numbers: a category into its place in the sorted list, a missing value into NaN.</summary>
+/// <param name="column">The column.</param>
+/// <param name="file">The place of the file in the table.</param>
+/// <param name="settings">What the user says of the files.</param>
+internal sealed class ColumnLoader(SourceColumn column, int file, CsvSettings settings)
+{
+    private readonly FeatureText? _numbers = column.Kind == SourceColumnKind.Number ? column.Forms[file] : null;
+
+    private readonly Dictionary<string, int>.AlternateLookup<ReadOnlySpan<char>> _places =
+        column.Categories.Index().ToDictionary(pair => pair.Item, pair => pair.Index).GetAlternateLookup<ReadOnlySpan<char>>();
+
+    /// <summary>Returns false for a field that the column did not have when the table was read.</summary>
+    public bool TryRead(ReadOnlySpan<byte> field, out double value)
+    {
+        value = double.NaN;
+        return settings.IsMissing(field) || (_numbers is { } numbers ? numbers.TryRead(field, out value) : TryPlace(field, out value));
+    }
+
+    private bool TryPlace(ReadOnlySpan<byte> field, out double value)
+    {
+        var isKnown = _places.TryGetValue(ColumnCounter.Decode(field, stackalloc char[ColumnCounter.ShortField]), out var place);
+        value = place;
+        return isKnown;
+    }
+}

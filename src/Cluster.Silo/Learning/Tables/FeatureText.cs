@@ -1,0 +1,43 @@
+using System.Text;
+using Cluster.Formats;
+
+namespace Cluster.Learning.Training;
+
+/// <summary>How the values of a number column are written in one file. A date is the number of days since 1970-01-01 UTC.</summary>
+internal readonly record struct FeatureText(bool IsDate, bool DecimalComma, bool? DayFirst)
+{
+    /// <summary>The number that stands for a date.</summary>
+    public static double Days(DateTime date) => (date - DateTime.UnixEpoch).TotalDays;
+
+    /// <summary>Reads a single value, such as 1.5, 12%, $5 or 2025-01-31. Returns false for one that has two meanings.</summary>
+    public static bool TryNumber(string text, out double number)
+    {
+        var (value, numbers) = (text.Trim(), new CsvNumbers(null, ','));
+        number = double.NaN;
+        if (MissingValues.Contains(value) || (!numbers.IsAmbiguous(value) && numbers.TryParse(value, out number, out _))) return true;
+        if (DateText.Parse(value, null) is not { } date) return false;
+        number = Days(date.ToDateTime());
+        return true;
+    }
+
+    /// <summary>Reads a field; a missing value is NaN.</summary>
+    public bool TryRead(ReadOnlySpan<byte> field, out double number) =>
+        (!IsDate && NumberText.TryParse(field, DecimalComma, out number)) || TryReadOther(field, out number);
+
+    private bool TryReadOther(ReadOnlySpan<byte> field, out double number)
+    {
+        number = double.NaN;
+        if (MissingValues.Contains(field)) return true;
+        if (MissingValues.IsNotFinite(field))
+        {
+            number = field[0] == '-' ? double.NegativeInfinity : double.PositiveInfinity;
+            return true;
+        }
+
+        var text = Encoding.UTF8.GetString(field);
+        if (!IsDate) return new CsvNumbers(DecimalComma, ';').TryParse(text, out number, out _);
+        if (DateText.Parse(text, DayFirst) is not { } date) return false;
+        number = Days(date.ToDateTime());
+        return true;
+    }
+}

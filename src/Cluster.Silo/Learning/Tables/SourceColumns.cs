@@ -1,0 +1,169 @@
+using System.Text;
+using Cluster.Formats;
+
+namespace Cluster.Learning.Training;
+
+/// <summary>A file of a table, as far as the meaning of its values depends on it.</summary>
+/// <param name="Path">The file, for messages.</param>
+/// <param name="Separator">What stands between fields.</param>
+/// <param name="DecimalComma">The decimal sign, if the user or the file's format gives it.</param>
+internal sealed record SurveyedFile(string Path, byte Separator, bool? DecimalComma);
+
+/// <summary>Decides what the columns of a table hold for a training, by the rules of <see cref="ColumnForm"/>.</summary>
+internal sealed class SourceColumns
+{
+    // So many different numbers for each different text: then the texts are taken for faults of the file, not for categories.
+    private const int ManyNumbers = 5;
+    private const int ManyCategories = 20;
+    private const string AsCategories = "declare the column as categories (TableOptions.Categories, --category)";
+    private const string GiveSign = "Give the decimal sign (TableOptions.DecimalSign, --decimal)";
+
+    private readonly IReadOnlyList<SurveyedFile> _files;
+    private readonly CsvSettings _settings;
+    private readonly ColumnSurvey[][] _surveys;
+    private readonly ColumnForm[][] _forms;
+
+    private SourceColumns(TableProfile profile, IReadOnlyList<SurveyedFile> files, CsvSettings settings)
+    {
+        (_files, _settings) = (files, settings);
+        var parts = profile.Parts.OrderBy(part => part.Part).ToLookup(part => part.File, part => part.Columns);
+        _surveys = [.. files.Select((_, file) => Merged(parts[file]))];
+        _forms = new ColumnForm[files.Count][];
+
+        // Files that are written alike settle each other's form: the file of 1 February says nothing about the order of dates.
+        foreach (var alike in files.Index().GroupBy(file => (file.Item.Separator, file.Item.DecimalComma), file => file.Index))
+        {
+            var common = Decide(Merged(alike.Select(file => _surveys[file])));
+            foreach (var file in alike)
+            {
+                _forms[file] = [.. common.Zip(Decide(_surveys[file]), (ofAll, own) => ofAll.Doubt is null ? ofAll : own)];
+            }
+
+            ColumnForm[] Decide(ColumnSurvey[] columns) =>
+                ColumnForm.Decide(columns, alike.Key.Separator, alike.Key.DecimalComma, settings.DayFirst);
+        }
+
+        ColumnSurvey[] Merged(IEnumerable<ColumnSurvey[]> rows) =>
+            [.. profile.Columns.Select((_, column) => Merge(rows.Select(surveys => surveys[column])))];
+    }
+
+    /// <summary>Decides what each column holds.</summary>
+    /// <exception cref="TableException">A column has two meanings, or a few texts among many numbers.</exception>
+    public static SourceColumn[] Decide(string[] names, TableProfile profile, IReadOnlyList<SurveyedFile> files, CsvSettings settings)
+    {
+        var columns = new SourceColumns(profile, files, settings);
+        return [.. names.Select((name, index) => columns.Decide(name, index, profile.Columns[index]))];
+    }
+
+    private static ColumnSurvey Merge(IEnumerable<ColumnSurvey> surveys)
+    {
+        var all = new ColumnSurvey();
+        foreach (var survey in surveys) all.Merge(survey);
+        return all;
+    }
+
+    private static bool IsMostlyNumbers(HashSet<string>? values)
+    {
+        if (values is null) return true;
+        var numbers = values.Count(value => NumberText.IsNumber(Encoding.UTF8.GetBytes(value)));
+        return numbers >= ManyNumbers * (values.Count - numbers);
+    }
+
+    private static SourceColumn Categories(string name, ColumnProfile profile, string? warning = null)
+    {
+        var kind = profile.Values is null ? SourceColumnKind.Text : SourceColumnKind.Category;
+        string[] categories = [.. profile.Values?.Order(StringComparer.Ordinal) ?? Enumerable.Empty<string>()];
+        return new SourceColumn(name, kind, profile.Missing, categories, profile.Values?.Count) { Warning = warning };
+    }
+
+    private SourceColumn Decide(string name, int index, ColumnProfile profile)
+    {
+        if ((index == 0 && name.Length == 0) || name == "__index_level_0__")
+        {
+            return new SourceColumn(name, SourceColumnKind.RowNames, 0, [], profile.Values?.Count);
+        }
+
+        if (profile.Values is { Count: 0 }) return new SourceColumn(name, SourceColumnKind.Empty, profile.Missing, [], 0);
+        if (_settings.Categories?.Contains(name) == true)
+        {
+            return profile.Values is not null ? Categories(name, profile) : throw new TableException(
+                $"Column '{name}' has more than {ColumnProfile.MostCategories:N0} different values, too many for categories.");
+        }
+
+        var all = Merge(_surveys.Select(file => file[index]));
+        if (FindDoubt(index, all) is var (doubt, path)) return Doubtful(name, profile, all, doubt, path);
+        if (all.Numbers > 0 && all.NoNumber is null && _forms.All(file => file[index].Kind != ValueKind.Text))
+        {
+            var isId = _forms.Any(file => file[index].Kind == ValueKind.Id) || (all.Seen.HasFlag(ColumnSurvey.Traits.BeyondDouble)
+                && _forms.All(file => file[index].Kind != ValueKind.Number));
+            if (!isId) return Numbers(null);
+            return profile.Values is not null ? Categories(name, profile) : Numbers(
+                $"Column '{name}' looks like ids, with leading zeros or very many digits. It has too many for categories, "
+                + "and is read as numbers. Drop it unless it is a quantity.");
+        }
+
+        if (all.Dates > 0 && all.NoDate is null)
+        {
+            return Numbers($"Column '{name}' holds dates, which are read as numbers: the days since 1970-01-01.");
+        }
+
+        var isRare = profile.Values?.Count is >= ManyCategories and var count && count * 2 > all.Numbers + all.Dates + all.Texts;
+        return Categories(name, profile, !isRare ? null
+            : $"Column '{name}' has another text in most rows, and each is a category of its own. A model learns little from that: "
+                + "drop the column, or write its values as numbers.");
+
+        SourceColumn Numbers(string? warning)
+        {
+            var forms = _forms.Select(file => file[index])
+                .Select(form => new FeatureText(all.Dates > 0, form.DecimalComma == true, form.DayFirst)).ToArray();
+            var values = profile.Values?.Where(value => !MissingValues.Contains(value)).Select(Encoding.UTF8.GetBytes).ToList();
+            return new SourceColumn(name, SourceColumnKind.Number, all.Missing, [], values?.Count)
+            {
+                Forms = forms,
+                Warning = warning,
+
+                // Classes may be written as 1.0 and 2.0.
+                HasFractions = _forms.Any(file => file[index].Kind == ValueKind.Number) && (values is null
+                    || forms.Distinct().Any(form => values.Exists(value => form.TryRead(value, out var x) && !double.IsInteger(x)))),
+            };
+        }
+    }
+
+    private (Doubt Doubt, string Path)? FindDoubt(int column, ColumnSurvey all)
+    {
+        // Some faults show only between files: dollars in one and euros in another, or numbers in one and text in another.
+        var (kind, example) = all.Numbers > all.Texts + all.Dates + all.Booleans && !all.Seen.HasFlag(ColumnSurvey.Traits.Code)
+            ? all.NoNumber is null ? (DoubtKind.MixedUnits, all.OtherUnit) : (DoubtKind.StrayText, all.NoNumber)
+            : default;
+        for (var file = 0; file < _files.Count; file++)
+        {
+            var survey = _surveys[file][column];
+            if (example is not null && (example == survey.NoNumber || example == survey.OtherUnit || example == survey.WithUnit))
+            {
+                return (new Doubt(kind, example.Line, example.Value), _files[file].Path);
+            }
+
+            // A column that is text in any case has no form to be doubted.
+            if (example is null && _forms[file][column].Doubt is { } doubt && (all.NoNumber is null || all.Dates > all.Texts))
+            {
+                return (doubt, _files[file].Path);
+            }
+        }
+        return null;
+    }
+
+    private static SourceColumn Doubtful(string name, ColumnProfile profile, ColumnSurvey all, Doubt doubt, string path)
+    {
+        var cause = doubt.Describe(path, name);
+        return doubt.Kind switch
+        {
+            DoubtKind.DecimalSign => throw new TableException($"{cause} {GiveSign}, or {AsCategories}."),
+            DoubtKind.DateOrder => throw new TableException($"{cause} Give it (TableOptions.DayFirst, --date-order), or {AsCategories}."),
+            DoubtKind.StrayText when all.Numbers > all.Dates && IsMostlyNumbers(profile.Values) => throw new TableException(
+                $"Column '{name}' holds numbers, but '{doubt.Value}' in line {doubt.Line} of {path}. "
+                + "Correct it, declare it as a missing value, or declare the column as categories."),
+            DoubtKind.CommaInValue => Categories(name, profile, $"{cause} {GiveSign} if these are numbers."),
+            _ => Categories(name, profile, cause),
+        };
+    }
+}
