@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.InteropServices;
 
 namespace Cluster.Storage;
@@ -9,7 +8,9 @@ internal static class FolderSync
     private const int ReadOnly = 0;
     private const int InvalidArgument = 22;
 
-    public static void Flush(string folder)
+    /// <param name="folder">The folder.</param>
+    /// <param name="isRequired">Whether a file system that cannot flush folders is an error, too.</param>
+    public static void Flush(string folder, bool isRequired = false)
     {
         if (OperatingSystem.IsWindows())
         {
@@ -19,18 +20,21 @@ internal static class FolderSync
         var descriptor = Open(folder, ReadOnly);
         if (descriptor < 0)
         {
-            throw new IOException($"The folder {folder} cannot be opened to flush it.", new Win32Exception(Marshal.GetLastPInvokeError()));
+            throw Failure(folder, Marshal.GetLastPInvokeError());
         }
 
         var error = Sync(descriptor) == 0 ? 0 : Marshal.GetLastPInvokeError();
         _ = Close(descriptor);
 
         // A file system that cannot flush a folder (some network ones) says so by EINVAL: the rename is as durable as that system makes it.
-        if (error is not (0 or InvalidArgument))
+        if (error != 0 && (isRequired || error != InvalidArgument))
         {
-            throw new IOException($"The folder {folder} cannot be flushed.", new Win32Exception(error));
+            throw Failure(folder, error);
         }
     }
+
+    private static IOException Failure(string folder, int error) =>
+        new($"The folder {folder} cannot be flushed: {Marshal.GetPInvokeErrorMessage(error)}", error);
 
     [DllImport("libc", EntryPoint = "open", SetLastError = true, BestFitMapping = false, ThrowOnUnmappableChar = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

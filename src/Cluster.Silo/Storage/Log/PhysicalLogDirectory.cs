@@ -1,5 +1,4 @@
-using System.Runtime.InteropServices;
-using System.Text;
+using Cluster.Storage;
 
 namespace Cluster.Silo.Storage.Log;
 
@@ -38,51 +37,9 @@ internal sealed class PhysicalLogDirectory : ILogDirectory
     public void Delete(string name) => File.Delete(Full(name));
 
     /// <summary>NTFS journals its directories and offers no sync of a folder, so on Windows there is nothing to do.</summary>
-    public void Sync()
-    {
-        if (OperatingSystem.IsWindows())
-            return;
-
-        var descriptor = NativeMethods.Open(Encoding.UTF8.GetBytes(Path + '\0'), NativeMethods.ReadOnly);
-        if (descriptor < 0)
-            throw Failure("open");
-
-        try
-        {
-            if (NativeMethods.Sync(descriptor) != 0)
-                throw Failure("fsync");
-        }
-        finally
-        {
-            _ = NativeMethods.Close(descriptor);
-        }
-    }
+    public void Sync() => FolderSync.Flush(Path, isRequired: true);
 
     public void Dispose() => _lock.Dispose();
 
     private string Full(string name) => System.IO.Path.Combine(Path, name);
-
-    private IOException Failure(string call)
-    {
-        var error = Marshal.GetLastPInvokeError();
-        return new IOException($"{call} of the folder {Path} failed: {Marshal.GetPInvokeErrorMessage(error)}", error);
-    }
-
-    // .NET refuses to open a folder, and without its fsync a new or renamed file can be gone after a power failure.
-    private static class NativeMethods
-    {
-        public const int ReadOnly = 0;
-
-        [DllImport("libc", EntryPoint = "open", SetLastError = true)]
-        [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-        public static extern int Open(byte[] path, int flags);
-
-        [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
-        [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-        public static extern int Sync(int descriptor);
-
-        [DllImport("libc", EntryPoint = "close", SetLastError = true)]
-        [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-        public static extern int Close(int descriptor);
-    }
 }
