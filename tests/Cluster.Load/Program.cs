@@ -1,3 +1,4 @@
+using System.Globalization;
 using Cluster.Load;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -8,6 +9,13 @@ using Microsoft.Extensions.Logging;
 //   locks --client N --names N --workers N --resource PORT --history FILE
 //   hold  --name NAME
 // and for both, unless the locks are the cluster's: --provider NAME --at WHERE --lease TIME
+//   race  FOLDER NAMES PROCESSES, for locks in shared memory
+if (args is ["race", var folder, var names, var processes])
+{
+    await LockRace.RunAsync(folder, int.Parse(names, CultureInfo.InvariantCulture), int.Parse(processes, CultureInfo.InvariantCulture));
+    return 0;
+}
+
 var builder = Host.CreateApplicationBuilder(args);
 builder.Logging.ClearProviders();
 builder.Services.AddLockProvider(builder.Configuration);
@@ -22,7 +30,7 @@ switch (args)
         builder.Services.AddHostedService<LockHold>();
         break;
     default:
-        await Console.Error.WriteLineAsync("The only loads are 'locks' and 'hold'.");
+        await Console.Error.WriteLineAsync("The only loads are 'locks', 'hold' and 'race'.");
         return 2;
 }
 

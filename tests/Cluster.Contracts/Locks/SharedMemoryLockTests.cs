@@ -1,5 +1,6 @@
 using Cluster.Locks;
 using Cluster.Locks.SharedMemory;
+using Cluster.Tests.Hosting;
 
 namespace Cluster.Contracts.Locks;
 
@@ -20,6 +21,22 @@ public sealed class SharedMemoryLockTests(SharedMemoryLockTests.Provider setting
 
         await using var held = await waiting;
         Assert.True(held.FencingToken > first);
+    }
+
+    [Fact]
+    public async Task NewLock_TakenByProcessesAtOnce_HasOneHolder()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Locks in shared memory need Linux.");
+        const int Names = 500;
+        using var folder = new TemporaryFolder();
+        File.WriteAllBytes(folder.File("barrier"), new byte[4096]);
+        using var first = LockProcess.Start(new Dictionary<string, string?>(), ["race", folder.Path, $"{Names}", "2"]);
+        using var second = LockProcess.Start(new Dictionary<string, string?>(), ["race", folder.Path, $"{Names}", "2"]);
+
+        var wins = await Task.WhenAll(first.HearAsync(), second.HearAsync());
+
+        Assert.Equal(Names, wins[0].Length);
+        Assert.Equal(0, wins[0].Zip(wins[1]).Count(name => name.First == name.Second));
     }
 
     [Theory]

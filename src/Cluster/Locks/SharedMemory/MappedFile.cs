@@ -51,16 +51,20 @@ internal sealed unsafe class MappedFile : SharedWords, IDisposable
     private static void Create(string path, int words)
     {
         // Written and not only made long: memory that the disk has no room for would end the process when it is touched.
-        var made = Path.Combine(Path.GetDirectoryName(path)!, $".{Guid.NewGuid():N}.new");
+        var folder = Path.GetDirectoryName(path)!;
+        var made = Path.Combine(folder, $".{Guid.NewGuid():N}.new");
         File.WriteAllBytes(made, new byte[words * WordSize]);
-        try
-        {
-            File.Move(made, path, overwrite: false);
-        }
-        catch (IOException) when (File.Exists(path))
-        {
+
+        // File.Move looks for the target and then renames. Without a lock, the second of two processes could replace the file that
+        // the first has mapped, and each would hold the lock in a memory of its own.
+        using var gate = File.OpenHandle(
+            Path.Combine(folder, ".creating"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
+        LinuxCalls.Lock(gate, 0);
+        if (File.Exists(path))
             File.Delete(made); // another process was faster
-        }
+        else
+            File.Move(made, path);
+        LinuxCalls.Unlock(gate, 0);
     }
 
     private ref long At(int word) => ref *(long*)(_start + (word * WordSize));
