@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json.Serialization;
 
 namespace Cluster.Dashboard.Api;
 
@@ -7,6 +8,6 @@ namespace Cluster.Dashboard.Api;
 /// <param name="Step">The step.</param>
 /// <param name="By">Who.</param>
 internal sealed record MendSaga(
-    [property: Description("Why; kept with the saga.")] string Reason,
-    [property: Description("The step. Needed to skip; to retry, all that wait by default.")] string? Step,
-    [property: Description("Who; kept with the saga.")] string? By);
+    [property: JsonRequired, Description("Why; kept with the saga.")] string Reason,
+    [property: Description("The step. Needed to skip; to retry, all that wait by default.")] string? Step = null,
+    [property: Description("Who; kept with the saga.")] string? By = null);

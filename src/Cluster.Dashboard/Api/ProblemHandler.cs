@@ -78,9 +78,18 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
     [GeneratedRegex("""^Failed to bind parameter "[^"]* (?<name>\w+)" from "(?<value>.*)"\.$""", RegexOptions.Singleline)]
     private static partial Regex Unread();
 
+    [GeneratedRegex("missing required properties[^']*('.*')")]
+    private static partial Regex Missing();
+
     private static string DescribeJson(Endpoint? endpoint, JsonException json)
     {
         var body = endpoint?.Metadata.GetMetadata<IAcceptsMetadata>()?.RequestType;
+        if (Missing().Match(json.Message) is { Success: true } missing && body is not null)
+        {
+            var fields = body.GetProperties().Select(field => JsonNamingPolicy.CamelCase.ConvertName(field.Name));
+            return $"The body lacks {missing.Groups[1].Value}. This call takes the fields {string.Join(", ", fields)}.";
+        }
+
         var name = json.Path?.TrimStart('$', '.') ?? "";
         var property = body?.GetProperties().FirstOrDefault(p => p.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.PropertyType;
         return property is { IsEnum: true }

@@ -1,9 +1,11 @@
+using System.Text.Json.Serialization;
+
 namespace Cluster.Dashboard.Api;
 
 /// <summary>What to write to a register.</summary>
 /// <param name="Value">The text to write.</param>
 /// <param name="TimeToLiveSeconds">How long the value lasts; null for ever.</param>
-internal sealed record WriteRegister(string Value, double? TimeToLiveSeconds = null)
+internal sealed record WriteRegister([property: JsonRequired] string Value, double? TimeToLiveSeconds = null)
 {
     private const double Longest = 1e9;
 
