@@ -33,6 +33,7 @@ app.UseMiddleware<OrleansPagesMiddleware>();
 
 app.MapGroup("").AllowAnonymous().ExcludeFromDescription().MapDefaultEndpoints();
 app.MapStaticAssets().AllowAnonymous();
+app.MapSignOut();
 app.MapApi();
 app.MapOrleansDashboard(Urls.Orleans).RequireAuthorization(AccessScheme.Policy).ExcludeFromDescription();
 app.MapRazorComponents<App>().AddInteractiveServerRenderMode();

@@ -17,6 +17,7 @@ internal static class Urls
     public const string Transactions = "/transactions";
     public const string NewJob = "/jobs/new";
     public const string SignIn = "/sign-in";
+    public const string SignOut = "/sign-out";
     public const string Error = "/error";
     public const string NotFound = "/not-found";
     public const string Api = "/api";

@@ -10,6 +10,12 @@ public sealed class LoneDashboard : IAsyncLifetime
     /// <summary>What it asks everybody for.</summary>
     public const string Token = "a-token-of-some-length";
 
+    /// <summary>The token of the viewer vera.</summary>
+    public const string ViewersToken = "the-token-of-a-viewer";
+
+    /// <summary>The link that signs in to Aspire's dashboard. Nothing follows it.</summary>
+    public const string Aspire = "http://127.0.0.1:18888/login?t=secret";
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("cluster-dashboard-");
     private ProgramRun? _dashboard;
 
@@ -18,8 +24,16 @@ public sealed class LoneDashboard : IAsyncLifetime
 
     public string Url => Http.BaseAddress!.ToString().TrimEnd('/');
 
-    public async ValueTask InitializeAsync()
+    public ValueTask InitializeAsync() => StartAsync(Token);
+
+    /// <summary>Starts it, or starts it again at the same address and with the same keys for cookies.</summary>
+    public async ValueTask StartAsync(string token)
     {
+        if (_dashboard is not null)
+        {
+            await _dashboard.DisposeAsync();
+        }
+
         _dashboard = ProgramRun.Start(Repository.Dashboard, _folder.FullName, [], new Dictionary<string, string>
         {
             ["ASPNETCORE_URLS"] = Url,
@@ -31,7 +45,9 @@ public sealed class LoneDashboard : IAsyncLifetime
             ["Orleans__Clustering__ProviderType"] = "Sqlite",
             ["Orleans__Clustering__ServiceKey"] = "members",
             ["ConnectionStrings__members"] = $"Data Source={Path.Combine(_folder.FullName, "members.db")}",
-            ["Cluster__Dashboard__Token"] = Token,
+            ["Cluster__Dashboard__Token"] = token,
+            ["Cluster__Dashboard__Users__vera__Token"] = ViewersToken,
+            ["CLUSTER_ASPIRE_DASHBOARD"] = Aspire,
         });
         await Patience.UntilAsync(
             () =>

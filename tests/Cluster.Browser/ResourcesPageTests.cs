@@ -128,6 +128,15 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         Assert.Equal(Fields(told), Fields(await http.GetStringAsync($"{dashboard.Url}/api/resources", TestContext.Current.CancellationToken)));
     }
 
+    [Fact]
+    public async Task LogOfTheAppHost_WhichViewersRead_HasAspiresLinkWithoutItsToken()
+    {
+        var log = await cluster.Http.GetStringAsync("api/resources/apphost/logs?tail=1000", TestContext.Current.CancellationToken);
+
+        Assert.Contains("/login?t=(hidden)", log, StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"/login\?t=\w", log);
+    }
+
     private static IEnumerable<string> Fields(string resources) =>
         System.Text.Json.JsonDocument.Parse(resources).RootElement.EnumerateArray().Select(resource => string.Join(' ', resource.EnumerateObject().Select(field => field.Name)));
 

@@ -17,6 +17,9 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
     /// <summary>Marks a user whose name the configuration knows, and has a digest of the token that was shown.</summary>
     private const string TokenClaim = "cluster-token";
 
+    /// <summary>Has a digest of the shared token that was shown, so that a cookie ends with that token.</summary>
+    private const string SharedTokenClaim = "cluster-shared-token";
+
     /// <summary>Whether requests of this machine need no token.</summary>
     public bool IsOpen => options.Value is { Token: null, Users.Count: 0 };
 
@@ -35,15 +38,21 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
             }
         }
 
-        return options.Value.Token is { } anybodys && AccessScheme.Matches(token, anybodys) ? Principal(Anybody, AccessRoles.All, null, scheme) : found;
+        return options.Value.Token is { } anybodys && AccessScheme.Matches(token, anybodys) ? OfSharedToken(anybodys, scheme) : found;
     }
 
     /// <summary>The user whom a cookie names, with the roles of now; null when the user or the token is gone.</summary>
     public ClaimsPrincipal? Find(ClaimsPrincipal cookie, string scheme) =>
         cookie.FindFirstValue(TokenClaim) is not { } digest
-            ? options.Value.Token is null ? null : Principal(Anybody, AccessRoles.All, null, scheme)
+            ? options.Value.Token is { } shared && cookie.HasClaim(SharedTokenClaim, Digest(shared)) ? OfSharedToken(shared, scheme) : null
             : options.Value.Users.TryGetValue(cookie.Identity!.Name!, out var user) && Digest(user.Token!) == digest ? Of(cookie.Identity.Name!, user, scheme)
             : null;
+
+    /// <summary>What pages call a user.</summary>
+    public static string TitleOf(ClaimsPrincipal user) =>
+        user.HasClaim(claim => claim.Type == TokenClaim) ? user.Identity!.Name!
+        : user.HasClaim(claim => claim.Type == SharedTokenClaim) ? "Shared token"
+        : "This machine";
 
     /// <summary>Who did something, for an audit trail: a user with a token of its own cannot be anybody else.</summary>
     /// <param name="user">Who signed in.</param>
@@ -58,13 +67,16 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
     }
 
     private static ClaimsPrincipal Of(string name, AccessUser user, string scheme) =>
-        Principal(name, [AccessRoles.Viewer, .. AccessRoles.Split(user.Roles)], Digest(user.Token!), scheme);
+        Principal(name, [AccessRoles.Viewer, .. AccessRoles.Split(user.Roles)], new Claim(TokenClaim, Digest(user.Token!)), scheme);
 
-    private static ClaimsPrincipal Principal(string name, IEnumerable<string> roles, string? digest, string scheme) => new(new ClaimsIdentity(
+    private static ClaimsPrincipal OfSharedToken(string token, string scheme) =>
+        Principal(Anybody, AccessRoles.All, new Claim(SharedTokenClaim, Digest(token)), scheme);
+
+    private static ClaimsPrincipal Principal(string name, IEnumerable<string> roles, Claim? token, string scheme) => new(new ClaimsIdentity(
         [
             new Claim(ClaimTypes.Name, name),
             .. roles.Distinct(StringComparer.Ordinal).Select(role => new Claim(ClaimTypes.Role, role)),
-            .. digest is null ? Array.Empty<Claim>() : [new Claim(TokenClaim, digest)],
+            .. token is null ? Array.Empty<Claim>() : [token],
         ],
         scheme));
 

@@ -33,6 +33,14 @@ window.clusterPage = {
     copy: text => navigator.clipboard?.writeText(text) ?? Promise.reject(new Error('no clipboard')),
 };
 
+// A tab's live connection would outlast a sign-out in another tab. Loaded anew, it asks for the token.
+const signOuts = new BroadcastChannel('cluster-sign-out');
+signOuts.onmessage = () => location.reload();
+if (location.pathname.endsWith('/sign-in') && location.hash === '#signed-out') {
+    history.replaceState(history.state, '', location.pathname);
+    signOuts.postMessage('');
+}
+
 // A restarted dashboard does not know this page's circuit any more: load the page anew rather than ask the reader to.
 document.getElementById('components-reconnect-modal')?.addEventListener('components-reconnect-state-changed', event => {
     if (event.detail.state === 'rejected') location.reload();

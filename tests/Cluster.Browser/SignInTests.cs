@@ -1,0 +1,86 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using Microsoft.Playwright;
+
+namespace Cluster.Browser;
+
+public sealed partial class SignInTests(LoneDashboard dashboard, Chromium chromium) : IClassFixture<LoneDashboard>
+{
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("/")]
+    [InlineData("/resources")]
+    public async Task LinkToAspire_IsShownToOperatorsOnly(string page)
+    {
+        Assert.Contains(LoneDashboard.Aspire, await PageAsync(page, LoneDashboard.Token), StringComparison.Ordinal);
+        Assert.DoesNotContain("t=secret", await PageAsync(page, LoneDashboard.ViewersToken), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("/")]
+    [InlineData("/registers")]
+    [InlineData("/jobs/new")]
+    public async Task Page_SaysWhoIsSignedIn(string page)
+    {
+        Assert.Contains(">Shared token</strong>", await PageAsync(page, LoneDashboard.Token), StringComparison.Ordinal);
+        Assert.Contains(">vera</strong>", await PageAsync(page, LoneDashboard.ViewersToken), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Cookie_EndsWithItsTokenOrASignOut_AndOutlivesARestart()
+    {
+        await using var own = new LoneDashboard();
+        await own.InitializeAsync();
+        using var shared = await SignInAsync(own, LoneDashboard.Token);
+        using var viewer = await SignInAsync(own, LoneDashboard.ViewersToken);
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (await StatusAsync(shared), await StatusAsync(viewer)));
+
+        await own.StartAsync("another-token-of-some-length");
+        Assert.Equal((HttpStatusCode.Unauthorized, HttpStatusCode.OK), (await StatusAsync(shared), await StatusAsync(viewer)));
+
+        (await viewer.PostAsync("/sign-out", null, Cancel)).EnsureSuccessStatusCode();
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(viewer));
+
+        static async Task<HttpStatusCode> StatusAsync(HttpClient browser) => (await browser.GetAsync("/api/health", Cancel)).StatusCode;
+    }
+
+    [LongFact]
+    public async Task SignOut_OnADeskAndOnAPhone_SignsOutEveryTab()
+    {
+        foreach (var (width, token) in new[] { (1280, LoneDashboard.Token), (390, LoneDashboard.ViewersToken) })
+        {
+            await using var tab = await chromium.OpenAsync(dashboard.Url, width);
+            await tab.Page.GotoAsync("/resources");
+            await tab.Page.GetByLabel("Token").FillAsync(token);
+            await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign in" }).ClickAsync();
+            await tab.Page.Locator("main[aria-busy=false] h1").WaitForAsync();
+            await tab.ShootAsync($"signed-in-{width}");
+            var other = await tab.Page.Context.NewPageAsync();
+            await other.GotoAsync("/registers");
+
+            await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign out" }).ClickAsync();
+
+            await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign in" })).ToBeVisibleAsync();
+            await Expect(other.GetByRole(AriaRole.Button, new() { Name = "Sign in" })).ToBeVisibleAsync();
+        }
+    }
+
+    /// <summary>A client that has the cookie of a sign-in.</summary>
+    private static async Task<HttpClient> SignInAsync(LoneDashboard dashboard, string token)
+    {
+        var browser = new HttpClient { BaseAddress = dashboard.Http.BaseAddress };
+        var fields = HiddenField().Matches(await browser.GetStringAsync("/sign-in", Cancel))
+            .ToDictionary(field => field.Groups[1].Value, field => field.Groups[2].Value);
+        fields["Token"] = token;
+        using var form = new FormUrlEncodedContent(fields);
+        (await browser.PostAsync("/sign-in", form, Cancel)).EnsureSuccessStatusCode();
+        return browser;
+    }
+
+    [GeneratedRegex("type=\"hidden\" name=\"([^\"]+)\" value=\"([^\"]*)\"")]
+    private static partial Regex HiddenField();
+
+    private async Task<string> PageAsync(string path, string token) =>
+        await (await dashboard.GetAsync(path, token)).EnsureSuccessStatusCode().Content.ReadAsStringAsync(Cancel);
+}
