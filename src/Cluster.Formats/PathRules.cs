@@ -26,7 +26,7 @@ internal sealed class PathRules
     {
         if (Array.Exists(_protected, entry => IsIn(path, entry.Folder) && Matches(entry.Name, path.AsSpan(entry.Folder.Length))))
         {
-            return "it belongs to the silo's own data, its certificates or /proc, which no setting opens. Keep your files apart from these.";
+            return "it belongs to the silo's own data, its certificates or /proc, which no setting opens. Keep your files elsewhere.";
         }
 
         foreach (var (setting, folders) in _limits)

@@ -1,6 +1,6 @@
 namespace Cluster.Formats;
 
-/// <summary>Resolves the symbolic links of a path as the operating system does, those of its folders and of the links' targets included.</summary>
+/// <summary>Resolves the symbolic links of a path as the system does, those of its folders and of the links' targets included.</summary>
 internal static class RealPath
 {
     /// <summary>More than any system follows, so a path that is left unresolved cannot be opened.</summary>
@@ -38,7 +38,8 @@ internal static class RealPath
     private static string Enter(string path, string folder, Stack<string> left)
     {
         var root = Path.GetPathRoot(path) ?? "";
-        foreach (var name in path[root.Length..].Split(Separators, StringSplitOptions.RemoveEmptyEntries).Where(name => name != ".").Reverse())
+        var names = path[root.Length..].Split(Separators, StringSplitOptions.RemoveEmptyEntries);
+        foreach (var name in names.Where(name => name != ".").Reverse())
         {
             left.Push(name);
         }

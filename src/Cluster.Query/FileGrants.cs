@@ -32,7 +32,8 @@ internal static partial class FileGrants
         }
 
         // Most queries name their files in quotes, and need no second run.
-        var rules = new PathRules(request.Protected, ("Cluster:Sql:Folders", request.Folders), ("Cluster:Files:Folders", request.FileFolders));
+        var rules = new PathRules(
+            request.Protected, ("Cluster:Sql:Folders", request.Folders), ("Cluster:Files:Folders", request.FileFolders));
         foreach (var file in request.Text.Split('\'', '"').Where(text => text.Contains('.', StringComparison.Ordinal) && File.Exists(text)))
         {
             Grant(rules, Resolve(file), withNeighbours: false);
@@ -69,14 +70,15 @@ internal static partial class FileGrants
         if (Address().IsMatch(name))
         {
             throw new QueryException(
-                $"{name} is no file, and silos download nothing. Copy the data to files that the silos can read: CSV, JSON Lines or Parquet.");
+                $"{name} is no file, and silos download nothing. Copy the data to files that the silos can read.");
         }
 
         var (path, before) = (Resolve(name), Version);
         Grant(rules, path, withNeighbours: true);
         if (Version == before)
         {
-            throw new QueryException($"{name} may not be read: {rules.Refusal(path) ?? "the silo cannot tell where it leads. Give its absolute path."}");
+            var reason = rules.Refusal(path) ?? "the silo cannot tell where it leads. Give its absolute path.";
+            throw new QueryException($"{name} may not be read: {reason}");
         }
     }
 
@@ -100,7 +102,8 @@ internal static partial class FileGrants
         // A glob over a thousand files beside the silo's data must not run a thousand times.
         if (withNeighbours && Path.GetDirectoryName(top) is { } mixed && rules.Refusal(mixed) is null && Directory.Exists(mixed))
         {
-            foreach (var entry in new DirectoryInfo(mixed).EnumerateFileSystemInfos("*", NoLinks).Where(entry => rules.AllowsAllOf(entry.FullName)))
+            var entries = new DirectoryInfo(mixed).EnumerateFileSystemInfos("*", NoLinks);
+            foreach (var entry in entries.Where(entry => rules.AllowsAllOf(entry.FullName)))
             {
                 Add(entry.FullName, entry is DirectoryInfo);
             }

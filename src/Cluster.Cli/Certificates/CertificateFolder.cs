@@ -98,7 +98,7 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
         }
         catch (IOException e) when (File.Exists(IssuerKeyFile))
         {
-            throw new CommandFailedException(ExitCode.Failed, $"Another command is making the issuer in {path}. Run this one again after it.", e);
+            throw new CommandFailedException(ExitCode.Failed, $"Another command is making the issuer in {path}. Try again after it.", e);
         }
     }
 

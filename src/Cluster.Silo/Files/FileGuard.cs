@@ -77,7 +77,8 @@ internal sealed class FileGuard(ClusterFilesOptions options, IReadOnlyList<strin
         // Where the output is a link, a job replaces the link and a stream appends to its target.
         var full = Path.GetFullPath(path);
         var link = Path.Join(RealPath.Of(Path.GetDirectoryName(full) ?? full), Path.GetFileName(full));
-        var rules = new PathRules(Protected, options.WritableFolders.Count > 0 ? (WriteSetting, options.WritableFolders) : (ReadSetting, options.Folders));
+        var limit = options.WritableFolders.Count > 0 ? (WriteSetting, options.WritableFolders) : (ReadSetting, options.Folders);
+        var rules = new PathRules(Protected, limit);
         if ((rules.Refusal(link) ?? rules.Refusal(RealPath.Of(full))) is { } reason)
         {
             throw new ResultException($"The output {path} may not be written: {reason}");

@@ -25,7 +25,9 @@ internal static class ProtectedPaths
         "stores.json*", "apphost.json*", "client.json*", "silo.json*",
     ];
 
-    /// <summary>Other programs' keys and the issuer's often lie beside the silo's. Kubernetes keeps a secret's files in folders named <c>..*</c>.</summary>
+    /// <summary>
+    /// Other programs' keys and the issuer's often lie beside the silo's. Kubernetes keeps a secret's files in folders named <c>..*</c>.
+    /// </summary>
     private static readonly string[] BesideCertificates = ["*.pem", "*.key", "*.crt", "*.pfx", "*.p12", "..?*"];
 
     public static IReadOnlyList<string> Of(IServiceProvider services, IConfiguration configuration)

@@ -71,7 +71,8 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         await context.Invoke().ConfigureAwait(true);
         var reply = (RegisterBatchReply)context.Result!;
         var others = new Queue<RegisterReply>(reply.Replies);
-        context.Result = reply with { Replies = Array.ConvertAll(refusals, refusal => refusal is null ? others.Dequeue() : Denied(refusal)) };
+        var replies = Array.ConvertAll(refusals, refusal => refusal is null ? others.Dequeue() : Denied(refusal));
+        context.Result = reply with { Replies = replies };
     }
 
     /// <summary>For each operation why it is not allowed, or null.</summary>

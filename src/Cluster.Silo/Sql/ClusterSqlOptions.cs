@@ -63,6 +63,6 @@ public sealed class ClusterSqlOptions
     [Range(typeof(TimeSpan), "00:00:01", "1.00:00:00", ErrorMessage = OutOfRange)]
     public TimeSpan TimeLimit { get; set; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Narrows <see cref="ClusterFilesOptions.Folders"/> for queries: a file has to be in one of these, too. None by default.</summary>
+    /// <summary>Narrows <see cref="ClusterFilesOptions.Folders"/> for queries: a file has to be in both. None by default.</summary>
     public IList<string> Folders { get; } = [];
 }

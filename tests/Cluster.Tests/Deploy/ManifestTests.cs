@@ -27,6 +27,18 @@ public sealed class ManifestTests
     [Fact]
     public void Manifest_WithAnUnknownField_IsRefused() => Assert.ThrowsAny<Exception>(() => Load("{ apiVersion: v1, kind: Service, metadata: { name: silo }, spec: { clusterIp: None } }"));
 
+    [Theory]
+    [InlineData("compose.yaml")]
+    [InlineData("deploy/kubernetes/silo.yaml")]
+    [InlineData("docs/deploy.md")]
+    public void Deployment_SetsTheFoldersForReadingAndWriting(string file)
+    {
+        var text = File.ReadAllText(Path.Combine(Repository.Root, file));
+
+        Assert.Matches($@"Cluster__Files__{nameof(Cluster.Silo.ClusterFilesOptions.Folders)}__0\b.*/files\b", text);
+        Assert.Matches($@"Cluster__Files__{nameof(Cluster.Silo.ClusterFilesOptions.WritableFolders)}__0\b.*/files/out\b", text);
+    }
+
     [Fact]
     public void Silo_UsesSecretsThatCertificatesAndDocsName_AndRunsAsTheUserOfTheImage()
     {

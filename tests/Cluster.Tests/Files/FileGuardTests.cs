@@ -185,7 +185,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
     private static async Task<string> ProblemAsync(StreamOutputs outputs)
     {
         var stream = await outputs.StartAsync($"stream-{Guid.NewGuid():N}", Token);
-        var status = await Eventually.GivesAsync(() => stream.GetStatusAsync(Token), status => status.Problem is not null || status.Epoch > 1);
+        var status = await Eventually.GivesAsync(() => stream.GetStatusAsync(Token), seen => seen.Problem is not null || seen.Epoch > 1);
         await stream.StopAsync(Token);
         return status.Problem ?? "The stream runs.";
     }

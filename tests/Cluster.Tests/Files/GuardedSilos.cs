@@ -76,7 +76,7 @@ public sealed class GuardedSilos : IAsyncLifetime
 
     private IHost Build(string data, Dictionary<string, string?> settings)
     {
-        var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings { ApplicationName = "Shop", DisableDefaults = true });
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ApplicationName = "Shop" });
         builder.Configuration.AddJsonFile(In("free/appsettings.json")).AddInMemoryCollection(settings);
         builder.UseOrleans(silo => silo.AddCluster().UseSqlite(In(data)).AddClusterSql(sql => sql.Worker = QueryFiles.Worker));
         return builder.Build();

@@ -30,9 +30,9 @@ public sealed class LogStoreTests : IDisposable
     [Fact]
     public void Append_AspiresSignInLink_KeepsNoToken()
     {
-        _logs.Append(LogStore.AppHost, false, "Login to the dashboard at http://localhost:18888/login?t=0f3a9c then");
+        _logs.Append(LogStore.AppHost, false, "Login at http://localhost:18888/login?t=0f3a9c then");
 
-        Assert.Equal("Login to the dashboard at http://localhost:18888/login?t=(hidden) then", Assert.Single(_logs.Tail(_ => true, 10)).Text);
+        Assert.Equal("Login at http://localhost:18888/login?t=(hidden) then", Assert.Single(_logs.Tail(_ => true, 10)).Text);
     }
 
     [Fact]
