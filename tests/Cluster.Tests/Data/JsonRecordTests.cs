@@ -37,6 +37,8 @@ public sealed class JsonRecordTests
         Assert.Contains("no field for Id", Refusal<Defaults>("{}"));
         Assert.Contains("no field for At", Refusal<Mutable>("{}"));
         Assert.Contains("no field for Count", Refusal<Initialized>("""{"id":1}"""));
+        Assert.Equal(new Place(new Point(1), new Place(null, null)), Parse<Place>("""{"at":{"x":1},"within":{}}"""));
+        Assert.Contains("no field for X", Refusal<Place>("""{"at":{}}"""));
         Assert.Contains("no field for X", Refusal<Point>("{}"));
         Assert.Contains("no field for Id", Refusal<Immutable>("{}"));
         Assert.Contains("no field for UserId", Refusal<User[]>("""[{"userId":1},{}]"""));
@@ -50,6 +52,32 @@ public sealed class JsonRecordTests
     {
         Assert.Contains("may both be meant by UserId", Refusal<User>(json));
         Assert.Equal(2, Parse<User>(json, JsonOrigin.Accepted).UserId);
+    }
+
+    [Fact]
+    public void Values_ThatDiffer_AreReadAlike_WhateverCameBefore()
+    {
+        string[] others =
+            ["""{"userId":1,"a":[{}],"A":2}""", """{"userId":1,"b":1}""", """{"userId":1,"margin":null}""", """{"userId":1,"":1}"""];
+        for (var count = 0; count <= 2 * others.Length; count++)
+        {
+            var record = new JsonRecord(typeof(User), JsonOrigin.Input);
+            foreach (var other in others.Concat(others).Take(count))
+            {
+                Assert.Equal(new User(1, null), record.Parse(Encoding.UTF8.GetBytes(other)));
+            }
+
+            Assert.Throws<JsonException>(() => record.Parse("""{"b":1}"""u8));
+            Assert.Throws<JsonException>(() => record.Parse("""{"userId":1,"margin":1,"MARGIN":2}"""u8));
+            Assert.Equal(new User(2, 3), record.Parse("""{"userId":2,"b":1,"_margin":3}"""u8));
+        }
+    }
+
+    [Fact]
+    public void Date_InAnotherForm_IsReadUnlessAmbiguous()
+    {
+        Assert.Equal("08:00Z", $"{Parse<DateTime>("\"2024-06-01 10:00:00+02\""):HH:mmK}");
+        Assert.Contains("'01/02/2024' is no date, or is ambiguous.", Refusal<DateTimeOffset>("\"01/02/2024\""));
     }
 
     [Fact]
@@ -89,6 +117,8 @@ public sealed class JsonRecordTests
 
         public string Unit { get; init; } = "kg";
     }
+
+    private sealed record Place(Point? At, Place? Within);
 
     private record struct Point(int X);
 

@@ -46,6 +46,27 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
         return edited.WrittenSpan;
     }
 
+    /// <summary>Tells another serializer which properties of a type are required, and which of the fields seen so far to skip.</summary>
+    public void Teach(JsonTypeInfo info)
+    {
+        if (info.Kind != JsonTypeInfoKind.Object || Nullable.GetUnderlyingType(info.Type) is not null)
+        {
+            return;
+        }
+
+        var shape = ShapeOf(info.Type);
+        foreach (var property in info.Properties)
+        {
+            var index = Array.FindIndex(shape.Properties, known => known.Name == property.Name);
+            property.IsRequired = index >= 0 && shape.IsRequired[index];
+        }
+
+        foreach (var name in shape.Skipped.Distinct(StringComparer.OrdinalIgnoreCase))
+        {
+            info.Properties.Add(info.CreateJsonPropertyInfo(typeof(object), name));
+        }
+    }
+
     private Shape ShapeOf(Type of) =>
         _shapes.GetOrAdd(of, static (key, all) => new Shape(all.GetTypeInfo(Nullable.GetUnderlyingType(key) ?? key)), options);
 
@@ -184,6 +205,11 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
         public byte[][] Names { get; }
 
         public bool[] IsRequired { get; }
+
+        /// <summary>The names seen so far that mean no property, unless the type collects such fields.</summary>
+        public IEnumerable<string> Skipped => _known
+            .Where(known => known.Value is (-1, _) && _least == NameMatch.Words && !known.Key.Contains('\\'))
+            .Select(known => known.Key);
 
         /// <summary>The property that a field means, or -1. The name is as it stands in the text, with its escapes.</summary>
         public (int Index, NameMatch Match) Find(ReadOnlySpan<byte> raw)

@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Cluster.Formats;
 
 namespace Cluster.Silo.Files.Records;
 
@@ -21,11 +22,13 @@ internal enum JsonOrigin
 /// <summary>Makes a record of a JSON value, by the same rules for files, pushed events and Kafka. Thread-safe.</summary>
 internal sealed class JsonRecord
 {
+    /// <summary>How often the one-pass options are made anew before every value is matched first.</summary>
+    private const int MostLessons = 4;
     private readonly Type _type;
     private readonly JsonSerializerOptions _options;
-    private readonly JsonSerializerOptions _exact;
     private readonly JsonFields _fields;
-    private bool _needsMatching;
+    private JsonSerializerOptions? _onePass;
+    private int _lessons;
 
     public JsonRecord(Type type, JsonOrigin origin)
     {
@@ -40,15 +43,9 @@ internal sealed class JsonRecord
             RespectNullableAnnotations = origin == JsonOrigin.Push,
             TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(isStrict ? MarkRequired : _ => { }),
         };
-        _exact = new JsonSerializerOptions(_options)
-        {
-            AllowDuplicateProperties = false,
-            RespectRequiredConstructorParameters = true,
-            UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-        };
         _options.MakeReadOnly();
-        _exact.MakeReadOnly();
         _fields = new JsonFields(type, _options, isStrict);
+        _onePass = OnePass();
     }
 
     /// <summary>How the type is read: as an object, a list or a single value.</summary>
@@ -66,21 +63,38 @@ internal sealed class JsonRecord
     /// <exception cref="JsonException">The text does not fit the type.</exception>
     public object? Parse(ReadOnlySpan<byte> json, Lazy<byte[]>?[]? fallbacks = null)
     {
-        if (!_needsMatching && fallbacks is null)
+        var onePass = fallbacks is null ? _onePass : null;
+        if (onePass is not null)
         {
             try
             {
-                return JsonSerializer.Deserialize(json, _type, _exact);
+                return JsonSerializer.Deserialize(json, _type, onePass);
             }
             catch (JsonException)
             {
-                // Values whose fields are just the properties need one pass. Where one value differs, the next ones will, too.
-                _needsMatching = true;
+                // Matching finds the field, or says better what is wrong.
             }
         }
 
-        return JsonSerializer.Deserialize(_fields.Match(json, fallbacks), _type, _options);
+        var matched = _fields.Match(json, fallbacks);
+        var record = JsonSerializer.Deserialize(matched, _type, _options);
+        if (onePass is not null)
+        {
+            // A value that needed no renaming only had new fields to skip, and the next values will have them, too.
+            _onePass = matched == json && ++_lessons <= MostLessons ? OnePass() : null;
+        }
+
+        return record;
     }
+
+    /// <summary>Options that need no matching: they refuse any field that is neither a property nor known to mean none.</summary>
+    private JsonSerializerOptions OnePass() => new(_options)
+    {
+        AllowDuplicateProperties = false,
+        RespectRequiredConstructorParameters = true,
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(_fields.Teach),
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    };
 
     private static void MarkRequired(JsonTypeInfo type)
     {
@@ -118,11 +132,17 @@ internal sealed class JsonRecord
         }
     }
 
+    /// <summary>A date as CSV files have it. DuckDB, for one, writes a space before the time.</summary>
+    private static DateText OtherDate(ref Utf8JsonReader reader) => DateText.Parse(reader.GetString(), dayFirst: null)
+        ?? throw new JsonException($"'{reader.GetString()}' is no date, or is ambiguous. Write it as 2024-12-31, or read it as text.");
+
     /// <summary>The serializer's own converter turns a time with an offset into the silo's local time.</summary>
     private sealed class UtcDateTime : JsonConverter<DateTime>
     {
         public override DateTime Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            reader.GetDateTime() is { Kind: not DateTimeKind.Local } time ? time : reader.GetDateTimeOffset().UtcDateTime;
+            !reader.TryGetDateTime(out var time) ? OtherDate(ref reader).ToDateTime()
+            : time.Kind == DateTimeKind.Local ? reader.GetDateTimeOffset().UtcDateTime
+            : time;
 
         public override DateTime ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             JsonMetadataServices.DateTimeConverter.ReadAsPropertyName(ref reader, typeToConvert, options) is var time
@@ -135,7 +155,9 @@ internal sealed class JsonRecord
     private sealed class UtcDateTimeOffset : JsonConverter<DateTimeOffset>
     {
         public override DateTimeOffset Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            reader.GetDateTime() is { Kind: DateTimeKind.Unspecified } time ? new(time, TimeSpan.Zero) : reader.GetDateTimeOffset();
+            !reader.TryGetDateTime(out var time) ? OtherDate(ref reader).ToDateTimeOffset()
+            : time.Kind == DateTimeKind.Unspecified ? new(time, TimeSpan.Zero)
+            : reader.GetDateTimeOffset();
 
         public override DateTimeOffset ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             JsonMetadataServices.DateTimeConverter.ReadAsPropertyName(ref reader, typeof(DateTime), options) is var time

@@ -10,11 +10,11 @@ internal static class ParquetFiles
 
     private static readonly ParquetOptions Options = new() { UseDateOnlyTypeForDates = true };
 
-    /// <summary>The files of a path. Those of a folder whose names begin with <c>_</c> are notes of the program that wrote the others, and are left out.</summary>
+    /// <summary>The files of a path. Others than Parquet whose names begin with <c>_</c> are the writer's notes, and left out.</summary>
     /// <exception cref="InputException">A file is no Parquet file, or there is none.</exception>
     public static IReadOnlyList<InputFile> Inspect(IReadOnlyList<InputFile> listed, string path)
     {
-        var files = listed.Where(file => file.Path == path || !Path.GetFileName(file.Path).StartsWith('_')).ToList();
+        var files = listed.Where(file => file.Path == path || !Path.GetFileName(file.Path).StartsWith('_') || IsParquet(file)).ToList();
         if (files.Count == 0)
         {
             throw new InputException($"No file of {path} is a Parquet file: their names all begin with _.");
