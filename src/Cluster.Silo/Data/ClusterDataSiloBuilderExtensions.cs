@@ -4,7 +4,6 @@ using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Jobs;
 using Cluster.Silo.Data.Pairs;
-using Cluster.Silo.Files;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -36,7 +35,7 @@ public static class ClusterDataSiloBuilderExtensions
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<ClusterDataOptions>, ClusterDataOptionsValidator>());
         services.TryAddSingleton(TimeProvider.System);
         services.AddMetrics();
-        FileGuard.AddTo(builder);
+        builder.AddClusterFiles();
         services.AddSingleton<WorkerSet>();
         services.AddSingleton<WorkFolder>();
         services.AddSingleton<BlockMemory>();

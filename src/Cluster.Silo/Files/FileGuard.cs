@@ -1,8 +1,5 @@
 using Cluster.Formats;
 using Cluster.Silo.Data.Results;
-using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Files;
 
@@ -20,29 +17,6 @@ internal sealed class FileGuard(ClusterFilesOptions options, IReadOnlyList<strin
 
     /// <summary>See <see cref="ProtectedPaths"/>.</summary>
     public IReadOnlyList<string> Protected { get; } = protectedPaths;
-
-    /// <summary>Gives a silo its guard, unless it has one.</summary>
-    public static void AddTo(ISiloBuilder builder)
-    {
-        if (builder.Services.Any(service => service.ServiceType == typeof(FileGuard)))
-        {
-            return;
-        }
-
-        var section = builder.Configuration.GetSection(ClusterFilesOptions.SectionName);
-        builder.Services.AddOptions<ClusterFilesOptions>()
-            .Configure(files =>
-            {
-                Bind(section.GetSection(nameof(files.Folders)), files.Folders);
-                Bind(section.GetSection(nameof(files.WritableFolders)), files.WritableFolders);
-            })
-            .Validate(
-                files => !files.Folders.Concat(files.WritableFolders).Any(string.IsNullOrWhiteSpace),
-                $"{ReadSetting} or {WriteSetting} has an empty entry. Name a folder there, or remove the entry.")
-            .ValidateOnStart();
-        builder.Services.AddSingleton(services => new FileGuard(
-            services.GetRequiredService<IOptions<ClusterFilesOptions>>().Value, ProtectedPaths.Of(services, builder.Configuration)));
-    }
 
     /// <summary>Checks files, folders and globs, and then each file that they match.</summary>
     /// <exception cref="InputException">One may not be read, or matches nothing.</exception>
@@ -82,20 +56,6 @@ internal sealed class FileGuard(ClusterFilesOptions options, IReadOnlyList<strin
         if ((rules.Refusal(link) ?? rules.Refusal(RealPath.Of(full))) is { } reason)
         {
             throw new ResultException($"The output {path} may not be written: {reason}");
-        }
-    }
-
-    /// <summary>The configuration binder would ignore a single folder that is given without an index, and leave everything open.</summary>
-    private static void Bind(IConfigurationSection setting, IList<string> folders)
-    {
-        if (setting.Value is { Length: > 0 } only)
-        {
-            folders.Add(only);
-        }
-
-        foreach (var entry in setting.GetChildren())
-        {
-            folders.Add(entry.Value ?? "");
         }
     }
 }

@@ -1,6 +1,5 @@
 using Cluster;
 using Cluster.Silo;
-using Cluster.Silo.Files;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Sql.Parts;
 using Cluster.Silo.Sql.Workers;
@@ -32,7 +31,7 @@ public static class ClusterSqlSiloBuilderExtensions
 
         services.AddOptions<ClusterSqlOptions>().Bind(builder.Configuration.GetSection(ClusterSqlOptions.SectionName)).ValidateAnnotationsOnStart();
         services.TryAddSingleton(TimeProvider.System);
-        FileGuard.AddTo(builder);
+        builder.AddClusterFiles();
         services.AddSingleton<QueryWorkers>();
         services.AddHostedService<FirstWorker>();
         services.AddSingleton<SqlPartHosts>();

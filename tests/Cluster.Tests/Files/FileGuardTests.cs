@@ -12,6 +12,7 @@ using TextOutput = Cluster.Streams.TextOutput;
 
 namespace Cluster.Tests.Files;
 
+/// <summary>A stream takes seconds to report a problem, so the paths of one test are tried at the same time.</summary>
 public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSilos>
 {
     private const string Outside = "outside the folders of Cluster:Files:Folders";
@@ -19,34 +20,45 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Theory]
-    [InlineData("outside/x.csv", Outside)]
-    [InlineData("outside/none.csv", Outside)]
-    [InlineData("opener/x.csv", Outside)]
-    [InlineData("open/../outside/x.csv", Outside)]
-    [InlineData("out*/x.csv", Outside)]
-    [InlineData("open/links/file.csv", Outside)]
-    [InlineData("open/links/*.csv", Outside)]
-    [InlineData("open/away/x.csv", Outside)]
-    [InlineData("open/twice.txt", Outside)]
-    [InlineData("open/data/cluster.db", Own)]
-    [InlineData("open/data/cluster.db-wal", Own)]
-    [InlineData("open/data/registers/x.csv", Own)]
-    [InlineData("open/data/*/x.csv", Own)]
-    public Task Read_BeyondTheFolders_IsRefusedForEveryKindOfWork(string name, string reason) =>
-        AssertUnreadableAsync(silos.Limited, silos.In(name), reason);
+    [Fact]
+    public Task Read_BeyondTheFolders_IsRefusedForEveryKindOfWork()
+    {
+        (string Name, string Reason)[] cases =
+        [
+            ("outside/x.csv", Outside),
+            ("outside/none.csv", Outside),
+            ("opener/x.csv", Outside),
+            ("open/../outside/x.csv", Outside),
+            ("out*/x.csv", Outside),
+            ("open/links/file.csv", Outside),
+            ("open/links/*.csv", Outside),
+            ("open/away/x.csv", Outside),
+            ("open/twice.txt", Outside),
+            ("open/data/cluster.db", Own),
+            ("open/data/cluster.db-wal", Own),
+            ("open/data/registers/x.csv", Own),
+            ("open/data/*/x.csv", Own),
+        ];
+        return Task.WhenAll(cases.Select(path => AssertUnreadableAsync(silos.Limited, silos.In(path.Name), path.Reason)));
+    }
 
-    [Theory]
-    [InlineData("free/.cluster/stores.json")]
-    [InlineData("free/.clu*/x.csv")]
-    [InlineData("free/own/x.csv")]
-    [InlineData("free/tls/../.cluster/x.csv")]
-    [InlineData("free/work/x.csv")]
-    [InlineData("free/tls/silo.pem")]
-    [InlineData("free/tls/issuer.key")]
-    [InlineData("free/appsettings.json")]
-    [InlineData("/proc/self/status")]
-    public Task Read_OfTheSilosOwnFiles_IsRefusedWithNothingSet(string name) => AssertUnreadableAsync(silos.Unlimited, silos.In(name), Own);
+    [Fact]
+    public Task Read_OfTheSilosOwnFiles_IsRefusedWithNothingSet()
+    {
+        string[] cases =
+        [
+            "free/.cluster/stores.json",
+            "free/.clu*/x.csv",
+            "free/own/x.csv",
+            "free/tls/../.cluster/x.csv",
+            "free/work/x.csv",
+            "free/tls/silo.pem",
+            "free/tls/issuer.key",
+            "free/appsettings.json",
+            "/proc/self/status",
+        ];
+        return Task.WhenAll(cases.Select(name => AssertUnreadableAsync(silos.Unlimited, silos.In(name), Own)));
+    }
 
     [Theory]
     [InlineData(true, "open/*.csv", 2)]
@@ -72,6 +84,10 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
     [InlineData("FROM read_csv('**/x.csv', ignore_errors = true)")]
     [InlineData("FROM read_text('file:///proc/self/status')")]
     [InlineData("FROM '.cluster'")]
+    [InlineData("FROM '.cluster/x.csv'")]
+    [InlineData("FROM '.cluster/stores.json'")]
+    [InlineData("FROM 'w*/x.csv'")]
+    [InlineData("FROM 'work'")]
     public async Task Query_ThatNamesTheSilosFilesInAnotherWay_IsRefused(string text)
     {
         var query = SqlQuery.FromText(text);
@@ -94,24 +110,19 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         Assert.Contains(Own, (await Assert.ThrowsAsync<SqlFailedException>(() => silos.Unlimited.Sql.QueryAsync(query, Token))).Message);
     }
 
-    [Theory]
-    [InlineData("outside/x.csv", "Cluster:Files:WritableFolders")]
-    [InlineData("open/b.csv", "Cluster:Files:WritableFolders")]
-    [InlineData("open/out/../b.csv", "Cluster:Files:WritableFolders")]
-    [InlineData("open/out/away/x.csv", "Cluster:Files:WritableFolders")]
-    [InlineData("open/out/link.txt", "Cluster:Files:WritableFolders")]
-    [InlineData("open/data/registers/x.csv", Own)]
-    public async Task Write_BeyondTheWritableFolders_IsRefusedForEveryKindOfWork(string name, string reason)
+    [Fact]
+    public Task Write_BeyondTheWritableFolders_IsRefusedForEveryKindOfWork()
     {
-        var (cluster, input, output) = (silos.Limited, silos.In("open/a.csv"), silos.In(name));
-        var before = File.ReadAllText(output);
-        var count = new WordCountOptions { Paths = [input], Output = output };
-
-        Assert.Contains(reason, (await cluster.Data.CheckAsync(count, Token))?.Message);
-        Assert.Contains(reason, await FailureAsync<JobFailedException>(cluster.Data.WordCountAsync(count, cancellationToken: Token)));
-        Assert.Contains(reason, await FailureAsync<JobFailedException>(cluster.Data.ReadText(input).WriteJsonAsync(output, Token)));
-        Assert.Contains(reason, await ProblemAsync(cluster.Streams.From(new TextFiles(input)).To(new TextOutput(output))));
-        Assert.Equal(before, File.ReadAllText(output));
+        (string Name, string Reason)[] cases =
+        [
+            ("outside/x.csv", "Cluster:Files:WritableFolders"),
+            ("open/b.csv", "Cluster:Files:WritableFolders"),
+            ("open/out/../b.csv", "Cluster:Files:WritableFolders"),
+            ("open/out/away/x.csv", "Cluster:Files:WritableFolders"),
+            ("open/out/link.txt", "Cluster:Files:WritableFolders"),
+            ("open/data/registers/x.csv", Own),
+        ];
+        return Task.WhenAll(cases.Select(path => AssertUnwritableAsync(path.Name, path.Reason)));
     }
 
     [Fact]
@@ -163,6 +174,19 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         Assert.Equal(isClosed, Record.Exception(() => guard.CheckRead(folder.File(name))) is InputException);
     }
 
+    private async Task AssertUnwritableAsync(string name, string reason)
+    {
+        var (cluster, input, output) = (silos.Limited, silos.In("open/a.csv"), silos.In(name));
+        var before = File.ReadAllText(output);
+        var count = new WordCountOptions { Paths = [input], Output = output };
+
+        Assert.Contains(reason, (await cluster.Data.CheckAsync(count, Token))?.Message);
+        Assert.Contains(reason, await FailureAsync<JobFailedException>(cluster.Data.WordCountAsync(count, cancellationToken: Token)));
+        Assert.Contains(reason, await FailureAsync<JobFailedException>(cluster.Data.ReadText(input).WriteJsonAsync(output, Token)));
+        Assert.Contains(reason, await ProblemAsync(cluster.Streams.From(new TextFiles(input)).To(new TextOutput(output))));
+        Assert.Equal(before, File.ReadAllText(output));
+    }
+
     private static async Task AssertUnreadableAsync(ClusterClient cluster, string path, string reason)
     {
         string[] failures =
@@ -175,7 +199,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
             await ProblemAsync(cluster.Streams.From(new TextFiles(path)).CountByKey().ToView($"view_{Guid.NewGuid():N}")),
         ];
 
-        Assert.All(failures, failure => Assert.Contains(reason, failure));
+        Assert.All(failures, failure => Assert.True(failure.Contains(reason, StringComparison.Ordinal), $"{path}: {failure}"));
         Assert.All(failures, failure => Assert.DoesNotContain(GuardedSilos.Secret, failure));
     }
 

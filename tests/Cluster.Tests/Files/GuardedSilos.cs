@@ -30,10 +30,12 @@ public sealed class GuardedSilos : IAsyncLifetime
         string[] closed =
         [
             "outside/x.csv", "opener/x.csv", "open/data/registers/x.csv", "free/.cluster/x.csv", "free/.cluster/stores.json",
-            "free/work/x.csv", "free/tls/silo.pem", "free/tls/issuer.key",
+            "free/.cluster/x.xlsx", "free/work/x.csv", "free/tls/silo.pem", "free/tls/issuer.key",
         ];
         Array.ForEach(open, name => Write(name, "n\n1\n"));
-        Array.ForEach(closed, name => Write(name, $"{Secret}\n{Secret}\n"));
+
+        // Saved as a German spreadsheet saves it, so that the query worker would read it itself, past DuckDB.
+        Array.ForEach(closed, name => Write(name, $"{Secret};b\n1,5;2,5\n"));
         Write("free/appsettings.json", $$"""{ "Password": "{{Secret}}" }""");
         Directory.CreateDirectory(In("open/out"));
         Directory.CreateDirectory(In("open/links"));
@@ -49,8 +51,7 @@ public sealed class GuardedSilos : IAsyncLifetime
         {
             ["Cluster:Files:Folders"] = In("open"),
             ["Cluster:Files:WritableFolders:0"] = In("open/out"),
-            ["Cluster:Files:WritableFolders:1"] = In("open/data"),
-        }));
+        }, In("open/data")));
         _hosts.Add(Build("free/.cluster", new()
         {
             ["CLUSTER_DATA"] = In("free/.cluster"),
@@ -74,11 +75,15 @@ public sealed class GuardedSilos : IAsyncLifetime
         File.WriteAllText(In(name), text);
     }
 
-    private IHost Build(string data, Dictionary<string, string?> settings)
+    private IHost Build(string data, Dictionary<string, string?> settings, string? writable = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ApplicationName = "Shop" });
         builder.Configuration.AddJsonFile(In("free/appsettings.json")).AddInMemoryCollection(settings);
-        builder.UseOrleans(silo => silo.AddCluster().UseSqlite(In(data)).AddClusterSql(sql => sql.Worker = QueryFiles.Worker));
+        builder.UseOrleans(silo =>
+        {
+            silo.AddCluster().UseSqlite(In(data)).AddClusterSql(sql => sql.Worker = QueryFiles.Worker);
+            silo.AddClusterFiles(writable is null ? null : files => files.WritableFolders.Add(writable));
+        });
         return builder.Build();
     }
 }

@@ -1,0 +1,59 @@
+using Cluster.Silo;
+using Cluster.Silo.Files;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace Orleans.Hosting;
+
+/// <summary>Limits the files that work on a silo may use.</summary>
+public static class ClusterFilesSiloBuilderExtensions
+{
+    /// <summary>
+    /// Adds the allowed folders, configured by the section <c>Cluster:Files</c>. <c>AddCluster</c> does it already; call it to change
+    /// options in code.
+    /// </summary>
+    public static ISiloBuilder AddClusterFiles(this ISiloBuilder builder, Action<ClusterFilesOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        var options = builder.Services.AddOptions<ClusterFilesOptions>();
+        if (configure is not null)
+        {
+            options.PostConfigure(configure);
+        }
+
+        if (builder.Services.Any(service => service.ServiceType == typeof(FileGuard)))
+        {
+            return builder;
+        }
+
+        var section = builder.Configuration.GetSection(ClusterFilesOptions.SectionName);
+        options
+            .Configure(files =>
+            {
+                Bind(section.GetSection(nameof(files.Folders)), files.Folders);
+                Bind(section.GetSection(nameof(files.WritableFolders)), files.WritableFolders);
+            })
+            .Validate(
+                files => !files.Folders.Concat(files.WritableFolders).Any(string.IsNullOrWhiteSpace),
+                $"{ClusterFilesOptions.SectionName}:Folders or WritableFolders has an empty entry. Name a folder there, or remove it.")
+            .ValidateOnStart();
+        builder.Services.AddSingleton(services => new FileGuard(
+            services.GetRequiredService<IOptions<ClusterFilesOptions>>().Value, ProtectedPaths.Of(services, builder.Configuration)));
+        return builder;
+    }
+
+    /// <summary>Also takes a single folder without an index. Ignoring such a setting would leave everything open.</summary>
+    private static void Bind(IConfigurationSection setting, IList<string> folders)
+    {
+        if (setting.Value is { Length: > 0 } only)
+        {
+            folders.Add(only);
+        }
+
+        foreach (var entry in setting.GetChildren())
+        {
+            folders.Add(entry.Value ?? "");
+        }
+    }
+}
