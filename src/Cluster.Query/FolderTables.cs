@@ -1,8 +1,9 @@
+using Cluster.Formats;
 using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Makes <c>FROM 'data/sales'</c> work for a folder: DuckDB itself knows files and globs as tables.</summary>
+/// <summary>Finds the files behind the name of a table: a file, a glob or a folder. DuckDB itself knows no folders.</summary>
 internal static class FolderTables
 {
     private static readonly (string Function, string[] Endings)[] Formats =
@@ -12,19 +13,55 @@ internal static class FolderTables
         ("read_json_auto", [".jsonl", ".ndjson", ".json", ".jsonl.gz", ".ndjson.gz", ".json.gz", ".jsonl.zst", ".ndjson.zst", ".json.zst"]),
     ];
 
-    /// <summary>Creates a view for each name that is a folder here, over the data files in it and below.</summary>
+    /// <summary>The files of a table in FROM; null if the name is left to DuckDB, which says so if there are none.</summary>
     /// <exception cref="QueryException">A folder has no data files, or files of several formats.</exception>
-    public static void Create(DuckDBConnection database, IEnumerable<string> tables)
+    public static FoundFiles? Named(DuckDBConnection database, string name)
     {
-        foreach (var folder in tables.Where(Directory.Exists))
+        if (Directory.Exists(name))
         {
-            var (function, files) = Find(database, folder);
-            using var command = database.CreateCommand();
-            command.CommandText =
-                $"CREATE TEMP VIEW \"{folder.Replace("\"", "\"\"", StringComparison.Ordinal)}\" AS SELECT * FROM {function}([{string.Join(", ", files.Select(Database.Quoted))}])";
-            command.ExecuteNonQuery();
+            var (function, files) = Find(database, name);
+            return new FoundFiles(function, files, AreAsNamed: false);
         }
+
+        return WorkbookText.IsWorkbook(name)
+            ? Given(database, "read_csv", [name]) ?? throw new QueryException($"No files found that match the pattern \"{name}\"")
+            : FunctionFor(name) is { } reader ? Given(database, reader, [name]) : null;
     }
+
+    /// <summary>The files that are given to a function; null if a path has none.</summary>
+    /// <exception cref="QueryException">A glob matches only files that are no data.</exception>
+    public static FoundFiles? Given(DuckDBConnection database, string function, IReadOnlyList<string> paths)
+    {
+        var (files, areAsNamed) = (new List<string>(), true);
+        foreach (var path in paths)
+        {
+            var found = IsGlob(path) || path.StartsWith('~') ? List(database, path) : File.Exists(path) ? [path] : [];
+            if (found.Count == 0)
+            {
+                return null;
+            }
+
+            var data = Data(path, found);
+            files.AddRange(data.Length > 0 ? data : throw new QueryException($"{path} matches no data, only {DataFiles.LeftOut}."));
+            areAsNamed &= data.Length == found.Count;
+        }
+
+        return files.Count == 0 ? null : new FoundFiles(function, files, areAsNamed);
+    }
+
+    /// <summary>
+    /// The reader that a function is, if a call of it without options follows the rules for tables in FROM; otherwise null.
+    /// </summary>
+    public static string? PlainReader(string function) => function.ToUpperInvariant() switch
+    {
+        "READ_CSV" or "READ_CSV_AUTO" => "read_csv",
+        "READ_JSON" or "READ_JSON_AUTO" => "read_json_auto",
+        "READ_NDJSON" or "READ_NDJSON_AUTO" => "read_ndjson",
+        "READ_PARQUET" or "PARQUET_SCAN" => "read_parquet",
+        _ => null,
+    };
+
+    public static bool IsGlob(string name) => name.AsSpan().ContainsAny("*?[");
 
     /// <summary>The table function that reads a file or glob as a table; null when its ending is none that DuckDB knows.</summary>
     public static string? FunctionFor(string name) =>
@@ -50,16 +87,30 @@ internal static class FolderTables
     /// <exception cref="QueryException">It has none, or files of several formats.</exception>
     public static (string Function, IReadOnlyList<string> Files) Find(DuckDBConnection database, string folder)
     {
-        var files = List(database, Path.Combine(folder, "**"));
-        var found = Formats
-            .Select(format => (format.Function, Files: files.Where(file => format.Endings.Any(ending => file.EndsWith(ending, StringComparison.OrdinalIgnoreCase))).ToArray()))
-            .Where(format => format.Files.Length > 0)
-            .ToArray();
-        return found switch
+        var files = Data(folder, List(database, Path.Combine(folder, "**")));
+        return files.GroupBy(FunctionFor).Where(format => format.Key is not null).ToList() switch
         {
-            [] => throw new QueryException($"The folder {folder} has no files that end in .csv, .tsv, .jsonl, .ndjson, .json or .parquet. For other names: FROM read_csv('{folder}/*.txt')."),
-            [var only] => (only.Function, only.Files),
+            [] when Array.FindAll(files, WorkbookText.IsWorkbook) is { Length: > 0 } workbooks => ("read_csv", workbooks),
+            [] => throw new QueryException($"The folder {folder} has no files that end in .csv, .tsv, .jsonl, .ndjson, .json, "
+                + $".parquet or .xlsx, apart from {DataFiles.LeftOut}. For other names: FROM read_csv('{folder}/*.txt')."),
+            [var only] => (only.Key!, [.. only]),
             _ => throw new QueryException($"The folder {folder} has files of several formats. Name those that are meant, as in FROM '{folder}/*.csv'."),
         };
     }
+
+    private static string[] Data(string path, IEnumerable<string> files)
+    {
+        path = path.StartsWith('~') ? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile) + path[1..] : path;
+        return [.. files.Where(file => DataFiles.IsData(path, file))];
+    }
+}
+
+/// <summary>The files of a table.</summary>
+/// <param name="Function">The table function for their format; <c>read_csv</c> for workbooks, too.</param>
+/// <param name="Files">Their names.</param>
+/// <param name="AreAsNamed">Whether DuckDB finds the same files by the name in the query.</param>
+internal sealed record FoundFiles(string Function, IReadOnlyList<string> Files, bool AreAsNamed)
+{
+    /// <summary>Tells this table from all others.</summary>
+    public string Key { get; } = string.Join('\0', [Function, $"{AreAsNamed}", Environment.CurrentDirectory, .. Files]);
 }

@@ -13,18 +13,21 @@ internal static class QueryRun
     {
         // Until an error has its text: that may quote a line of a file.
         using var stored = StoredRows.Prepare(request, folder);
+        var tables = new QueryTables(request, stored.Folder, new TextCopies(folder, request.CopyBytes));
         try
         {
             // Relative paths start where the caller stands, if this machine has that folder.
             Environment.CurrentDirectory = Directory.Exists(request.Folder) ? request.Folder : Path.GetPathRoot(Environment.CurrentDirectory)!;
-            var copies = new TextCopies(folder, request.CopyBytes);
-            try
+            while (true)
             {
-                return FileGrants.Run(request, () => Answer(request, folder, stored, copies));
-            }
-            catch (Exception e) when (copies.AreUsed && (e is DuckDBException or QueryException))
-            {
-                return FileGrants.Run(request, () => Answer(request, folder, stored, copies: null));
+                try
+                {
+                    return FileGrants.Run(request, () => Answer(request, folder, stored, tables)) with { Warnings = tables.Warnings };
+                }
+                catch (DuckDBException failure) when (tables.InspectsMoreAfter(failure))
+                {
+                    // The next attempt answers, or names the row.
+                }
             }
         }
         catch (QueryException failure)
@@ -33,7 +36,7 @@ internal static class QueryRun
         }
         catch (DuckDBException failure)
         {
-            return Failure(FailureText.Of(failure.Message, request));
+            return Failure(tables.Explain(FailureText.Of(failure.Message, request)));
         }
         catch (ArgumentException failure) when (failure.Message.StartsWith("Unrecognised type", StringComparison.Ordinal))
         {
@@ -41,18 +44,18 @@ internal static class QueryRun
         }
     }
 
-    private static WorkerFrame Answer(WorkerRequest request, string folder, StoredRows stored, TextCopies? copies)
+    private static WorkerFrame Answer(WorkerRequest request, string folder, StoredRows stored, QueryTables tables)
     {
         using var database = Database.Open(request, folder);
         using var connection = database.Connect();
         var read = stored.Attach(connection);
-        var answer = Answer(connection, request, stored, copies);
+        var answer = Answer(connection, request, stored, tables);
         read.Detach(connection);
         database.Keep();
         return answer;
     }
 
-    private static WorkerFrame Answer(DuckDBConnection database, WorkerRequest request, StoredRows stored, TextCopies? copies)
+    private static WorkerFrame Answer(DuckDBConnection database, WorkerRequest request, StoredRows stored, QueryTables tables)
     {
         var text = request.IsTree ? ParseTree.ToText(database, request.Text) : request.Text;
         var query = Statement.Check(database, text);
@@ -63,16 +66,15 @@ internal static class QueryRun
             return new WorkerFrame(WorkerFrameKind.Names, Encoding.UTF8.GetBytes(string.Join('\n', names)));
         }
 
-        var tables = ViewTables.Create(database, request.Views, query.Tables);
-        var converted = SavedTables.Create(database, tables, stored.Folder, request.SpillBytes);
-        FolderTables.Create(database, tables.Except(converted));
+        var uses = TableUses.Of(database, query, text);
+        text = tables.Create(database, text, uses, ViewTables.Create(database, request.Views, query.Tables), parameters);
         if (request.Slice.Length > 0)
         {
             SliceTable.Create(database, FileSlice.Read(request.Slice), stored.Folder, request.SpillBytes);
         }
 
-        var groups = converted.ToDictionary(table => table, IReadOnlyList<FileGroup> (_) => []);
-        if (LargeQuery.Analyse(database, text, query, parameters, groups, request.AnalyseFrom) is { } analysis)
+        if (request.AnalyseFrom < long.MaxValue && query.Tree is { } tree && !tables.HasFileName && LargeQuery.Analyse(
+            database, text, query with { Tree = uses.WithAliases(tree) }, parameters, tables.Groups, request.AnalyseFrom) is { } analysis)
         {
             return new WorkerFrame(WorkerFrameKind.Analysis, analysis.ToBytes());
         }
@@ -82,7 +84,7 @@ internal static class QueryRun
             return Failure("It cannot be analysed.");
         }
 
-        copies?.Use(database, tables.Except(converted));
+        tables.UseCopies(database);
         ResultColumns.Check(database, text, parameters, request.Types);
         using var command = database.CreateCommand();
         parameters.ForEach(parameter => command.Parameters.Add(parameter));
@@ -99,8 +101,21 @@ internal static class QueryRun
         }
 
         command.UseStreamingMode = true;
-        using var reader = command.ExecuteReader();
-        return new WorkerFrame(WorkerFrameKind.Table, TableWriter.Write(reader, request.MaxRows, request.MaxResultBytes));
+        try
+        {
+            return Rows(isWrapped: false);
+        }
+        catch (QueryException failure) when (failure.InnerException is InvalidCastException)
+        {
+            command.CommandText = NestedNulls.Wrap(text, ResultColumns.Of(database, text, parameters));
+            return Rows(isWrapped: true);
+        }
+
+        WorkerFrame Rows(bool isWrapped)
+        {
+            using var reader = command.ExecuteReader();
+            return new WorkerFrame(WorkerFrameKind.Table, TableWriter.Write(reader, request.MaxRows, request.MaxResultBytes, isWrapped));
+        }
     }
 
     private static WorkerFrame Failure(string message) => new(WorkerFrameKind.Failure, Encoding.UTF8.GetBytes(message));

@@ -5,144 +5,252 @@ using Cluster.Formats;
 
 namespace Cluster.Query;
 
-/// <summary>A CSV file as a person or a spreadsheet saved it: perhaps in UTF-16, below a title, with empty rows, or with numbers in a local form.</summary>
+/// <summary>
+/// A CSV file or a workbook as a person saved it: perhaps in UTF-16, below a title, with empty rows, or with values in a local form.
+/// </summary>
 internal sealed class SavedCsv
 {
-    /// <summary>As many as DuckDB guesses types from. A later value that does not fit is an error there, too.</summary>
-    private const int SampleRows = 20_480;
+    private const int TailBytes = 16 << 10;
 
-    private readonly string _path;
-    private readonly CsvDialect _dialect;
     private readonly CsvStart _start;
-    private readonly SavedColumn[] _columns;
+    private readonly List<string> _warnings = [];
+    private int _headerFields;
 
-    private SavedCsv(string path, CsvDialect dialect, CsvStart start) =>
-        (_path, _dialect, _start, _columns) = (path, dialect, start, [.. dialect.Names.Select(_ => new SavedColumn())]);
+    private SavedCsv(string path, CsvDialect dialect, CsvStart start) => (Path, Dialect, _start) = (path, dialect, start);
 
-    /// <summary>Whether DuckDB would refuse or misread the file.</summary>
-    public bool NeedsCopy { get; private set; }
+    public string Path { get; }
 
-    /// <summary>Looks at the first rows of a file.</summary>
-    /// <exception cref="TableException">It is no table that this class can read.</exception>
-    /// <exception cref="QueryException">Its encoding or its decimal sign cannot be told.</exception>
-    public static SavedCsv Inspect(string path)
+    public CsvDialect Dialect { get; }
+
+    /// <summary>What each column holds in the rows that were inspected.</summary>
+    public ColumnSurvey[] Surveys { get; private set; } = [];
+
+    /// <summary>The bytes before the first row of data.</summary>
+    public byte[] Preamble { get; private init; } = [];
+
+    /// <summary>The number of lines before the header, or before the first row if there is none.</summary>
+    public int TitleLines { get; private set; }
+
+    /// <summary>The number of rows that were inspected.</summary>
+    public long Rows { get; private set; }
+
+    /// <summary>Whether all rows were inspected.</summary>
+    public bool IsWhole { get; private set; }
+
+    /// <summary>The line of the last row that a sample has.</summary>
+    public long LastSampleLine { get; private set; }
+
+    /// <summary>Whether DuckDB would refuse or misread the rows, whatever their values are.</summary>
+    public bool IsUntidy { get; private set; }
+
+    public bool HasQuotes { get; private init; }
+
+    /// <summary>Whether the text has quotes as some programs write them: single ones, or double ones after a backslash.</summary>
+    public bool HasOtherQuotes { get; private init; }
+
+    /// <summary>The error for the first row that does not fit. DuckDB may know a dialect in which it does.</summary>
+    public TableException? Fault { get; private set; }
+
+    public IReadOnlyList<string> Warnings => _warnings;
+
+    /// <summary>Inspects the first rows of a file, or all. Returns null for a file that has only blank lines.</summary>
+    /// <exception cref="TableException">It is no table.</exception>
+    /// <exception cref="QueryException">Its text is not Unicode.</exception>
+    public static SavedCsv? Inspect(string path, bool isWhole)
     {
-        using var text = Open(path, 0, out var isWide);
-        var sample = new byte[CsvDetection.SampleBytes];
-        Array.Resize(ref sample, text.ReadAtLeast(sample, sample.Length, throwOnEndOfStream: false));
+        using var text = Open(path, 0, out var isConverted);
+        var sample = Head(text, CsvDetection.SampleBytes);
+        if (!sample.AsSpan().ContainsAnyExcept(" \t\r\n"u8))
+        {
+            return null;
+        }
 
-        // The sign only helps to find the header here. Each column has its own later.
-        var hasDecimalCommas = sample.Contains((byte)';') && sample.Count((byte)',') > sample.Count((byte)'.');
-        var (dialect, start) = CsvDetection.Detect(sample, new CsvSettings(DecimalComma: hasDecimalCommas), path);
-
-        // Without a header, what looks like a title may be a row with few values.
-        var file = new SavedCsv(path, dialect, dialect.HasHeader ? start : new CsvStart(0, 1));
-        file.NeedsCopy = file.InspectRows(sample) | isWide;
+        // The decimal sign is decided for each column later.
+        var settings = new CsvSettings(text is WorkbookText ? (byte)',' : null, DecimalComma: false);
+        var (dialect, start) = CsvDetection.Detect(sample, settings, path);
+        var file = new SavedCsv(path, dialect, start)
+        {
+            Preamble = sample[..(int)start.Offset],
+            HasQuotes = sample.Contains((byte)'"'),
+            HasOtherQuotes = sample.AsSpan().IndexOf("\\\""u8) >= 0 || sample.AsSpan().IndexOf("\n'"u8) >= 0
+                || sample.AsSpan().IndexOf([dialect.Separator, (byte)'\'']) >= 0,
+            IsUntidy = isConverted,
+        };
+        file._warnings.AddRange((text as WorkbookText)?.Warnings ?? []);
+        file.InspectPreamble();
+        file.InspectRows(sample, isWhole || isConverted);
         return file;
     }
 
-    /// <summary>Writes the table in UTF-8, with a header, commas between fields and plain numbers.</summary>
-    /// <exception cref="QueryException">A row does not fit, or the copy would have more than <paramref name="mostBytes"/>.</exception>
-    public void CopyTo(string copy, long mostBytes)
+    /// <summary>The first bytes of a file's text in UTF-8; null for a file that DuckDB cannot read in place.</summary>
+    public static byte[]? Head(string path, int bytes)
     {
-        using var text = Open(_path, _start.Offset, out _);
-        using var writer = new StreamWriter(copy);
-        writer.WriteLine(string.Join(',', _dialect.Names.Select((name, column) => Quoted(_dialect.HasHeader ? name : $"column{column}"))));
-        for (var row = new CsvTokenizer(text, _dialect.Separator, _start.Line); row.Read(); writer.WriteLine())
+        using var text = Open(path, 0, out var isConverted);
+        return isConverted ? null : Head(text, bytes);
+    }
+
+    /// <summary>Looks at the end of an uncompressed file, where spreadsheets put totals and rows of nothing but separators.</summary>
+    public static (bool IsTotals, bool IsEmptyRow) LastRow(string path, byte separator)
+    {
+        if (IsGzip(path) || IsZstandard(path))
         {
-            if (!Fits(row))
-            {
-                throw Unfit(row, $"the row has {row.Count} fields, and the table {_columns.Length} columns. Correct the row, or take it away if it is a note.");
-            }
+            return default;
+        }
 
-            if (writer.BaseStream.Position > mostBytes)
-            {
-                throw new QueryException($"{_path} must be converted, and Cluster:Sql:SpillBytes leaves no room for that. Raise it, or give the file's form to read_csv.");
-            }
+        using var file = Share(path);
+        file.Position = Math.Max(0, file.Length - TailBytes);
+        var tail = Head(file, TailBytes).AsSpan().TrimEnd("\r\n"u8);
+        var row = tail[(tail.LastIndexOfAny("\r\n"u8) + 1)..];
+        return (TotalsRow.Is(row), row.Contains(separator) && !row.ContainsAnyExcept(separator));
+    }
 
-            for (var column = 0; column < _columns.Length; column++)
-            {
-                var field = Field(row, column);
-                writer.Write(column == 0 ? "" : ",");
-                writer.Write(_columns[column].DecimalComma is null ? Quoted(Encoding.UTF8.GetString(field)) : _columns[column].ToPlain(field)
-                    ?? throw Unfit(row, $"column {_dialect.Names[column]} holds numbers, and '{row.Text(column)}' is none. Correct it, or give the column's type to read_csv."));
-            }
+    public static string TotalsWarning(string path, long? line) =>
+        $"{TotalsRow.Warning(path, line)} Remove it, or leave it out with WHERE.";
+
+    /// <summary>Takes the fields from another reader, for a file in a dialect that only DuckDB knows.</summary>
+    public void Resurvey(ColumnSurvey[] surveys, bool isWhole) => (Surveys, IsWhole, Fault, IsUntidy) = (surveys, isWhole, null, false);
+
+    /// <summary>Passes the fields and the line of each row to an action.</summary>
+    /// <exception cref="TableException">A row does not fit the table.</exception>
+    public void ReadRows(Action<Func<int, ReadOnlySpan<byte>>, long> action)
+    {
+        using var text = Open(Path, _start.Offset, out _);
+        var row = new CsvTokenizer(text, Dialect.Separator, _start.Line, Path);
+        Func<int, ReadOnlySpan<byte>> field = column => row[column];
+        while (row.Read())
+        {
+            row.ThrowIfRagged(Surveys.Length);
+            action(field, row.Line);
         }
     }
 
-    private static string Quoted(string text) => text.Length == 0 ? "" : Database.Identifier(text);
+    private static byte[] Head(Stream text, int bytes)
+    {
+        var head = new byte[bytes];
+        return head[..text.ReadAtLeast(head, bytes, throwOnEndOfStream: false)];
+    }
+
+    private static bool IsGzip(string path) => path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase);
+
+    private static bool IsZstandard(string path) => path.EndsWith(".zst", StringComparison.OrdinalIgnoreCase);
+
+    private static FileStream Share(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 
     /// <summary>The text in UTF-8, without its byte-order mark and the next <paramref name="skipped"/> bytes.</summary>
-    private static Stream Open(string path, long skipped, out bool isWide)
+    private static Stream Open(string path, long skipped, out bool isConverted)
     {
-        using var marked = new StreamReader(Bytes(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), detectEncodingFromByteOrderMarks: true);
-        marked.Peek();
-        isWide = marked.CurrentEncoding is not UTF8Encoding;
-        var text = Bytes();
-        text.ReadExactly(new byte[marked.CurrentEncoding.Preamble.Length]);
-        text = isWide ? Encoding.CreateTranscodingStream(text, marked.CurrentEncoding, Encoding.UTF8) : text;
+        Stream text;
+        isConverted = WorkbookText.IsWorkbook(path);
+        if (isConverted)
+        {
+            text = WorkbookText.Open(Share(path), path);
+        }
+        else
+        {
+            using var marked = new StreamReader(
+                Bytes(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), detectEncodingFromByteOrderMarks: true);
+            marked.Peek();
+            isConverted = marked.CurrentEncoding is not UTF8Encoding;
+            text = Bytes();
+            text.ReadExactly(new byte[marked.CurrentEncoding.Preamble.Length]);
+            text = isConverted ? Encoding.CreateTranscodingStream(text, marked.CurrentEncoding, Encoding.UTF8) : text;
+        }
+
         text.ReadExactly(new byte[skipped]);
         return text;
 
-        Stream Bytes()
-        {
-            var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-            return path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase) ? new GZipStream(file, CompressionMode.Decompress) : file;
-        }
+        Stream Bytes() => IsGzip(path) ? new GZipStream(Share(path), CompressionMode.Decompress)
+            : IsZstandard(path) ? new ZstdSharp.DecompressionStream(Share(path), leaveOpen: false)
+            : Share(path);
     }
 
-    /// <summary>Finds out what the columns hold. Returns whether DuckDB would misread the rows.</summary>
-    private bool InspectRows(byte[] sample)
+    private void InspectPreamble()
     {
-        using var text = Open(_path, _start.Offset, out _);
-        var row = new CsvTokenizer(text, _dialect.Separator, _start.Line);
-        var header = sample.AsSpan(0, (int)_start.Offset);
-
-        // DuckDB skips a title by itself, unless a spreadsheet has filled its row with separators.
-        var hasTitle = _start.Line > 2 && header.Count(_dialect.Separator) >= _columns.Length;
-        var isUntidy = hasTitle || (header.Length > 0 && header.Count([_dialect.Separator, (byte)' ']) >= _columns.Length - 1);
-        var (isRagged, end) = (false, 0L);
-        bool? endsWithReturn = header.Length > 0 ? header.EndsWith("\r\n"u8) : null;
-        for (var rows = 0; rows < SampleRows && row.Read(); rows++)
+        var width = Dialect.Names.Length;
+        var header = new CsvTokenizer(new MemoryStream(Preamble), Dialect.Separator) { IsLenient = true };
+        var start = 0L;
+        while (header.Read())
         {
-            // The reader passes over empty rows.
-            isUntidy |= row.Start > end;
+            (TitleLines, start) = ((int)header.Line - 1, header.Start);
+            _headerFields = Enumerable.Range(1, header.Count).LastOrDefault(count => !header[count - 1].IsEmpty);
+        }
+
+        if (!Utf8.IsValid(Preamble))
+        {
+            throw NotUnicode(TitleLines + 1);
+        }
+
+        IsUntidy |= Dialect.HasHeader
+            ? width > 1 && Preamble.AsSpan((int)start).Count([Dialect.Separator, (byte)' ']) >= width - 1
+            : Preamble.Length > 0;
+    }
+
+    private void InspectRows(byte[] sample, bool isWhole)
+    {
+        using var text = Open(Path, _start.Offset, out _);
+        var row = new CsvTokenizer(text, Dialect.Separator, _start.Line, Path);
+        Surveys = [.. Dialect.Names.Select(_ => new ColumnSurvey())];
+        var (end, hasGaps) = (0L, false);
+        long? totals = null;
+        bool? endsWithReturn = Preamble.Length > 0 ? Preamble.AsSpan().EndsWith("\r\n"u8) : null;
+        while ((isWhole || Rows < TableReadings.SampleRows) && Next(row))
+        {
+            // The tokenizer passes over empty rows.
+            hasGaps |= row.Start > end;
             end = row.End;
             if (_start.Offset + end < sample.Length)
             {
                 var hasReturn = sample.AsSpan(0, (int)(_start.Offset + end)).EndsWith("\r\n"u8);
-                isUntidy |= hasReturn != (endsWithReturn ??= hasReturn);
+                IsUntidy |= hasReturn != (endsWithReturn ??= hasReturn);
             }
 
-            var fits = Fits(row);
-            isRagged |= !fits;
-            for (var column = 0; fits && column < _columns.Length; column++)
-            {
-                _columns[column].See(Field(row, column));
-            }
+            LastSampleLine = ++Rows <= TableReadings.SampleRows ? row.Line : LastSampleLine;
+            totals = See(row) ? row.Line : null;
         }
 
-        DecideSigns();
-
-        // DuckDB knows more dialects, such as those with comments. In a table of one column, an empty line is a missing value.
-        return _columns.Any(column => column.IsMisread) || ((isUntidy || row.End > end) && !isRagged && _columns.Length > 1);
-    }
-
-    private void DecideSigns()
-    {
-        var ofFile = _columns.Select(column => column.Evidence).OfType<bool>().Distinct().ToList() is [var only] ? only : (bool?)null;
-        if (Array.FindIndex(_columns, column => !column.Decide(ofFile)) is >= 0 and var unclear)
+        // In a table of one column, an empty line is a missing value.
+        IsUntidy |= (hasGaps || (IsWhole && row.End > end)) && Surveys.Length > 1;
+        var last = IsWhole ? (IsTotals: totals is not null, IsEmptyRow: false) : LastRow(Path, Dialect.Separator);
+        IsUntidy |= last.IsEmptyRow;
+        if (last.IsTotals)
         {
-            throw new QueryException($"{_path}: column {_dialect.Names[unclear]} has numbers like 1,234, and nothing tells whether the comma is a decimal sign. "
-                + $"Say so: FROM read_csv({Database.Quoted(_path)}, decimal_separator = ','), or with thousands = ','.");
+            _warnings.Add(TotalsWarning(Path, IsWhole ? totals : null));
         }
     }
 
-    private bool Fits(CsvTokenizer row) => row.Count == _columns.Length || (row.Count > _columns.Length && Enumerable.Range(_columns.Length, row.Count - _columns.Length).All(column => row[column].IsEmpty));
+    private bool Next(CsvTokenizer row)
+    {
+        try
+        {
+            IsWhole = !row.Read();
+            if (!IsWhole)
+            {
+                row.ThrowIfRagged(Dialect.HasHeader ? Math.Max(_headerFields, Surveys.Length) : Surveys.Length);
+            }
 
-    private ReadOnlySpan<byte> Field(CsvTokenizer row, int column) => row[column] is var field && Utf8.IsValid(field)
-        ? field
-        : throw Unfit(row, $"the text is not UTF-8. Save the file as \"CSV UTF-8\", or give its encoding: FROM read_csv({Database.Quoted(_path)}, encoding = 'latin-1').");
+            return !IsWhole;
+        }
+        catch (TableException fault)
+        {
+            Fault = fault;
+            return false;
+        }
+    }
 
-    private QueryException Unfit(CsvTokenizer row, string reason) => new($"{_path}, line {row.Line}: {reason}");
+    /// <summary>Surveys the fields of a row. Returns whether it is labelled as a row of totals.</summary>
+    private bool See(CsvTokenizer row)
+    {
+        bool? isTotals = null;
+        for (var column = 0; column < Surveys.Length; column++)
+        {
+            var field = row[column];
+            Surveys[column].See(Utf8.IsValid(field) ? field : throw NotUnicode(row.Line), row.Line);
+            isTotals ??= field.IsEmpty ? null : !char.IsAsciiDigit((char)field[^1]) && TotalsRow.Is(field);
+        }
+
+        return isTotals == true;
+    }
+
+    private QueryException NotUnicode(long line) => new($"{Path}, line {line}: the text is not UTF-8. Save the file as \"CSV UTF-8\", "
+        + $"or give its encoding: FROM read_csv({Database.Quoted(Path)}, encoding = 'latin-1').");
 }

@@ -11,7 +11,7 @@ internal static class TableWriter
     private static readonly MethodInfo TypedMethod = typeof(TableWriter).GetMethod(nameof(Typed), BindingFlags.NonPublic | BindingFlags.Static)!;
 
     /// <exception cref="QueryException">It is larger than <paramref name="maxBytes"/>, or has a value that .NET has not.</exception>
-    public static byte[] Write(DuckDBDataReader reader, int maxRows, int maxBytes)
+    public static byte[] Write(DuckDBDataReader reader, int maxRows, int maxBytes, bool isWrapped)
     {
         var stream = new MemoryStream();
         using var writer = new BinaryWriter(stream);
@@ -39,7 +39,8 @@ internal static class TableWriter
             rows++;
             for (var i = 0; i < columns.Length; i++)
             {
-                SqlValues.Write(writer, Value(reader, i, columns[i].Reader));
+                var value = Value(reader, i, columns[i].Reader);
+                SqlValues.Write(writer, isWrapped ? NestedNulls.Unwrap(value) : value);
             }
 
             if (stream.Position > maxBytes)
@@ -104,9 +105,10 @@ internal static class TableWriter
         }
         catch (Exception e) when (e is InvalidOperationException or ArgumentException or ArithmeticException or InvalidCastException)
         {
-            // Dates after the year 9999 or infinite ones, intervals of months, numbers of 30 digits, lists with NULL within structs.
+            // Dates after the year 9999 or infinite ones, intervals of months, numbers of 30 digits; and see NestedNulls.
             var name = reader.GetName(column);
-            throw new QueryException($"Column {name} has a value that no .NET type holds ({e.Message.Split('.')[0]}). Give it as text, with {name}::VARCHAR, or as JSON, with to_json({name}).");
+            throw new QueryException($"Column {name} has a value that no .NET type holds ({e.Message.Split('.')[0]}). "
+                + $"Give it as text, with {name}::VARCHAR, or as JSON, with to_json({name}).", e);
         }
     }
 }

@@ -19,40 +19,33 @@ internal sealed class TextCopies(string folder, long maxBytes)
 
     private static readonly Dictionary<string, Entry> Known = new(StringComparer.Ordinal);
 
-    /// <summary>Whether a query reads any copy. If it fails then, it has to run once more without: a copy has not all that DuckDB knows of a file, such as its name.</summary>
-    public bool AreUsed { get; private set; }
-
-    /// <summary>Lets the tables of a query that are text files be read from their copies. Copies the files that a query has read before.</summary>
-    public void Use(DuckDBConnection database, IEnumerable<string> tables)
+    /// <summary>The copy of a file in its present version, made when the file is read again; null when there is none.</summary>
+    /// <param name="database">The query's.</param>
+    /// <param name="table">The file.</param>
+    /// <param name="reading">How it is read. A copy that was made in another way is dropped.</param>
+    /// <param name="rows">Makes the query for all its rows and columns.</param>
+    public string? Find(DuckDBConnection database, string table, string reading, Func<string> rows)
     {
-        foreach (var table in tables.Where(table => FolderTables.FunctionFor(table) is "read_csv" or "read_json_auto" && !table.AsSpan().ContainsAny("*?[")))
+        if (FileVersion.Of(table) is not { Bytes: >= LeastBytes } version || version.Bytes > Math.Min(maxBytes, MostBytes))
         {
-            if (FileVersion.Of(table) is { } version && version.Bytes >= LeastBytes && version.Bytes <= Math.Min(maxBytes, MostBytes) && Find(database, table, version) is { } copy)
-            {
-                Database.Run(database, $"CREATE TEMP VIEW {Database.Identifier(table)} AS {ParquetRows.Reading(database, [copy])}");
-                AreUsed = true;
-            }
+            return null;
         }
-    }
 
-    /// <summary>The copy of a file in its present version; null when there is none yet, or when there cannot be one.</summary>
-    private string? Find(DuckDBConnection database, string table, FileVersion version)
-    {
         var path = Path.GetFullPath(table);
-        if (!Known.TryGetValue(path, out var entry) || entry.Version != version)
+        if (!Known.TryGetValue(path, out var entry) || entry.Version != version || entry.Reading != reading)
         {
             Forget(path);
-            Known[path] = new Entry(version);
+            Known[path] = new Entry(version, reading);
             return null;
         }
 
         if (entry.Copy is null && !entry.IsRefused && version.IsSettled)
         {
             entry.Copy = Path.Combine(folder, string.Create(CultureInfo.InvariantCulture, $"copy-{Guid.NewGuid():N}.parquet"));
-            if (!TryCopy(database, table, entry.Copy) || FileVersion.Of(table) != version)
+            if (!TryCopy(database, rows(), entry.Copy) || FileVersion.Of(table) != version)
             {
                 Forget(path);
-                Known[path] = new Entry(version) { IsRefused = true };
+                Known[path] = new Entry(version, reading) { IsRefused = true };
                 return null;
             }
 
@@ -68,17 +61,17 @@ internal sealed class TextCopies(string folder, long maxBytes)
     }
 
     /// <summary>Copies a file if the copy certainly has the same rows.</summary>
-    private static bool TryCopy(DuckDBConnection database, string table, string copy)
+    private static bool TryCopy(DuckDBConnection database, string rows, string copy)
     {
         try
         {
-            var columns = ResultColumns.Of(database, $"FROM {Database.Quoted(table)}", []);
+            var columns = ResultColumns.Of(database, rows, []);
             if (!ParquetRows.Fit(columns))
             {
                 return false;
             }
 
-            Database.Run(database, ParquetRows.Writing($"FROM {Database.Quoted(table)}", columns, copy, "snappy"));
+            Database.Run(database, ParquetRows.Writing(rows, columns, copy, "snappy"));
             return ResultColumns.Of(database, ParquetRows.Reading(database, [copy]), []).SequenceEqual(columns);
         }
         catch (DuckDBException)
@@ -97,9 +90,11 @@ internal sealed class TextCopies(string folder, long maxBytes)
     }
 
     /// <summary>A file that queries have read.</summary>
-    private sealed class Entry(FileVersion version)
+    private sealed class Entry(FileVersion version, string reading)
     {
         public FileVersion Version { get; } = version;
+
+        public string Reading { get; } = reading;
 
         public string? Copy { get; set; }
 

@@ -35,6 +35,19 @@ public sealed class SqlApiTests(RunningCluster cluster)
         Assert.Equal(uint.MaxValue, BitConverter.ToUInt32(await arrow.Content.ReadAsByteArrayAsync(Cancel)));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("?format=arrow")]
+    public async Task Warnings_AreInAHeader(string format)
+    {
+        await File.WriteAllTextAsync(Path.Combine(cluster.Folder, "städte.csv"), "city,price\nOslo,3\nTotal,3\n", Cancel);
+
+        var answer = await RunAsync(new { query = "FROM 'städte.csv'" }, format);
+
+        var warnings = JsonSerializer.Deserialize<string[]>(Assert.Single(answer.Headers.GetValues("Sql-Warnings")))!;
+        Assert.StartsWith("The last row of städte.csv (line 3)", Assert.Single(warnings), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Result_OfManyRows_IsWhole_AndOneThatIsCutSaysSo()
     {

@@ -53,9 +53,9 @@ public sealed class SavedCsvTests(SplittingCluster cluster) : IDisposable
     }
 
     [Theory]
-    [InlineData("city;units\nOslo;1,200\nRome;7\n", "column units has numbers like 1,234")]
+    [InlineData("city;units\nOslo;1,200\nRome;7\n", "Column 'units' has '1,200' in line 2 of sales.csv")]
     [InlineData(German, "sales.csv, line 2: the text is not UTF-8")]
-    [InlineData("city;amount;units\nOslo;1,5;1\nRome;2,5;2\nas of May\n", "sales.csv, line 4: the row has 1 fields")]
+    [InlineData("city;amount;units\nOslo;1,5;1\nRome;2,5;2\nas of May\n", "Line 4 of sales.csv has 1 field")]
     public async Task File_ThatNeedsAGuess_IsRefusedWithTheCause(string text, string cause)
     {
         File.WriteAllText(_folder.File("sales.csv"), text, Encoding.Latin1);

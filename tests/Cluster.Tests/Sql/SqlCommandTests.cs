@@ -27,6 +27,18 @@ public sealed class SqlCommandTests(SqlCluster cluster) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Warning_GoesToStandardError_AlsoBesideJson()
+    {
+        using var folder = new TemporaryFolder();
+        var file = folder.File("sales.csv", "city,amount\nOslo,1\nRome,2\nTotal,3\n");
+
+        var run = await RunAsync("sql", $"SELECT count(*) AS n FROM '{file}'", "--json");
+
+        Assert.Equal(3, run.Document[0].GetProperty("n").GetInt32());
+        Assert.StartsWith($"Warning: The last row of {file} (line 4)", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Plan_SaysHowTheSilosRanTheQuery()
     {
         var run = await RunAsync("sql", "SELECT 1 AS one", "--plan", "--json");

@@ -13,13 +13,13 @@ public sealed class SplitFilesTests(SplittingCluster cluster) : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [InlineData("SELECT sum(amount) FROM 'order/*.csv'", "1100", false)]
+    [InlineData("SELECT sum(amount) FROM 'order/*.csv'", "1100", true)]
     [InlineData("SELECT sum(amount) FROM read_csv('order/*.csv', header = true)", "1100", false)]
-    [InlineData("SELECT count(*) FROM 'line-ends/*.csv'", "2", false)]
-    [InlineData("SELECT year, count(*) FROM 'year=2024/a.jsonl' GROUP BY 1", "2024 4", false)]
+    [InlineData("SELECT count(*) FROM 'line-ends/*.csv'", "2", true)]
+    [InlineData("SELECT year, count(*) FROM 'year=2024/a.jsonl' GROUP BY 1", "2024 4", true)]
     [InlineData("SELECT year, count(*) FROM 'year=2024/a.csv' GROUP BY 1", "2024 4", true)]
     [InlineData("SELECT year, count(*) FROM read_csv('year=2024/a.csv', delim = ',') GROUP BY 1", "2024 4", true)]
-    [InlineData("SELECT min(year(day)), max(year(day)) FROM 'days.jsonl'", "2024 2024", false)]
+    [InlineData("SELECT min(year(day)), max(year(day)) FROM 'days.jsonl'", "2024 2024", true)]
     [InlineData("SELECT count(*) FROM read_json(['days.jsonl', 'days' || '.jsonl'])", "4", false)]
     [InlineData("SELECT count(*), max(name) FROM read_csv('low.csv', delim = ',')", "1 a", true)]
     public async Task Query_OverFilesOfAnyLayout_GivesTheRightValues(string text, string expected, bool isSplit)
@@ -45,7 +45,8 @@ public sealed class SplitFilesTests(SplittingCluster cluster) : IDisposable
     [Fact]
     public async Task Rows_OfSmallAndLargeFiles_KeepTheirOrder()
     {
-        var query = "SELECT first(delay), last(delay) FROM (SELECT delay FROM read_parquet(['trips/1.parquet', 'flights-200k.parquet']))";
+        var query = "SELECT first(delay), last(delay) FROM "
+            + "(SELECT delay FROM read_parquet(['trips/1.parquet', 'flights-200k.parquet'], hive_partitioning = false))";
 
         var plan = await new SplitAndWhole(cluster).CompareAsync(query);
 

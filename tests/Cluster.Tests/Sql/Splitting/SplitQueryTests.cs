@@ -188,7 +188,8 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         { "headless.csv", Lines(i => $"{i},n{i}"), null },
         { "preamble.csv", "made by hand\n\nid,name\n" + Lines(i => $"{i},n{i}"), null },
         { "dates.csv", "id,day,at\n" + Lines(i => $"{i},{1 + (i % 28):00}/02/2024,2024-02-03 04:05:{i % 60:00}"), null },
-        { "lines.jsonl", Lines(i => $"{{\"id\":{i},\"name\":\"a\\n{i}\",\"at\":\"2024-02-03 04:05:{i % 60:00}\",\"sizes\":[{i},null],\"more\":{{\"x\":{i}.5}}}}"), "cannot be divided" },
+        { "lines.jsonl", Lines(i => $"{{\"id\":{i},\"name\":\"a\\n{i}\",\"at\":\"2024-02-03 04:05:{i % 60:00}\","
+            + $"\"sizes\":[{i},null],\"more\":{{\"x\":{i}.5}}}}"), null },
         { "list.json", $"[\n{string.Join(",\n", Enumerable.Range(0, 300).Select(i => $"{{\"id\":{i}}}"))}\n]\n", "cannot be divided" },
         { "pretty.json", Lines(i => $"{{\n  \"id\": {i}\n}}"), "cannot be divided" },
     };

@@ -1,0 +1,75 @@
+using System.Text.RegularExpressions;
+using DuckDB.NET.Data;
+
+namespace Cluster.Query;
+
+/// <summary>
+/// How a column of a text file is read. DuckDB rounds 0.4 in a column of integers and drops the offset in a column of timestamps.
+/// So a column whose type was taken from the first rows is read as a wider type, and a value that does not fit fails the query.
+/// </summary>
+/// <param name="Type">The type in the table.</param>
+/// <param name="ReadAs">The type that DuckDB's reader is given.</param>
+/// <param name="Value">Makes the expression for the table's value from that for what was read.</param>
+internal sealed partial record ColumnReading(string Type, string ReadAs, Func<string, string> Value)
+{
+    public const string Text = "VARCHAR";
+    public const string Timestamp = "TIMESTAMP";
+    public const string TimestampWithZone = "TIMESTAMP WITH TIME ZONE";
+
+    private const string Misfit = "does not fit the type of its first rows";
+
+    /// <summary>Whether a query failed for a row or a value of a text file.</summary>
+    public static bool IsRowFault(DuckDBException failure) => RowFault().IsMatch(failure.Message);
+
+    /// <summary>Reads values that are known to fit, or that DuckDB refuses by itself if they do not.</summary>
+    public static ColumnReading Plain(string type) => new(type, type, value => value);
+
+    /// <summary>Reads values that may not fit.</summary>
+    /// <param name="type">The type in the table.</param>
+    /// <param name="file">The first file of the table.</param>
+    /// <param name="isLong">Whether integers are known to exceed a double's digits. Others are read as doubles, which is faster.</param>
+    public static ColumnReading Checked(string type, string file, bool isLong) => type switch
+    {
+        "BIGINT" when !isLong => new(type, "DOUBLE", value =>
+            $"(CASE WHEN {value} <> trunc({value}) OR abs({value}) >= 9007199254740992e0 THEN {Error(file)} ELSE {value} END)::BIGINT"),
+        "BIGINT" or "UBIGINT" or "HUGEINT" => new(type, Text, value =>
+            $"CASE WHEN TRY_CAST({value} AS {type})::VARCHAR IS DISTINCT FROM {value} THEN {Error(file)} ELSE {value}::{type} END"),
+        "DATE" => new(type, Text, value => $"CASE WHEN strlen({value}) <> 10 THEN {Error(file)} {Cast(value, type, file)} END"),
+        Timestamp => new(type, Text, value => $"CASE WHEN {HasOffset(value)} THEN {Error(file)} {Cast(value, type, file)} END"),
+        _ => Plain(type),
+    };
+
+    /// <summary>Reads timestamps, and converts those with an offset to UTC.</summary>
+    public static ColumnReading InUtc(string file) => new(Timestamp, Text, value =>
+        $"CASE WHEN {HasOffset(value)} THEN coalesce(TRY_CAST({value} AS TIMESTAMPTZ)::TIMESTAMP, {Error(file)}) "
+        + $"{Cast(value, Timestamp, file)} END");
+
+    /// <summary>Reads a column that is empty in the first rows. As text, later numbers would be compared letter by letter.</summary>
+    public static ColumnReading Empty(string type, string file) => new(type, Text, value => type == Text
+        ? $"CASE WHEN TRY_CAST({value} AS DOUBLE) IS NOT NULL THEN {Error(file)} ELSE {value} END"
+        : $"(CASE WHEN {value} IS NOT NULL THEN {Error(file)} END)::{type}");
+
+    /// <summary>Reads dates or times in one of some formats of <c>strptime</c>.</summary>
+    public static ColumnReading Formatted(string type, string file, params string[] formats) => new(type, Text, value =>
+        $"(CASE WHEN {value} IS NOT NULL THEN coalesce(try_strptime({value}, {Database.List(formats)}), {Error(file)}) END)::{type}");
+
+    /// <summary>Fails the queries that read the column, and only those.</summary>
+    public static ColumnReading Refused(string type, string reason) =>
+        new(type, Text, value => $"(CASE WHEN {value} IS NOT NULL THEN error({Database.Quoted(reason)}) END)::{type}");
+
+    /// <summary>Has all rows inspected when a query reads the column: the first rows do not settle its meaning.</summary>
+    public static ColumnReading Unsettled(string type, string file) => Refused(type, MisfitIn(file));
+
+    private static string HasOffset(string value) => $"contains({value}, '+') OR {value} LIKE '%:%-%'";
+
+    private static string Cast(string value, string type, string file) =>
+        $"WHEN {value} IS NOT NULL THEN coalesce(TRY_CAST({value} AS {type}), {Error(file)})";
+
+    private static string MisfitIn(string file) =>
+        $"A later value of a column in {file} {Misfit}. Give the column's type to read_csv (types) or read_json (columns).";
+
+    private static string Error(string file) => $"error({Database.Quoted(MisfitIn(file))})";
+
+    [GeneratedRegex($"CSV Error on Line|CSV Parser state machine|JSON transform error|{Misfit}")]
+    private static partial Regex RowFault();
+}

@@ -1,0 +1,119 @@
+using System.Text;
+using Cluster.Formats;
+using Cluster.Sql.Protocol;
+using DuckDB.NET.Data;
+
+namespace Cluster.Query;
+
+/// <summary>Writes the rows of CSV files and workbooks into one file that DuckDB reads as they are meant.</summary>
+internal static class CsvCopy
+{
+    /// <summary>DuckDB's limit, whose error would name the copy.</summary>
+    private const int LongestRow = 2_000_000;
+
+    private const string FileNumber = "cluster file";
+    private const string Dialect =
+        "header = true, delim = ',', quote = '\"', escape = '\"', comment = '', skip = 0, hive_partitioning = false";
+
+    /// <summary>Writes the copy, with the columns of partitions and the number of each row's file, and returns how it is read.</summary>
+    /// <param name="database">The query's.</param>
+    /// <param name="files">The files, all of whose rows have been inspected.</param>
+    /// <param name="columns">The table's columns.</param>
+    /// <param name="folder">A folder that is deleted after the query.</param>
+    /// <param name="mostBytes">How much the copies in that folder may take.</param>
+    /// <exception cref="QueryException">There is no room for the copy, or a file has changed.</exception>
+    public static TableReading Write(DuckDBConnection database, List<CsvFile> files, List<CsvColumn> columns, string folder, long mostBytes)
+    {
+        var paths = files.ConvertAll(file => file.Saved.Path);
+        var partitions = TableReading.Partitions(database, paths).Columns;
+        var own = columns.FindAll(column => !partitions.Any(key => key.Name.Equals(column.Name, StringComparison.OrdinalIgnoreCase)));
+        var readings = own.ConvertAll(column =>
+            column.Refusal is { } refusal ? ColumnReading.Refused(column.Type, refusal) : ColumnReading.Plain(column.Type));
+        List<ResultColumn> written =
+            [new(FileNumber, "BIGINT"), .. own.Zip(readings, (column, how) => new ResultColumn(column.Name, how.ReadAs)), .. partitions];
+
+        var room = mostBytes - Directory.CreateDirectory(folder).EnumerateFiles("*.csv").Sum(other => other.Length);
+        var copy = Path.Combine(folder, $"{Guid.NewGuid():N}.csv");
+        using (var writer = new StreamWriter(copy))
+        {
+            writer.WriteLine(string.Join(',', written.Select(column => Quoted(column.Name))));
+            foreach (var (number, file) in files.Index())
+            {
+                var values = HivePartitions.Of(file.Saved.Path);
+                var end = string.Concat(partitions.Select(key =>
+                    $",{Quoted(values.FirstOrDefault(value => value.Name == key.Name).Value ?? "")}"));
+                WriteRows(database, file, own, readings, writer, $"{number + 1}", end, room);
+            }
+        }
+
+        // DuckDB finds times of day, and yes and no, among the columns of text.
+        var open = own.Where(column => column.Places.All(place => place.Key.IsLeftToDuckDb(place.Value)))
+            .Select(column => column.Name).ToHashSet();
+        var guessing = $"FROM read_csv({Database.Quoted(copy)}, {Dialect}, sample_size = -1, auto_type_candidates = ['BOOLEAN', 'TIME'], "
+            + $"types = {TableReading.Struct(written.Where(column => !open.Contains(column.Name)))})";
+        var read = open.Count == 0
+            ? written
+            : written.Zip(ResultColumns.Of(database, guessing, []), (column, found) => column with { Type = found.Type });
+        var selected = own.Zip(readings, (column, how) => (column.Name, how.Value(Database.Identifier(column.Name))));
+        var options = $"{Dialect}, auto_detect = false, columns = {TableReading.Struct(read)}";
+        return new TableReading([new FileGroup([copy], "read_csv", options, TableReading.Select(selected, partitions))])
+        {
+            IsCopy = true,
+            IsDivisible = false,
+            FileName = $"{Database.List(paths)}[\"{FileNumber}\"]",
+        };
+    }
+
+    private static void WriteRows(
+        DuckDBConnection database, CsvFile file, List<CsvColumn> columns, List<ColumnReading> readings, StreamWriter writer,
+        string start, string end, long room)
+    {
+        var path = file.Saved.Path;
+        var places = columns.ConvertAll(column => column.Places[file]);
+        var forms = places.Select((place, column) => readings[column].ReadAs == ColumnReading.Text ? null : file.Form(place)).ToArray();
+        if (file.Sniffed is { IsOtherDialect: true } other)
+        {
+            other.ReadRows(database, path, isWhole: true, Write);
+        }
+        else
+        {
+            file.Saved.ReadRows(Write);
+        }
+
+        void Write(Func<int, ReadOnlySpan<byte>> field, long line)
+        {
+            writer.Write(start);
+            var bytes = 0L;
+            for (var column = 0; column < forms.Length; column++)
+            {
+                var value = field(places[column]);
+                bytes += value.Length;
+                writer.Write(',');
+                writer.Write(forms[column] switch
+                {
+                    null or { Kind: ValueKind.Text } => Quoted(Encoding.UTF8.GetString(value)),
+                    { Kind: ValueKind.Empty } => "",
+                    var form => form.ToPlain(value) ?? throw new QueryException(
+                        $"{path}, line {line}: '{Encoding.UTF8.GetString(value)}' does not fit column {columns[column].Name}. "
+                        + "Correct it, or give the column's type to read_csv."),
+                });
+            }
+
+            writer.WriteLine(end);
+            if (bytes > LongestRow)
+            {
+                throw new QueryException($"{path}, line {line}: the row has more than {LongestRow:N0} bytes. Allow it: "
+                    + $"FROM read_csv({Database.Quoted(path)}, max_line_size = {2 * bytes}).");
+            }
+
+            if (writer.BaseStream.Position > room)
+            {
+                throw new QueryException(
+                    $"{path} must be converted, and Cluster:Sql:SpillBytes leaves no room for that. "
+                    + "Raise it, or give the file's form to read_csv.");
+            }
+        }
+    }
+
+    private static string Quoted(string text) => text.Length == 0 ? "" : Database.Identifier(text);
+}

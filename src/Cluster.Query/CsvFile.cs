@@ -1,0 +1,95 @@
+using Cluster.Formats;
+
+namespace Cluster.Query;
+
+/// <summary>A CSV file of a table that was inspected, and what its columns mean.</summary>
+/// <param name="saved">What the shared rules find in it.</param>
+/// <param name="sniffed">What DuckDB finds in it; null if DuckDB cannot read it in place.</param>
+internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed)
+{
+    private ColumnForm[] _forms = ColumnForm.Decide(saved.Surveys, saved.Dialect.Separator, decimalComma: null, dayFirst: null);
+
+    public SavedCsv Saved => saved;
+
+    public SniffedCsv? Sniffed => sniffed;
+
+    /// <summary>This file, and those with the same header that are read like it without having been inspected.</summary>
+    public List<string> Paths { get; } = [saved.Path];
+
+    public bool IsSampled => !saved.IsWhole || Paths.Count > 1;
+
+    /// <summary>Lets files that leave the decimal sign or the order of dates open follow the others, if those agree.</summary>
+    public static void Decide(IEnumerable<CsvFile> files)
+    {
+        foreach (var alike in files.GroupBy(file => file.Saved.Dialect.Separator))
+        {
+            var forms = alike.SelectMany(file => file._forms).ToList();
+            var (comma, dayFirst) = (Agreed(forms.Select(form => form.DecimalComma)), Agreed(forms.Select(form => form.DayFirst)));
+            foreach (var file in alike)
+            {
+                var settled = ColumnForm.Decide(file.Saved.Surveys, alike.Key, comma, dayFirst);
+                file._forms = [.. file._forms.Zip(settled, (own, other) => own.Doubt is { IsRefusal: true } ? other : own)];
+            }
+        }
+
+        static bool? Agreed(IEnumerable<bool?> answers) => answers.OfType<bool>().Distinct().ToList() is [var only] ? only : null;
+    }
+
+    /// <summary>DuckDB counts a column after a separator that ends each line.</summary>
+    public ColumnForm Form(int column) => column < _forms.Length ? _forms[column] : new ColumnForm(ValueKind.Empty);
+
+    /// <summary>The names of the columns in a converted copy. They differ in more than case.</summary>
+    public string[] OwnNames()
+    {
+        if (sniffed is { IsOtherDialect: true })
+        {
+            return [.. sniffed.Columns.Select(column => column.Name)];
+        }
+
+        var names = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
+        return [.. saved.Dialect.Names.Select((written, column) =>
+        {
+            var name = saved.Dialect.HasHeader && written.Length > 0 ? written : $"column{column}";
+            return Enumerable.Range(0, int.MaxValue).Select(count => count == 0 ? name : $"{name}_{count}").First(names.Add);
+        })];
+    }
+
+    /// <summary>DuckDB's type for a column; null for one without values.</summary>
+    public string? Type(int column) => Form(column) switch
+    {
+        _ when IsLateStray(column) => saved.Surveys[column].Numbers > saved.Surveys[column].Dates ? "DOUBLE" : ColumnReading.Timestamp,
+        { Kind: ValueKind.Empty } => null,
+        { Kind: ValueKind.Number } or { Doubt.Kind: DoubtKind.DecimalSign } => "DOUBLE",
+        { Kind: ValueKind.Integer } => "BIGINT",
+        { Kind: ValueKind.Boolean } => "BOOLEAN",
+        { Kind: ValueKind.Date } date => date.HasOffset ? ColumnReading.TimestampWithZone : date.HasTime ? ColumnReading.Timestamp : "DATE",
+
+        // DuckDB also knows times of day, yes and no, hexadecimal numbers and the date 'infinity'. It has seen only the sample.
+        { Kind: ValueKind.Text } when sniffed is not null && (saved.Rows <= TableReadings.SampleRows || IsLeftToDuckDb(column)) =>
+            sniffed.Columns[column].Type,
+        _ => ColumnReading.Text,
+    };
+
+    /// <summary>Whether a column has nothing that the shared rules take for a number or a date.</summary>
+    public bool IsLeftToDuckDb(int column) => Form(column).Kind == ValueKind.Text && saved.Surveys[column] is { Numbers: 0, Dates: 0 };
+
+    /// <summary>Why a column cannot be read without an option; null if it can.</summary>
+    public string? Refusal(int column, string name)
+    {
+        var call = $"FROM read_csv({Database.Quoted(saved.Path)}";
+        return Form(column).Doubt switch
+        {
+            { Kind: DoubtKind.DecimalSign } doubt =>
+                $"{doubt.Describe(saved.Path, name)} Say which: {call}, decimal_separator = ',', thousands = '.'), or the other way round.",
+            { Kind: DoubtKind.DateOrder } doubt => $"{doubt.Describe(saved.Path, name)} Give the format: {call}, dateformat = '%d/%m/%Y').",
+            { } doubt when IsLateStray(column) =>
+                $"{saved.Path}, line {doubt.Line}: column {name} holds numbers or dates of one form, and '{doubt.Value}' is none. "
+                + $"Correct it, or read the column as text: {call}, types = {{{Database.Quoted(name)}: 'VARCHAR'}}).",
+            _ => null,
+        };
+    }
+
+    /// <summary>Queries that stopped before such a value have seen numbers or dates, so the column does not turn into text.</summary>
+    private bool IsLateStray(int column) =>
+        Form(column).Doubt is { IsRefusal: false } doubt && saved.Rows > TableReadings.SampleRows && doubt.Line > saved.LastSampleLine;
+}

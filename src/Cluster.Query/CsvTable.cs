@@ -1,0 +1,177 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Cluster.Formats;
+using Cluster.Sql.Protocol;
+using DuckDB.NET.Data;
+
+namespace Cluster.Query;
+
+/// <summary>
+/// Makes one table of CSV files, with columns and types by name. DuckDB reads them in place if it can, and otherwise a copy.
+/// </summary>
+internal static partial class CsvTable
+{
+    /// <summary>As many as DuckDB guesses types from. Of later files only those with a new header are inspected.</summary>
+    private const int SampleFiles = 10;
+
+    /// <summary>How the files are read; null if none has a row, or the rules find no table in one.</summary>
+    /// <param name="database">The query's.</param>
+    /// <param name="paths">The files.</param>
+    /// <param name="isWhole">Whether all rows are inspected.</param>
+    /// <param name="folder">A folder that is deleted after the query.</param>
+    /// <param name="mostBytes">How much converted copies may take there.</param>
+    /// <exception cref="TableException">The files are no table.</exception>
+    public static TableReading? Read(DuckDBConnection database, IReadOnlyList<string> paths, bool isWhole, string folder, long mostBytes)
+    {
+        var (files, warnings) = (new List<CsvFile>(), new List<(string?, string)>());
+        foreach (var path in paths)
+        {
+            if (!isWhole && files.Count >= SampleFiles && WithSameHeader(files, path) is { } same
+                && SavedCsv.LastRow(path, same.Saved.Dialect.Separator) is { IsEmptyRow: false } last)
+            {
+                same.Paths.Add(path);
+                warnings.AddRange(last.IsTotals ? [(null, SavedCsv.TotalsWarning(path, null))] : []);
+            }
+            else if (!TryInspect(path, isWhole, out var saved))
+            {
+                return null;
+            }
+            else if (saved is not null)
+            {
+                files.Add(new CsvFile(saved, SniffedCsv.Of(database, saved, isWhole)));
+                warnings.AddRange(saved.Warnings.Select(warning => ((string?)null, warning)));
+            }
+        }
+
+        if (files.Count == 0)
+        {
+            return null;
+        }
+
+        CsvFile.Decide(files);
+        var isSampled = files.Exists(file => file.IsSampled);
+        if (files.TrueForAll(file => file.Sniffed is not null) && InPlace(database, files, isWhole, isSampled) is { } inPlace)
+        {
+            return inPlace with { IsSampled = isSampled, Warnings = [.. warnings, .. inPlace.Warnings] };
+        }
+
+        if (isSampled)
+        {
+            return Read(database, paths, isWhole: true, folder, mostBytes);
+        }
+
+        var columns = CsvColumn.Of(files, file => file.OwnNames(), warnings);
+        return CsvCopy.Write(database, files, columns, folder, mostBytes) with { Warnings = warnings };
+    }
+
+    private static bool TryInspect(string path, bool isWhole, out SavedCsv? saved)
+    {
+        try
+        {
+            saved = SavedCsv.Inspect(path, isWhole);
+            return true;
+        }
+        catch (TableException e) when (!e.IsRagged && !WorkbookText.IsWorkbook(path))
+        {
+            // Such as a first row that is longer than the sample. DuckDB reads the file, or says what is wrong with it.
+            saved = null;
+            return false;
+        }
+    }
+
+    private static CsvFile? WithSameHeader(List<CsvFile> files, string path) =>
+        SavedCsv.Head(path, files.Max(file => file.Saved.Preamble.Length)) is { } head
+            ? files.Find(file => head.AsSpan().StartsWith(file.Saved.Preamble))
+            : null;
+
+    /// <summary>DuckDB refuses some rows that the rules allow, such as those of a file whose line ends or date formats change.</summary>
+    private static bool Parses(DuckDBConnection database, TableReading reading, IEnumerable<CsvColumn> columns)
+    {
+        var counts = columns.Where(column => column.Refusal is null).Select(column => $", count({Database.Identifier(column.Name)})");
+        try
+        {
+            Database.Run(database, $"SELECT count(*){string.Concat(counts)} FROM ({reading.Query(false)})");
+            return true;
+        }
+        catch (DuckDBException e) when (ColumnReading.IsRowFault(e))
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Returns null if a value must be converted.</summary>
+    private static TableReading? InPlace(DuckDBConnection database, List<CsvFile> files, bool isWhole, bool isSampled)
+    {
+        var warnings = new List<(string?, string)>();
+        var columns = CsvColumn.Of(files, file => [.. file.Sniffed!.Columns.Select(column => column.Name)], warnings);
+        var (partitions, hive) = TableReading.Partitions(database, [.. files.SelectMany(file => file.Paths)]);
+        var groups = new List<FileGroup>();
+        foreach (var file in files)
+        {
+            var sniffed = file.Sniffed!;
+            var read = sniffed.Columns.Select(column => column with { Type = ColumnReading.Text }).ToArray();
+            var values = new List<(string, string)>();
+            foreach (var column in columns)
+            {
+                var index = column.Places[file];
+                if (Reading(file, column, files[0].Saved.Path, isSampled) is not { } reading)
+                {
+                    return null;
+                }
+
+                read[index] = read[index] with { Type = reading.ReadAs };
+                var value = reading.Value(Database.Identifier(read[index].Name));
+                values.Add((column.Name, reading.Type == column.Type ? value : $"({value})::{column.Type}"));
+            }
+
+            // Without a format DuckDB would drop the time from a later value in a column of dates.
+            var options = $"{sniffed.Options}, auto_detect = false, columns = {TableReading.Struct(read)}, dateformat = '%Y-%m-%d', {hive}";
+            groups.Add(new FileGroup(file.Paths, "read_csv", options, TableReading.Select(values, partitions)) { Csv = sniffed.Lines });
+        }
+
+        var table = new TableReading([.. groups.GroupBy(group => (group.Options, group.Select)).Select(same => same.First() with
+        {
+            Files = [.. same.SelectMany(group => group.Files)],
+            Csv = same.First().Csv! with { HasQuotes = same.Any(group => group.Csv!.HasQuotes) },
+        })]);
+        return !isWhole || Parses(database, table, columns) ? table with { Warnings = warnings } : null;
+    }
+
+    /// <summary>How DuckDB reads a column of a file in place; null if it cannot.</summary>
+    private static ColumnReading? Reading(CsvFile file, CsvColumn column, string table, bool isSampled)
+    {
+        var index = column.Places[file];
+        var (form, type, guessed) = (file.Form(index), file.Type(index), file.Sniffed!.Columns[index].Type);
+        if (column.Refusal is { } refusal)
+        {
+            return isSampled ? ColumnReading.Unsettled(column.Type, table) : ColumnReading.Refused(column.Type, refusal);
+        }
+
+        if (type is null || column.Type == ColumnReading.Text)
+        {
+            return type is null && file.IsSampled ? ColumnReading.Empty(column.Type, table)
+                : column.Type == ColumnReading.Text ? ColumnReading.Plain(column.Type)
+                : new ColumnReading(column.Type, ColumnReading.Text, _ => $"NULL::{column.Type}");
+        }
+
+        var format = guessed == "DATE" ? file.Sniffed.DateFormat : guessed == ColumnReading.Timestamp ? file.Sniffed.TimestampFormat : null;
+        if (form is { Kind: ValueKind.Date, IsPlain: false } && type == guessed && format?.Contains("%Y", StringComparison.Ordinal) == true)
+        {
+            // A sorted file may begin with nothing but 01/01/2024.
+            return isSampled && form.DayFirst is null && DayAndMonth().Match(format) is { Success: true } mark
+                && mark.Groups[1].Value != "."
+                ? ColumnReading.Unsettled(type, table)
+                : ColumnReading.Formatted(type, table, DayAndMonth().Replace(format, form.DayFirst == false ? "%m$1%d" : "%d$1%m"));
+        }
+
+        // Beside semicolons, 1.000 may be a thousand.
+        var isLong = file.Saved.Surveys[index].Seen.HasFlag(ColumnSurvey.Traits.BeyondDouble) || file.Sniffed.Lines.Delimiter == ';';
+        return !form.IsPlain || (form.Kind == ValueKind.Date && guessed == ColumnReading.Text) ? null
+            : format is not null && form.Kind == ValueKind.Text ? ColumnReading.Formatted(type, table, format)
+            : file.IsSampled && type != "DATE" ? ColumnReading.Checked(type == "BIGINT" ? column.Type : type, table, isLong)
+            : ColumnReading.Plain(type);
+    }
+
+    [GeneratedRegex("^%[dm](.)%[dm]")]
+    private static partial Regex DayAndMonth();
+}

@@ -1,0 +1,53 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Cluster.Sql.Protocol;
+using DuckDB.NET.Data;
+
+namespace Cluster.Query;
+
+/// <summary>Makes one table of Parquet files. DuckDB would cast all files to the types of the first, and round their numbers.</summary>
+internal static partial class ParquetTable
+{
+    private const int MostDigits = 38;
+
+    public static TableReading Read(DuckDBConnection database, IReadOnlyList<string> files)
+    {
+        var schemas = files.Count == 1 ? [] : Database.Rows(database, $"""
+            SELECT file_name, list_sort(list(concat_ws(' ', name, type, converted_type, scale, precision, logical_type)))::VARCHAR
+            FROM parquet_schema({Database.List(files)}) WHERE column_id > 0 GROUP BY file_name ORDER BY file_name
+            """, row => (File: row.GetString(0), Schema: row.GetString(1)));
+        var layouts = schemas.GroupBy(file => file.Schema, file => file.File).ToList();
+        if (layouts.Count <= 1)
+        {
+            return new TableReading([new FileGroup(files, "read_parquet", "")]) { IsDefault = true };
+        }
+
+        var firsts = layouts.ConvertAll(layout => $"FROM read_parquet({Database.Quoted(layout.First())}, hive_partitioning = false)");
+        var own = firsts.ConvertAll(first =>
+            ResultColumns.Of(database, first, [])
+                .ToDictionary(column => column.Name, column => column.Type, StringComparer.OrdinalIgnoreCase));
+        var columns = ResultColumns.Of(database, string.Join(" UNION ALL BY NAME ", firsts), [])
+            .Select(column => column with { Type = Widest(column.Type, own.Select(types => types.GetValueOrDefault(column.Name, ""))) })
+                .ToList();
+        var (partitions, options) = TableReading.Partitions(database, files);
+        return new TableReading([.. layouts.Zip(own, (layout, types) => new FileGroup([.. layout], "read_parquet", options, Cast(types)))]);
+
+        string Cast(Dictionary<string, string> types) => TableReading.Select(
+            columns.Select(column =>
+                (column.Name, $"{(types.ContainsKey(column.Name) ? Database.Identifier(column.Name) : "NULL")}::{column.Type}")),
+            partitions);
+    }
+
+    /// <summary>
+    /// DuckDB gives up decimal places when 38 digits do not hold both types. With all places kept, a value that is too large fails.
+    /// </summary>
+    private static string Widest(string common, IEnumerable<string> types) => Scale(common) < 0 || types.Max(Scale) <= Scale(common)
+        ? common
+        : string.Create(CultureInfo.InvariantCulture, $"DECIMAL({MostDigits},{types.Max(Scale)})");
+
+    private static int Scale(string type) =>
+        DecimalType().Match(type) is { Success: true } found ? int.Parse(found.Groups[1].ValueSpan, CultureInfo.InvariantCulture) : -1;
+
+    [GeneratedRegex(@"^DECIMAL\(\d+,(\d+)\)$")]
+    private static partial Regex DecimalType();
+}

@@ -1,0 +1,154 @@
+using System.Globalization;
+using Cluster.Sql.Protocol;
+using DuckDB.NET.Data;
+
+namespace Cluster.Query;
+
+/// <summary>
+/// Gives a query a view for each file, glob or folder that it names, and a macro for each call of <c>read_csv</c> or <c>read_json</c>
+/// without options. Calls with options are left to DuckDB. One object serves all attempts at one query.
+/// </summary>
+/// <param name="request">The query.</param>
+/// <param name="folder">A folder that is deleted after the query.</param>
+/// <param name="copies">The worker's Parquet copies.</param>
+internal sealed class QueryTables(WorkerRequest request, string folder, TextCopies copies)
+{
+    private readonly HashSet<string> _inspectWhole = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Source> _sources = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, IReadOnlyList<FileGroup>> _groups = new(StringComparer.Ordinal);
+    private readonly List<string> _warnings = [];
+
+    /// <summary>How the tables are read that are not left to DuckDB; no groups for one that cannot be divided among silos.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> Groups => _groups;
+
+    public IReadOnlyList<string> Warnings => [.. _warnings.Distinct()];
+
+    /// <summary>Whether a view has the column <c>filename</c>, which the query's tree does not account for.</summary>
+    public bool HasFileName => _sources.Values.Any(source => source.HasFileName);
+
+    /// <summary>Creates the views and macros, and returns the text that reads them.</summary>
+    /// <param name="database">The query's.</param>
+    /// <param name="text">The query.</param>
+    /// <param name="uses">What it reads.</param>
+    /// <param name="tables">The names of its tables that may be files.</param>
+    /// <param name="parameters">Its values.</param>
+    /// <exception cref="QueryException">A table cannot be read without a guess.</exception>
+    public string Create(
+        DuckDBConnection database, string text, TableUses uses, IReadOnlyList<string> tables, IReadOnlyList<DuckDBParameter> parameters)
+    {
+        _sources.Clear();
+        _groups.Clear();
+        _warnings.Clear();
+        var edits = new List<(TableUse, string)>();
+        var named = uses.Tables.Where(table => table.Paths is null).ToLookup(table => table.Name);
+        foreach (var name in tables.Union(uses.Tables.Where(table => table.IsQualified).Select(table => table.Name)))
+        {
+            // Names of views ignore case, and names of files do not.
+            var view = _sources.ContainsKey(name) ? string.Create(CultureInfo.InvariantCulture, $"{name} {_sources.Count}") : name;
+            if (FolderTables.Named(database, name) is { } files && Add(database, uses, files, name, view, function: null))
+            {
+                edits.AddRange(named[name].Where(table => view != name || table.IsQualified || table.Alias is not null).Select(table =>
+                    (table, Database.Quoted(view) + (table.Alias is null ? "" : $" AS {Database.Identifier(table.Alias)}"))));
+            }
+        }
+
+        foreach (var call in uses.Tables.Where(table => table.Paths is not null))
+        {
+            // A name of the same length keeps the marks in DuckDB's errors in place.
+            var macro = string.Create(CultureInfo.InvariantCulture, $"{call.Name[..^2]}{_sources.Count:D2}");
+            var key = string.Create(CultureInfo.InvariantCulture, $"{call.Name}@{call.Place}");
+            var paths = call.Paths!.SelectMany(path => path.Constant is { } constant ? [constant] : Values(parameters, path.Parameter))
+                .ToList();
+            if (FolderTables.Given(database, FolderTables.PlainReader(call.Name)!, paths) is { } files
+                && Add(database, uses, files, key, macro, call.Name))
+            {
+                edits.Add((call, macro));
+            }
+        }
+
+        text = TableUses.Replace(text, edits);
+        var withFileName = _sources.Where(source => source.Value.HasFileName).Select(source => source.Key).ToHashSet();
+        return withFileName.Count > 0 && uses.HasStar ? TableUses.HideFileName(database, text, withFileName) : text;
+    }
+
+    /// <summary>
+    /// Lets the tables that are single text files be read from their Parquet copies, and copies those that were read before.
+    /// </summary>
+    public void UseCopies(DuckDBConnection database)
+    {
+        foreach (var (name, source) in _sources)
+        {
+            if (source is { HasFileName: false, Reading: { IsCopy: false, Groups: [{ Files: [var file], Function: not "read_parquet" }] } }
+                && copies.Find(database, file, source.Reading.Query(false), () => Rows(source, hasStar: true)) is { } copy)
+            {
+                Define(database, name, source, ParquetRows.Reading(database, [copy]));
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns whether the query should run again, with all rows of a table inspected, because a row beyond its sample failed.
+    /// </summary>
+    public bool InspectsMoreAfter(DuckDBException failure)
+    {
+        // All parts of a query must give the same types. The silo runs the query whole when a part fails.
+        if (request.IsTree || !ColumnReading.IsRowFault(failure))
+        {
+            return false;
+        }
+
+        var sampled = _sources.Values.Where(source => source.Reading.IsSampled && !_inspectWhole.Contains(source.Files.Key)).ToList();
+        var named = sampled.FindAll(source => source.Files.Files.Any(file => failure.Message.Contains(file, StringComparison.Ordinal)));
+        _inspectWhole.UnionWith((named.Count > 0 ? named : sampled).Select(source => source.Files.Key));
+        return sampled.Count > 0;
+    }
+
+    /// <summary>An error with the names that the user wrote, and with the warnings, which may explain it.</summary>
+    public string Explain(string error) => string.Join("\nWarning: ", Warnings.Prepend(_sources
+        .Where(source => source.Value.Function is not null)
+        .Aggregate(error, (text, source) => text.Replace(source.Key, source.Value.Function, StringComparison.Ordinal))));
+
+    /// <summary>The paths in a parameter. An empty one stands for what is no path, and leaves the call to DuckDB.</summary>
+    private static IEnumerable<string> Values(IReadOnlyList<DuckDBParameter> parameters, string? name) =>
+        parameters.FirstOrDefault(parameter => parameter.ParameterName.Equals(name, StringComparison.OrdinalIgnoreCase))?.Value switch
+        {
+            string path => [path],
+            IEnumerable<string?> paths => paths.Select(path => path ?? ""),
+            _ => [""],
+        };
+
+    private static void Define(DuckDBConnection database, string name, Source source, string rows) =>
+        Database.Run(database, source.Function is null
+            ? $"CREATE OR REPLACE TEMP VIEW {Database.Identifier(name)} AS {rows}"
+            : $"CREATE OR REPLACE TEMP MACRO {name}(\"cluster paths\") AS TABLE {rows}");
+
+    /// <summary>Defines a view or macro for some files. Returns false if DuckDB reads them rightly by itself.</summary>
+    private bool Add(DuckDBConnection database, TableUses uses, FoundFiles files, string key, string name, string? function)
+    {
+        var depth = _inspectWhole.Contains(files.Key) ? Inspection.Whole : request.IsTree ? Inspection.Sample : Inspection.Known;
+        var reading = TableReadings.Of(database, files, depth, folder, request.SpillBytes);
+        if (reading is null || (reading.IsDefault && files.AreAsNamed))
+        {
+            return false;
+        }
+
+        var hasFileName = uses.Names(TableUses.FileName) && !ResultColumns.Of(database, reading.Query(false), [])
+            .Any(column => column.Name.Equals(TableUses.FileName, StringComparison.OrdinalIgnoreCase));
+        var source = _sources[name] = new Source(files, reading, function, hasFileName);
+        Define(database, name, source, Rows(source, uses.HasStar));
+        _warnings.AddRange(reading.WarningsFor(uses));
+        if (!(reading.IsDefault && Directory.Exists(key)))
+        {
+            var isDivisible = reading is { IsDivisible: true, IsDefault: false } && !(uses.HasStar && reading.ForAllColumns is not null);
+            _groups[key] = isDivisible ? reading.Groups : [];
+        }
+
+        return true;
+    }
+
+    private string Rows(Source source, bool hasStar) => hasStar && source.Reading.ForAllColumns is { } all
+        ? all.Query(folder, source.HasFileName)
+        : source.Reading.Query(source.HasFileName);
+
+    private sealed record Source(FoundFiles Files, TableReading Reading, string? Function, bool HasFileName);
+}

@@ -1,0 +1,71 @@
+using Cluster.Sql.Protocol;
+using DuckDB.NET.Data;
+
+namespace Cluster.Query;
+
+/// <summary>How the files of a table are read.</summary>
+/// <param name="Groups">The files by layout.</param>
+internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
+{
+    private const int MostWarnings = 10;
+
+    /// <summary>Whether only the first rows were inspected. A later row may then fail a query, and all rows must be inspected.</summary>
+    public bool IsSampled { get; init; }
+
+    /// <summary>Whether DuckDB's reader without options gives the same table.</summary>
+    public bool IsDefault { get; init; }
+
+    /// <summary>Whether the groups have a converted copy, which ends with the query.</summary>
+    public bool IsCopy { get; init; }
+
+    /// <summary>Whether silos can each read some of the groups' rows.</summary>
+    public bool IsDivisible { get; init; } = true;
+
+    /// <summary>The expression for the name of a row's file.</summary>
+    public string FileName { get; init; } = TableUses.FileName;
+
+    /// <summary>For JSON, another reading for queries that select all columns.</summary>
+    public JsonTable.Detecting? ForAllColumns { get; init; }
+
+    /// <summary>Each with the column that it concerns, or null.</summary>
+    public IReadOnlyList<(string? Column, string Text)> Warnings { get; init; } = [];
+
+    /// <summary>
+    /// The columns that folders such as <c>year=2024</c> give, and the options that fix their types for any subset of the files.
+    /// </summary>
+    public static (IReadOnlyList<ResultColumn> Columns, string Options) Partitions(DuckDBConnection database, IReadOnlyList<string> files)
+    {
+        var query = $"FROM read_csv({Database.List(files)}, auto_detect = false, columns = {{'cluster row': 'VARCHAR'}})";
+        List<ResultColumn> columns = files.All(file => file.Contains('=')) ? [.. ResultColumns.Of(database, query, []).Skip(1)] : [];
+        return (columns, columns.Count == 0 ? "hive_partitioning = false" : $"hive_partitioning = true, hive_types = {Struct(columns)}");
+    }
+
+    /// <summary>Columns as options such as <c>columns</c> take them.</summary>
+    public static string Struct(IEnumerable<ResultColumn> columns) =>
+        $"{{{string.Join(", ", columns.Select(column => $"{Database.Quoted(column.Name)}: {Database.Quoted(column.Type)}"))}}}";
+
+    /// <summary>
+    /// A select list of columns, followed by those of the partitions. A partition replaces a column of its name, as in DuckDB.
+    /// </summary>
+    public static string Select(IEnumerable<(string Name, string Value)> columns, IReadOnlyList<ResultColumn> partitions)
+    {
+        var keys = partitions.Select(partition => partition.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        return string.Join(", ", columns.Concat(partitions.Select(partition => (partition.Name, Value: "")))
+            .DistinctBy(column => column.Name, StringComparer.OrdinalIgnoreCase)
+            .Select(column => $"{(keys.Contains(column.Name) ? "" : $"{column.Value} AS ")}{Database.Identifier(column.Name)}"));
+    }
+
+    public string Query(bool withFileName) => string.Join(" UNION ALL ", Groups.Select(group =>
+        $"SELECT {group.Select}{(withFileName ? $", {FileName} AS {TableUses.FileName}" : "")} "
+        + $"FROM {group.Function}({Database.List(group.Files)}{(group.Options.Length == 0 ? "" : ", ")}{group.Options})"));
+
+    /// <summary>The warnings that concern a query.</summary>
+    public IEnumerable<string> WarningsFor(TableUses query)
+    {
+        var all = Warnings.Where(warning => warning.Column is null || query.MayRead(warning.Column))
+            .Select(warning => warning.Text).ToList();
+        return all.Count <= MostWarnings
+            ? all
+            : [.. all[..MostWarnings], $"There are {all.Count - MostWarnings} more warnings for this table."];
+    }
+}

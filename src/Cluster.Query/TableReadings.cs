@@ -1,0 +1,99 @@
+using Cluster.Formats;
+using DuckDB.NET.Data;
+
+namespace Cluster.Query;
+
+/// <summary>How much of a table is inspected.</summary>
+internal enum Inspection
+{
+    /// <summary>Its first rows, so that all workers come to the same result.</summary>
+    Sample,
+
+    /// <summary>Its first rows, unless an earlier query has had all of them inspected.</summary>
+    Known,
+    Whole,
+}
+
+/// <summary>Decides how files are read, and remembers it for as long as they do not change.</summary>
+internal static class TableReadings
+{
+    /// <summary>As many as DuckDB guesses types from.</summary>
+    public const int SampleRows = 20_480;
+
+    private const int MostKnown = 256;
+
+    private static readonly Dictionary<(string Files, bool IsWhole), (FileVersion?[] Versions, TableReading? Reading)> Known = [];
+
+    /// <summary>How the files are read; null if they are left to DuckDB, which reads them or says what is wrong with them.</summary>
+    /// <param name="database">The query's.</param>
+    /// <param name="table">The files.</param>
+    /// <param name="depth">How much of them is inspected.</param>
+    /// <param name="folder">A folder that is deleted after the query.</param>
+    /// <param name="mostBytes">How much converted copies may take there.</param>
+    /// <exception cref="QueryException">The files cannot be read without a guess.</exception>
+    public static TableReading? Of(DuckDBConnection database, FoundFiles table, Inspection depth, string folder, long mostBytes)
+    {
+        if (table is { Function: "read_parquet", Files.Count: 1 })
+        {
+            return ParquetTable.Read(database, table.Files);
+        }
+
+        var versions = table.Files.Select(FileVersion.Of).ToArray();
+        var isWhole = depth == Inspection.Whole || (depth == Inspection.Known && IsKnown(true));
+        if (IsKnown(isWhole))
+        {
+            return Known[(table.Key, isWhole)].Reading;
+        }
+
+        var isSettled = Array.TrueForAll(versions, version => version is { IsSettled: true });
+        var reading = Inspect(database, table, isWhole, folder, mostBytes);
+        if (isSettled && reading is not { IsCopy: true })
+        {
+            if (Known.Count == MostKnown)
+            {
+                Known.Clear();
+            }
+
+            Known[(table.Key, isWhole)] = (versions, reading);
+        }
+
+        return reading;
+
+        bool IsKnown(bool whole) => Known.TryGetValue((table.Key, whole), out var known) && known.Versions.SequenceEqual(versions);
+    }
+
+    private static TableReading? Inspect(DuckDBConnection database, FoundFiles table, bool isWhole, string folder, long mostBytes)
+    {
+        if (table.Function == "read_parquet")
+        {
+            return ParquetTable.Read(database, table.Files);
+        }
+
+        var files = NotEmpty(database, table.Files);
+        try
+        {
+            var reading = files.Count == 0 ? null
+                : table.Function == "read_csv" ? CsvTable.Read(database, files, isWhole, folder, mostBytes)
+                : JsonTable.Read(database, files, table.Function, isWhole);
+            return reading ?? (table.AreAsNamed ? null : new TableReading([new(table.Files, table.Function, "")]) { IsDefault = true });
+        }
+        catch (TableException e)
+        {
+            throw new QueryException(e.Message);
+        }
+        catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException or ZstdSharp.ZstdException)
+        {
+            throw new QueryException($"{files[0]}{(files.Count > 1 ? " or a file beside it" : "")} cannot be read: {e.Message}");
+        }
+    }
+
+    /// <summary>DuckDB opens each file before this program does, so that its limits on what may be read hold here, too.</summary>
+    private static List<string> NotEmpty(DuckDBConnection database, IReadOnlyList<string> files)
+    {
+        var literal = files.Select(file => string.Concat(file.Select(letter => letter is '*' or '?' or '[' ? $"[{letter}]" : $"{letter}")));
+        var sizes = Database.Rows(database, $"SELECT size FROM read_blob({Database.List(literal)})", row => row.GetInt64(0));
+        return sizes.Count == files.Count
+            ? [.. files.Where((_, index) => sizes[index] > 0)]
+            : throw new QueryException($"{files[0]} or a file beside it disappeared while the query ran. Run it again.");
+    }
+}

@@ -1,0 +1,218 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Cluster.Sql.Protocol;
+using DuckDB.NET.Data;
+
+namespace Cluster.Query;
+
+/// <summary>Finds where a query names files and which of their columns it uses, and edits its text so that views can stand in.</summary>
+internal sealed partial class TableUses
+{
+    public const string FileName = "filename";
+
+    /// <summary>An entry lives as long as <see cref="Statement"/> remembers the query.</summary>
+    private static readonly ConditionalWeakTable<CheckedQuery, TableUses> Known = [];
+
+    private readonly HashSet<string> _names = new(StringComparer.OrdinalIgnoreCase);
+    private readonly List<TableUse> _tables = [];
+    private bool _usesPositions;
+
+    /// <summary>The tables by name, and the calls of <c>read_csv</c> and <c>read_json</c> that have no options.</summary>
+    public IReadOnlyList<TableUse> Tables => _tables;
+
+    public bool HasStar { get; private set; }
+
+    public static TableUses Of(DuckDBConnection database, CheckedQuery query, string text) => Known.GetValue(query, _ =>
+    {
+        var uses = new TableUses();
+        var nodes = Nodes(Parse(database, text)).ToList();
+        nodes.ForEach(uses.SeeColumns);
+        nodes.ForEach(uses.SeeTable);
+        return uses;
+    });
+
+    /// <summary>Whether the query has this name of a column or a table in an expression.</summary>
+    public bool Names(string name) => _names.Contains(name);
+
+    public bool MayRead(string column) => HasStar || _usesPositions || Names(column);
+
+    /// <summary>
+    /// Replaces the first token of some tables. Edits keep the rest of the text, so that errors show it as it was written.
+    /// </summary>
+    public static string Replace(string text, IEnumerable<(TableUse Table, string Token)> edits)
+    {
+        var bytes = Encoding.UTF8.GetBytes(text);
+        foreach (var (table, token) in edits.OrderByDescending(edit => edit.Table.Place))
+        {
+            var start = Encoding.UTF8.GetCharCount(bytes, 0, table.Place);
+            text = string.Concat(text.AsSpan(0, start), token, text.AsSpan(start + Token().Match(text, start).Length));
+        }
+
+        return text;
+    }
+
+    /// <summary>
+    /// DuckDB leaves <c>filename</c> out of <c>*</c>. A view has no hidden columns, so its query must exclude the column.
+    /// </summary>
+    /// <param name="database">Any.</param>
+    /// <param name="text">The query.</param>
+    /// <param name="sources">The views and macros that have the column.</param>
+    public static string HideFileName(DuckDBConnection database, string text, IReadOnlySet<string> sources)
+    {
+        var tree = Parse(database, text);
+        var stars = (
+            from query in Nodes(tree)
+            where Text(query, "type") == "SELECT_NODE"
+            from table in Joined(query["from_table"]!)
+            let source = Text(table, "table_name") ?? Text(table["function"], "function_name")
+            where source is not null && sources.Contains(source)
+            let alias = Text(table, "alias") is { Length: > 0 } given ? given : source
+            from star in query.Where(part => part.Key is not ("from_table" or "cte_map")).SelectMany(part => Nodes(part.Value, "subquery"))
+            where Text(star, "class") == "STAR" && star["expr"] is null
+            where Text(star, "relation_name") is var of && (of == "" || alias.Equals(of, StringComparison.OrdinalIgnoreCase))
+            select (star, alias)).ToList();
+        if (stars.Count == 0)
+        {
+            return text;
+        }
+
+        foreach (var (star, alias) in stars)
+        {
+            star["qualified_exclude_list"]!.AsArray().Add(
+                new JsonObject { ["catalog"] = "", ["schema"] = "", ["table"] = alias, ["column"] = FileName });
+        }
+
+        // DuckDB would write 0.5e0 back as a decimal.
+        foreach (var number in Nodes(tree).Where(node => Text(node, "class") == "CONSTANT").ToList())
+        {
+            if (number["value"]!["type"] is var type && Text(type, "id") == "DOUBLE")
+            {
+                number["child"] = number.DeepClone();
+                (number["class"], number["type"], number["try_cast"]) = ("CAST", "OPERATOR_CAST", false);
+                number["cast_type"] = type!.DeepClone();
+            }
+        }
+
+        return Explain().Match(text).Value + ParseTree.ToText(database, QueryTree.ToText(tree));
+    }
+
+    /// <summary>The tree with the aliases that DuckDB derives from the names of files.</summary>
+    public string WithAliases(string statements)
+    {
+        var aliases = _tables.Where(table => table.Alias is not null).ToDictionary(table => (ulong)table.Place, table => table.Alias);
+        if (aliases.Count == 0)
+        {
+            return statements;
+        }
+
+        var tree = Read(statements);
+        foreach (var table in Nodes(tree).Where(node => Text(node, "type") == "BASE_TABLE").ToList())
+        {
+            table["alias"] = aliases.GetValueOrDefault((ulong)table["query_location"]!) ?? Text(table, "alias");
+        }
+
+        return QueryTree.ToText(tree);
+    }
+
+    private static JsonNode Parse(DuckDBConnection database, string text)
+    {
+        using var command = database.CreateCommand();
+        command.CommandText = "SELECT json_serialize_sql($text::VARCHAR)::VARCHAR";
+        command.Parameters.Add(new DuckDBParameter("text", Explain().Replace(text, found => new string(' ', found.Length))));
+
+        // DuckDB writes a literal such as 1e400 in a way that is no JSON.
+        return Read(((string)command.ExecuteScalar()!)
+            .Replace("\"value\":Infinity", "\"value\":1e999", StringComparison.Ordinal)
+            .Replace("\"value\":-Infinity", "\"value\":-1e999", StringComparison.Ordinal));
+    }
+
+    private static JsonNode Read(string tree) =>
+        JsonNode.Parse(tree, documentOptions: new JsonDocumentOptions { MaxDepth = QueryTree.MaxDepth })!;
+
+    private static IEnumerable<JsonObject> Nodes(JsonNode? root, string except = "")
+    {
+        var open = new Stack<JsonNode?>([root]);
+        while (open.TryPop(out var node))
+        {
+            if (node is JsonObject found)
+            {
+                yield return found;
+            }
+
+            var values = (node as JsonObject)?.Where(part => part.Key != except).Select(part => part.Value);
+            foreach (var child in values ?? node as JsonArray ?? [])
+            {
+                open.Push(child);
+            }
+        }
+    }
+
+    private static IEnumerable<JsonNode> Joined(JsonNode table) =>
+        Text(table, "type") != "JOIN" ? [table]
+        : Text(table, "join_type") is "SEMI" or "ANTI" ? Joined(table["left"]!)
+        : Joined(table["left"]!).Concat(Joined(table["right"]!));
+
+    private static string? Text(JsonNode? node, string property) =>
+        node?[property] is JsonValue value && value.TryGetValue<string>(out var text) ? text : null;
+
+    private void SeeColumns(JsonObject node)
+    {
+        HasStar |= Text(node, "class") == "STAR";
+        _usesPositions |= Text(node, "class") == "POSITIONAL_REFERENCE" || node["column_name_alias"] is JsonArray { Count: > 0 };
+        _names.UnionWith(((node["column_names"] ?? node["using_columns"]) as JsonArray ?? []).Select(name => (string)name!));
+        _names.Add(Text(node, "relation_name") ?? "");
+    }
+
+    private void SeeTable(JsonObject node)
+    {
+        if (node["query_location"] is not JsonValue location || !location.TryGetValue<int>(out var place))
+        {
+            return;
+        }
+
+        if (Text(node, "type") == "BASE_TABLE")
+        {
+            // FROM sales.csv, without quotes, is parsed as a schema and a table.
+            string?[] parts = [Text(node, "catalog_name"), Text(node, "schema_name"), Text(node, "table_name")];
+            var name = string.Join('.', parts.Where(part => part is { Length: > 0 }));
+            var stem = Path.GetFileName(name).Split('.')[0];
+            var isDerived = Text(node, "alias") == "" && Path.HasExtension(name) && !FolderTables.IsGlob(name) && stem.Length > 0;
+            _tables.Add(new TableUse(place, name) { Alias = isDerived && Names(stem) ? stem : null, IsQualified = name != parts[2] });
+        }
+        else if (Text(node, "type") == "TABLE_FUNCTION" && Text(node, "with_ordinality") != "WITH_ORDINALITY"
+            && node["function"] is JsonObject call && Text(call, "schema") == "" && call["children"] is JsonArray and [{ } argument]
+            && Text(call, "function_name") is { } function && FolderTables.PlainReader(function) is not null && !Names(function))
+        {
+            var items = Text(argument, "function_name") == "list_value" ? argument["children"]!.AsArray().ToList() : [argument];
+            _tables.Add(new TableUse(place, function)
+            {
+                Paths = [.. items.Select(item => (Text(item!["value"], "value"), Text(item, "identifier")))],
+            });
+        }
+    }
+
+    [GeneratedRegex(@"^\s*EXPLAIN\s+(ANALYZE\s+)?", RegexOptions.IgnoreCase)]
+    private static partial Regex Explain();
+
+    /// <summary>A name with its qualifiers, or a string in any of its forms.</summary>
+    [GeneratedRegex("""\G([eE]'([^'\\]|''|\\.)*'|'([^']|'')*'|(\$\w*\$).*?\4|(("([^"]|"")*"|\w+)\.?)+)""", RegexOptions.Singleline)]
+    private static partial Regex Token();
+}
+
+/// <summary>A table in a query's text.</summary>
+/// <param name="Place">Where it begins, in bytes of UTF-8.</param>
+/// <param name="Name">Its name, or that of its function.</param>
+internal sealed record TableUse(int Place, string Name)
+{
+    /// <summary>The alias that DuckDB derives from the name of a file, if the query uses it.</summary>
+    public string? Alias { get; init; }
+
+    /// <summary>Whether the name was parsed as several parts.</summary>
+    public bool IsQualified { get; init; }
+
+    /// <summary>The paths given to a function, each a constant, a parameter or neither; null for a table by name.</summary>
+    public IReadOnlyList<(string? Constant, string? Parameter)>? Paths { get; init; }
+}
