@@ -23,7 +23,11 @@ internal static partial class FailureText
         {
             // DuckDB counts records, not lines, and for malformed ones it counts one too many.
             var record = int.Parse(json.Groups["line"].Value, CultureInfo.InvariantCulture) - (json.Groups["malformed"].Success ? 1 : 0);
-            return $"{json.Groups["file"].Value}, {JsonPlace(json.Groups["file"].Value, record)}: {json.Groups["reason"].Value.Trim()}";
+
+            // With error(), a query can make up such a message about any file.
+            var path = json.Groups["file"].Value;
+            var place = FileGrants.MayRead(request, path) ? JsonPlace(path, record) : $"record {record}";
+            return $"{path}, {place}: {json.Groups["reason"].Value.Trim()}";
         }
 
         if (message.StartsWith("Out of Memory Error", StringComparison.Ordinal))

@@ -32,8 +32,7 @@ internal static partial class FileGrants
         }
 
         // Most queries name their files in quotes, and need no second run.
-        var rules = new PathRules(
-            request.Protected, ("Cluster:Sql:Folders", request.Folders), ("Cluster:Files:Folders", request.FileFolders));
+        var rules = RulesOf(request);
         foreach (var file in request.Text.Split('\'', '"').Where(text => text.Contains('.', StringComparison.Ordinal) && File.Exists(text)))
         {
             Grant(rules, Resolve(file), withNeighbours: false);
@@ -52,6 +51,10 @@ internal static partial class FileGrants
         }
     }
 
+    /// <summary>Whether this program may read a file that DuckDB has not opened.</summary>
+    public static bool MayRead(WorkerRequest request, string file) =>
+        File.Exists(file) && RulesOf(request).Refusal(RealPath.Of(Path.GetFullPath(file))) is null;
+
     /// <summary>The statements that confine a new database to the lists and to the worker's own folder.</summary>
     public static string Settings(string own)
     {
@@ -64,6 +67,9 @@ internal static partial class FileGrants
             SET enable_external_access = false;
             """;
     }
+
+    private static PathRules RulesOf(WorkerRequest request) =>
+        new(request.Protected, ("Cluster:Sql:Folders", request.Folders), ("Cluster:Files:Folders", request.FileFolders));
 
     private static void GrantOrThrow(PathRules rules, string name)
     {

@@ -85,6 +85,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
     [InlineData("FROM read_text('file:///proc/self/status')")]
     [InlineData("FROM '.cluster'")]
     [InlineData("FROM '.cluster/x.csv'")]
+    [InlineData("FROM '.cluster/x.xlsx'")]
     [InlineData("FROM '.cluster/stores.json'")]
     [InlineData("FROM 'w*/x.csv'")]
     [InlineData("FROM 'work'")]
@@ -94,6 +95,18 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         query.Folder = silos.In("free");
 
         Assert.Contains(Own, (await Assert.ThrowsAsync<SqlFailedException>(() => silos.Unlimited.Sql.QueryAsync(query, Token))).Message);
+    }
+
+    [Theory]
+    [InlineData("free/.cluster/x.csv")]
+    [InlineData("free/none.json")]
+    public async Task Query_ThatMakesUpAnErrorAboutAFile_DoesNotGetItsLinesCounted(string name)
+    {
+        var madeUp = $"JSON transform error in file \"{silos.In(name)}\", in line 99: made up";
+
+        var failure = await FailureAsync<SqlFailedException>(silos.Unlimited.Sql.QueryAsync($"SELECT error({madeUp})", Token));
+
+        Assert.EndsWith("record 99: made up", failure);
     }
 
     [Fact]
