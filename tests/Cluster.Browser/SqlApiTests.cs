@@ -29,6 +29,10 @@ public sealed class SqlApiTests(RunningCluster cluster)
         Assert.Equal(Csv, await (await RunAsync(request, "?format=csv")).Content.ReadAsStringAsync(Cancel));
         Assert.Equal(Csv, await (await RunAsync(request, accept: "text/csv")).Content.ReadAsStringAsync(Cancel));
 
+        var formula = new { query = "SELECT '=1+1' AS note" };
+        Assert.Equal("note\n=1+1\n", await (await RunAsync(formula, "?format=csv")).Content.ReadAsStringAsync(Cancel));
+        Assert.Equal("note\n'=1+1\n", await (await RunAsync(formula, "?format=csv&spreadsheet=true")).Content.ReadAsStringAsync(Cancel));
+
         // Arrow's messages begin with this mark.
         var arrow = await RunAsync(request, accept: "application/vnd.apache.arrow.stream");
         Assert.Equal("application/vnd.apache.arrow.stream", arrow.Content.Headers.ContentType?.MediaType);

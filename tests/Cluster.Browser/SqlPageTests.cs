@@ -45,6 +45,19 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
     }
 
     [LongFact]
+    public async Task Download_HasAllRows_AndKeepsFormulasAsText()
+    {
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync("/sql");
+        await RunAsync(tab, "SELECT -range AS id, '=1+1' AS note FROM range(1, 601)");
+
+        var download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Page.GetByText("Download CSV").ClickAsync());
+
+        var lines = await File.ReadAllLinesAsync(await download.PathAsync(), Cancel);
+        Assert.Equal((601, "id,note", "-600,'=1+1"), (lines.Length, lines[0], lines[^1]));
+    }
+
+    [LongFact]
     public async Task Result_OnDeskAndPhone_Fits()
     {
         await WriteSalesAsync("a note");

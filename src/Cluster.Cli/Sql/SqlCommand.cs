@@ -20,6 +20,11 @@ internal sealed class SqlCommand : CliCommand
 
     private readonly Option<bool> _csv = new("--csv") { Description = "Write the rows as CSV, after a line with the names of the columns." };
 
+    private readonly Option<bool> _spreadsheet = new("--spreadsheet")
+    {
+        Description = "Write CSV for a spreadsheet: strings such as =1+1 and 007 get an apostrophe before them, so that they stay text.",
+    };
+
     private readonly Option<int?> _limit = new("--limit")
     {
         Description = $"How many rows to write at most. Default: {ShownRows} in a table, all with --csv and --json.",
@@ -33,6 +38,7 @@ internal sealed class SqlCommand : CliCommand
     {
         Add(_query);
         Add(_csv);
+        Add(_spreadsheet);
         Add(_limit);
         Add(_plan);
     }
@@ -53,10 +59,11 @@ internal sealed class SqlCommand : CliCommand
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
-        var asCsv = context.Arguments.GetValue(_csv);
+        var asCsv = IsCsv(context);
         if (asCsv && context.Json)
         {
-            throw new CommandFailedException(ExitCode.Usage, "--csv and --json exclude each other. Give one of them.");
+            var option = context.Arguments.GetValue(_csv) ? _csv.Name : _spreadsheet.Name;
+            throw new CommandFailedException(ExitCode.Usage, $"{option} and --json exclude each other. Give one of them.");
         }
 
         var text = context.Arguments.GetValue(_query) is { } given ? await TextOrFile.ReadAsync("QUERY", given, context.Terminal, cancellationToken) : null;
@@ -82,7 +89,7 @@ internal sealed class SqlCommand : CliCommand
 
     private async Task<SqlTable> RunAsync(CommandContext context, ClusterClient client, string text, CancellationToken cancellationToken)
     {
-        var asCsv = context.Arguments.GetValue(_csv);
+        var asCsv = IsCsv(context);
         var query = SqlQuery.FromText(text);
         query.MaxRows = context.Arguments.GetValue(_limit) ?? (asCsv || context.Json ? null : ShownRows);
         var table = await client.Sql.QueryAsync(query, cancellationToken);
@@ -94,10 +101,7 @@ internal sealed class SqlCommand : CliCommand
         }
         else if (asCsv)
         {
-            foreach (var line in SqlCsv.Lines(table))
-            {
-                context.Terminal.Output.Write(line + "\n");
-            }
+            WriteCsv(context, table);
         }
         else
         {
@@ -124,6 +128,24 @@ internal sealed class SqlCommand : CliCommand
         }
 
         return table;
+    }
+
+    private bool IsCsv(CommandContext context) => context.Arguments.GetValue(_csv) || context.Arguments.GetValue(_spreadsheet);
+
+    private void WriteCsv(CommandContext context, SqlTable table)
+    {
+        var csv = new SqlCsv(context.Arguments.GetValue(_spreadsheet));
+        foreach (var line in csv.Lines(table))
+        {
+            context.Terminal.Output.Write(line + "\n");
+        }
+
+        if (csv.Formulas > 0)
+        {
+            context.WriteNote(string.Create(
+                CultureInfo.InvariantCulture,
+                $"A spreadsheet may run {csv.Formulas:N0} of these cells as formulas. --spreadsheet keeps them as text."));
+        }
     }
 
     private static void WriteTable(CommandContext context, SqlTable table)

@@ -1,17 +1,38 @@
 using System.Buffers;
+using Cluster.Data;
 using Cluster.Sql;
 
 namespace Cluster.Cli.Sql;
 
-/// <summary>A result as CSV (RFC 4180, with line feeds). NULL is an empty field, an empty text is quoted.</summary>
-internal static class SqlCsv
+/// <summary>A result as CSV (RFC 4180, with line feeds). NULL is an empty field. An empty or padded string is quoted.</summary>
+/// <param name="forSpreadsheet">Whether strings that a spreadsheet would run or change get an apostrophe before them.</param>
+internal sealed class SqlCsv(bool forSpreadsheet)
 {
-    private static readonly SearchValues<char> Special = SearchValues.Create(",\"\r\n");
+    /// <summary>Semicolons and tabs too: a spreadsheet that is set to them would begin a new cell there, which could be a formula.</summary>
+    private static readonly SearchValues<char> Special = SearchValues.Create(",;\t\"\r\n");
 
-    /// <summary>The line with the names of the columns, then one for each row. A text may have line feeds within it.</summary>
-    public static IEnumerable<string> Lines(SqlTable table) =>
-        table.Rows.Select(row => Line(row.Select(value => value is null ? null : CellText.Of(value)))).Prepend(Line(table.Columns.Select(column => column.Name)));
+    /// <summary>How many of the cells written so far a spreadsheet may run as formulas.</summary>
+    public long Formulas { get; private set; }
 
-    private static string Line(IEnumerable<string?> fields) =>
-        string.Join(',', fields.Select(field => field is null || (field.Length > 0 && !field.AsSpan().ContainsAny(Special)) ? field : $"\"{field.Replace("\"", "\"\"", StringComparison.Ordinal)}\""));
+    /// <summary>The header, then a line for each row. A string may have line feeds within it.</summary>
+    public IEnumerable<string> Lines(SqlTable table) => table.Rows.Prepend([.. table.Columns.Select(column => column.Name)])
+        .Select(row => string.Join(',', row.Select(Field)));
+
+    private string Field(object? value)
+    {
+        if (value is null)
+        {
+            return "";
+        }
+
+        var text = CellText.Of(value);
+        if (value is string)
+        {
+            text = forSpreadsheet ? SpreadsheetText.Escape(text) : text;
+            Formulas += SpreadsheetText.IsFormula(text) ? 1 : 0;
+        }
+
+        var isPlain = text.Length > 0 && text.AsSpan().Trim().Length == text.Length && !text.AsSpan().ContainsAny(Special);
+        return isPlain ? text : $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+    }
 }

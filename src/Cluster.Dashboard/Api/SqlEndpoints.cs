@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json;
+using Cluster.Cli.Sql;
 using Cluster.Dashboard.Live;
 
 namespace Cluster.Dashboard.Api;
@@ -20,6 +21,8 @@ internal static class SqlEndpoints
         ClusterConnection cluster,
         LocalEngine engine,
         [Description("How to write the rows: json, csv or arrow. Without it the header Accept decides, and without that it is json.")] string? format = null,
+        [Description("Whether CSV keeps strings such as =1+1 and 007 as text in a spreadsheet, by an apostrophe before them.")]
+        bool spreadsheet = false,
         CancellationToken cancellationToken = default)
     {
         var type = format?.ToUpperInvariant() switch
@@ -30,10 +33,16 @@ internal static class SqlEndpoints
             "ARROW" => SqlArrowResult.ContentType,
             _ => throw new ArgumentException($"format is '{format}'; it must be json, csv or arrow."),
         };
+        var csv = type == SqlRowsResult.Csv ? new SqlCsv(spreadsheet) : null;
+        if (spreadsheet && csv is null)
+        {
+            throw new ArgumentException("spreadsheet applies to CSV only. Add format=csv.");
+        }
+
         var query = request.ToQuery(engine.Folder);
         return type == SqlArrowResult.ContentType
             ? new SqlArrowResult(await cluster.Client.Sql.QueryArrowAsync(query, cancellationToken))
-            : new SqlRowsResult(await cluster.Client.Sql.QueryAsync(query, cancellationToken), type == SqlRowsResult.Csv);
+            : new SqlRowsResult(await cluster.Client.Sql.QueryAsync(query, cancellationToken), csv);
     }
 
     /// <summary>The type of content that the caller prefers; JSON when it does not say.</summary>

@@ -7,7 +7,7 @@ using Cluster.Sql;
 namespace Cluster.Dashboard.Api;
 
 /// <summary>The rows of a query, written no faster than they are read: beside the result's own bytes only a few rows are in memory.</summary>
-internal sealed class SqlRowsResult(SqlTable table, bool isCsv) : IResult
+internal sealed class SqlRowsResult(SqlTable table, SqlCsv? csv) : IResult
 {
     public const string Csv = "text/csv";
 
@@ -23,7 +23,7 @@ internal sealed class SqlRowsResult(SqlTable table, bool isCsv) : IResult
     private const int FlushBytes = 64 << 10;
 
     // Columns that JSON cannot have are refused here, while an error can still be the answer.
-    private readonly IEnumerable<string> _lines = isCsv ? SqlCsv.Lines(table) : SqlJson.Lines(table);
+    private readonly IEnumerable<string> _lines = csv?.Lines(table) ?? SqlJson.Lines(table);
 
     /// <summary>Says what else there is to say about a result, whatever its format.</summary>
     public static void WriteHeaders(HttpResponse response, bool isCut, SqlPlan? plan, IReadOnlyList<string> warnings)
@@ -43,7 +43,7 @@ internal sealed class SqlRowsResult(SqlTable table, bool isCsv) : IResult
     public async Task ExecuteAsync(HttpContext httpContext)
     {
         var cancellationToken = httpContext.RequestAborted;
-        httpContext.Response.ContentType = isCsv ? $"{Csv}; charset=utf-8" : NdJson<object>.ContentType;
+        httpContext.Response.ContentType = csv is not null ? $"{Csv}; charset=utf-8" : NdJson<object>.ContentType;
         WriteHeaders(httpContext.Response, table.IsCut, table.Plan, table.Warnings);
 
         var body = httpContext.Response.BodyWriter;

@@ -30,6 +30,13 @@ window.clusterPage = {
             return '';
         }
     },
+    download: async (name, stream) => {
+        const link = document.createElement('a');
+        link.href = URL.createObjectURL(new Blob([await stream.arrayBuffer()], { type: 'text/csv' }));
+        link.download = name;
+        link.click();
+        URL.revokeObjectURL(link.href);
+    },
     copy: text => navigator.clipboard?.writeText(text) ?? Promise.reject(new Error('no clipboard')),
 };
 

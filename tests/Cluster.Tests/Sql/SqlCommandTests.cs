@@ -55,6 +55,19 @@ public sealed class SqlCommandTests(SqlCluster cluster) : IAsyncLifetime
         Assert.Equal("id,name,sizes\n1,\"Zoë, \"\"Z\"\"\",\"[1,2]\"\n2,,\n", (await RunAsync("sql", Names, "--csv")).Output);
 
     [Fact]
+    public async Task Csv_WithFormulas_SaysSo_AndSpreadsheetKeepsThemAsText()
+    {
+        const string Query = "SELECT '=1+1' AS \"@a\", -1 AS b, '007' AS c, ' pad ' AS d, '' AS e";
+
+        var plain = await RunAsync("sql", Query, "--csv");
+        var kept = await RunAsync("sql", Query, "--spreadsheet");
+
+        Assert.Equal("@a,b,c,d,e\n=1+1,-1,007,\" pad \",\"\"\n", plain.Output);
+        Assert.Equal("A spreadsheet may run 2 of these cells as formulas. --spreadsheet keeps them as text.", plain.Error.Trim());
+        Assert.Equal(("'@a,b,c,d,e\n'=1+1,-1,'007,\" pad \",\"\"\n", ""), (kept.Output, kept.Error));
+    }
+
+    [Fact]
     public async Task Json_IsAListOfObjects()
     {
         var run = await RunAsync("sql", Names, "--json");
