@@ -214,7 +214,7 @@ internal sealed class ColumnSurvey
         }
 
         NoDate ??= At(field, line);
-        if (hasDigit && SeeNumber(text, field, line)) return;
+        if (hasDigit && !char.IsLetter(text[0]) && SeeNumber(text, field, line)) return;
         NoNumber ??= At(field, line);
         if (Ascii.EqualsIgnoreCase(field, "true"u8) || Ascii.EqualsIgnoreCase(field, "false"u8)) Booleans++;
         else Texts++;

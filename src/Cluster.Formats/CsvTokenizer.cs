@@ -46,6 +46,9 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
     /// <summary>The number of the line after the row.</summary>
     public long NextLine { get; private set; } = firstLine;
 
+    /// <summary>The row as it is written. Valid until the next call.</summary>
+    public ReadOnlySpan<byte> Row => _buffer.AsSpan((int)(Start - _discarded), (int)(End - Start));
+
     /// <summary>The text of a field, without its quotes. Valid until the next call.</summary>
     public ReadOnlySpan<byte> this[int index]
     {

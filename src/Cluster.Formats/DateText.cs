@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 
 namespace Cluster.Formats;
@@ -15,6 +16,10 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
     [
         "d MMM yyyy", "d MMMM yyyy", "d-MMM-yyyy", "d-MMM-yy", "MMM d, yyyy", "MMMM d, yyyy", "MMM d yyyy", "MMMM d yyyy",
     ];
+
+    // Trying the formats takes long, and most texts have no month in them.
+    private static readonly SearchValues<string> Months = SearchValues.Create(
+        CultureInfo.InvariantCulture.DateTimeFormat.AbbreviatedMonthNames.AsSpan(0, 12), StringComparison.OrdinalIgnoreCase);
 
     private static readonly string[] Times = ["H:mm:ss.FFFFFFF", "H:mm", "h:mm:ss tt", "h:mm tt"];
     private static readonly string[] Offsets = ["hh\\:mm", "hhmm", "hh"];
@@ -53,7 +58,7 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
         var (mark, last) = (text[first], text.LastIndexOf(text[first]));
         if (first == 0 || last == first || mark is not ('-' or '/' or '.') || !char.IsAsciiDigit(text[first + 1]))
         {
-            return text.ContainsAny(' ', '-') && char.IsAsciiDigit(text[^1])
+            return char.IsAsciiDigit(text[^1]) && text.ContainsAny(Months)
                 && DateTime.TryParseExact(text, NamedMonths, CultureInfo.InvariantCulture, default, out var named) ? named : null;
         }
 

@@ -16,6 +16,9 @@ internal sealed class WorkbookText : Stream
     /// <summary>The limit for each part of a workbook that is loaded whole, uncompressed.</summary>
     private const long MostLoadedBytes = 256L << 20;
 
+    /// <summary>One formatted cell in the far corner makes a sheet of billions of empty cells.</summary>
+    private const long MostCells = 200_000_000;
+
     private readonly IExcelDataReader _reader;
     private readonly string _path;
     private readonly (int First, int Last) _columns;
@@ -38,7 +41,10 @@ internal sealed class WorkbookText : Stream
         var sheets = new List<(int Number, string Name, bool IsVisible)>();
         for (var number = 0; number < _reader.ResultsCount; number++, _reader.NextResult())
         {
-            if (FilledColumns(any: true).Last >= 0) sheets.Add((number, _reader.Name, _reader.VisibleState is null or "visible"));
+            if (IsTooLarge || FilledColumns(any: true).Last >= 0)
+            {
+                sheets.Add((number, _reader.Name, _reader.VisibleState is null or "visible"));
+            }
         }
 
         if (sheets.Count == 0) throw new TableException($"{path} has no sheet with data. If it has, save it as an ordinary workbook.");
@@ -50,6 +56,12 @@ internal sealed class WorkbookText : Stream
         if (name is null && sheets.Count > 1) warnings.Add($"Only the sheet '{sheet.Name}' of {path} is read, not {others}.");
 
         Rewind(sheet.Number);
+        if (IsTooLarge)
+        {
+            throw new TableException($"The sheet '{sheet.Name}' of {path} spans more than {MostCells:N0} cells. "
+                + "Delete the empty rows and columns around the table, or save it as CSV.");
+        }
+
         _columns = FilledColumns(any: false);
         Rewind(sheet.Number);
         Warnings = warnings;
@@ -67,6 +79,8 @@ internal sealed class WorkbookText : Stream
     public override long Length => throw new NotSupportedException();
 
     public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+    private bool IsTooLarge => (long)_reader.RowCount * _reader.FieldCount > MostCells;
 
     /// <summary>Whether a file's name is that of a workbook.</summary>
     public static bool IsWorkbook(string path) =>
