@@ -1,0 +1,227 @@
+using System.Globalization;
+using System.Text.Json;
+using Cluster.Data;
+using Cluster.Learning;
+using Cluster.Learning.Running;
+using Cluster.Learning.Training;
+using Cluster.Sql;
+using Cluster.Streams;
+using Cluster.Tests.Hosting;
+using Cluster.Tests.Streams;
+
+namespace Cluster.Tests.Formats;
+
+/// <summary>
+/// The rules of docs/files.md as one table of cases for all readers: SQL, pipelines, streams and training. Each case is a file with the
+/// columns <c>id</c> and <c>v</c>, or a folder of files given as <c>name: text</c>. Expected values have bars between them.
+/// </summary>
+[Collection(nameof(StreamSilos))]
+public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    private interface IRow
+    {
+        int Id { get; }
+
+        object? Value();
+    }
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("10||9|100", "id,v\n1,10\n2,-\n3,9\n4,100\n")]
+    [InlineData("1.5||||||", "id,v\n1,1.5\n2,#DIV/0!\n3,?\n4,\\N\n5,n/a\n6,null\n7,#N/A\n")]
+    [InlineData("0.12|0.075|0", "id,v\n1,12%\n2,7.5%\n3,0\n")]
+    [InlineData("5|-1200.5|-3", "id,v\n1,$5\n2,\"-$1,200.50\"\n3,($3)\n")]
+    [InlineData("1234.5|-5", "id;v\r\n1;1.234,50 €\r\n2;-5 €\r\n")]
+    [InlineData("1.234|2.5", "id,v\n1,1.234\n2,2.500\n")]
+    [InlineData("1234|2.5", "id;v\n1;1.234\n2;2,5\n")]
+    [InlineData("1234|750", "id;v;other\n1;1.234;0,5\n2;750;1\n")]
+    [InlineData("1|2", "Sales,,\n\nid,v,\n1,1,\n,,\n2,2,\n")]
+    [InlineData("1|2", "id,v %,v\n1,50,1\n2,60,2\n")]
+    [InlineData("10|20", "a.csv: id,v,name\n1,10,tea\n", "b.csv: name,v,id\njam,20,2\n")]
+    [InlineData("1234.5|1234.5", "a.csv: id,v\n1,1234.5\n", "b.csv: id;v\r\n2;1.234,5\r\n")]
+    [InlineData("1", "a.csv: id,v\n1,1\n", ".ipynb_checkpoints/a.csv: id,v\n1,1\n", "_temporary/b.csv: id,v\n2,2\n", "_SUCCESS: ")]
+    [InlineData("2023|2024", "v=2023/a.csv: id,n\n1,NA\n", "v=2024/a.csv: id,n\n2,5\n")]
+    [InlineData("1.5|", "a.jsonl: {\"id\":1,\"v\":1.5}\n{\"v\":null,\"id\":2}\n")]
+    public Task Numbers_AreTheSame(string values, params string[] files) => AgreeAsync<NumberRow>(values, files);
+
+    [Theory]
+    [InlineData("2024-01-15 00:00||", "id,v\n1,2024-01-15\n2,-\n3,#N/A\n")]
+    [InlineData("2024-02-01 00:00|2024-01-15 00:00", "id,v\n1,01/02/2024\n2,15/01/2024\n")]
+    [InlineData("2024-01-02 15:04|2024-01-15 00:00", "id,v\n1,1/2/2024 3:04 PM\n2,1/15/2024\n")]
+    [InlineData("2024-02-01 00:00|2024-04-03 00:00", "id;v\n1;01.02.2024\n2;03.04.2024\n")]
+    [InlineData("2024-01-15 00:00", "id,v\n1,15 Jan 2024\n")]
+    [InlineData("2024-06-01 08:00|2024-06-01 09:00", "id,v\n1,2024-06-01T10:00:00+02:00\n2,2024-06-01T09:00:00Z\n")]
+    public Task Dates_AreTheSame(string values, params string[] files) => AgreeAsync<DateRow>(values, files);
+
+    [Theory]
+    [InlineData("'007'|'12'", "id,v\n1,007\n2,12\n")]
+    [InlineData("'89490200001234567891'|'89490200001234567892'", "id,v\n1,89490200001234567891\n2,89490200001234567892\n")]
+    [InlineData("'1,2'|'10,12'", "id,v\n1,\"1,2\"\n2,\"10,12\"\n")]
+    [InlineData("'-'|'a \"b\"\nc'|", "id,v\n1,-\n2,\"a \"\"b\"\"\nc\"\n3,\n")]
+    [InlineData("'192.168.100.200'|'192.168.100.201'", "id;v\n1;192.168.100.200\n2;192.168.100.201\n")]
+    public Task Texts_AreTheSame(string values, params string[] files) => AgreeAsync<TextRow>(values, files);
+
+    [Theory]
+    [InlineData("id,v,name\n1,2,tea\n2,1,234,jam\n3,4,salt\n", 3)]
+    [InlineData("id,v,name\n1,1,234,tea\n2,2,345,jam\n", 2)]
+    [InlineData("id,v,name\n1,2,tea\n2,3,jam\nas of May\n", 4)]
+    [InlineData("id;v\n1;750\n2;1.234\n3;2.500\n", 3)]
+    [InlineData("id,v\n1,7\n2,\"1,234\"\n", 3)]
+    public async Task File_WithoutOneMeaning_IsRefused(string text, int line) =>
+        Assert.All(await ReadAsync<NumberRow>([text]), answer => AssertNames(answer.Error, line, answer));
+
+    [Fact]
+    public async Task Dates_InAnUnknownOrder_AreRefused() =>
+        Assert.All(await ReadAsync<DateRow>(["id,v\n1,01/02/2024\n2,03/04/2024\n"]), answer => AssertNames(answer.Error, 2, answer));
+
+    // A stream waits for the rest of the value.
+    [Fact]
+    public async Task Quote_ThatIsNotClosed_IsRefused() => Assert.All(
+        await ReadAsync<TextRow>(["id,v\n1,ok\n2,\"big sale\n3,next\n"], withStream: false),
+        answer => AssertNames(answer.Error, 3, answer));
+
+    // A reader with a typed property fails; one that finds the types itself may read text, and warns.
+    [Theory]
+    [InlineData("id,v\n1,$5\n2,€5\n", 3)]
+    [InlineData("id,v\n1,12%\n2,12\n", 3)]
+    [InlineData("id,v\n1,1\n2,2\n3,about 3\n", 4)]
+    public async Task Numbers_ThatCannotBeAdded_AreNamed(string text, int line) =>
+        Assert.All(await ReadAsync<NumberRow>([text]), answer => AssertNames(answer.Error ?? answer.Warning, line, answer));
+
+    // A stream warns in the silo's log.
+    [Fact]
+    public async Task RowOfTotals_IsReadWithAWarning() => Assert.All(
+        await ReadAsync<NumberRow>(["name,id,v\ntea,1,2\njam,2,3\nTotal,3,5\n"], withStream: false),
+        answer => Assert.True(answer.Values == "2|3|5" && answer.Warning?.Contains("row of totals") == true, $"{answer}"));
+
+    // A stream gets its types from its properties, as a pipeline does.
+    [Theory]
+    [InlineData("0.4", "0.4")]
+    [InlineData("-", "")]
+    [InlineData("\"1,000.5\"", "1000.5")]
+    public async Task Value_AfterTheRowsThatShowTheType_KeepsItsMeaning(string last, string value)
+    {
+        var text = $"id,v\n{string.Concat(Enumerable.Range(1, 25_000).Select(id => $"{id},1\n"))}25001,{last}\n";
+
+        Assert.All(await ReadAsync<NumberRow>([text], withStream: false), answer =>
+            Assert.Equal((answer.Reader, value), (answer.Reader, answer.Error ?? answer.Values!.Split('|')[^1])));
+    }
+
+    private static void AssertNames(string? message, int line, Answer answer) => Assert.True(
+        message is not null && message.Contains("t.csv") && message.Contains($"line {line}", StringComparison.OrdinalIgnoreCase),
+        $"{answer}");
+
+    private static string Show(IEnumerable<object?> values) => string.Join('|', values.Select(value => value switch
+    {
+        null or double.NaN => "",
+        string text => $"'{text}'",
+        DateOnly day => Show([day.ToDateTime(default)]),
+        DateTimeOffset time => Show([time.UtcDateTime]),
+        DateTime time => time.ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture),
+        _ => Convert.ToDouble(value, CultureInfo.InvariantCulture).ToString(CultureInfo.InvariantCulture),
+    }));
+
+    private static string Show<T>(IEnumerable<T> rows)
+        where T : IRow => Show(rows.OrderBy(row => row.Id).Select(row => row.Value()));
+
+    private static async Task<Answer> AnswerAsync(string reader, Task<(string Values, IReadOnlyList<string> Warnings)> reading)
+    {
+        try
+        {
+            var (values, warnings) = await reading;
+            return new Answer(reader, values, null, warnings.Count > 0 ? warnings[0] : null);
+        }
+        catch (Exception e) when (e is SqlFailedException or JobFailedException or LearningFailedException)
+        {
+            return new Answer(reader, null, e.Message, null);
+        }
+    }
+
+    private async Task AgreeAsync<T>(string values, string[] files)
+        where T : IRow =>
+        Assert.All(await ReadAsync<T>(files, values.Split('|').Length), answer => Assert.True(answer.Values == values, $"{answer}"));
+
+    private Task<Answer[]> ReadAsync<T>(string[] files, int rows = 0, bool withStream = true)
+        where T : IRow
+    {
+        var named = Array.ConvertAll(files, file => file.Contains(": ") ? file.Split(": ", 2) : ["t.csv", file]);
+        foreach (var file in named)
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(_folder.File($"in/{file[0]}"))!);
+            File.WriteAllText(_folder.File($"in/{file[0]}"), file[1]);
+        }
+
+        var path = _folder.File(named.Length == 1 ? $"in/{named[0][0]}" : "in");
+        return Task.WhenAll(
+        [
+            AnswerAsync("SQL", QueryAsync(path)),
+            AnswerAsync("pipeline", RunPipelineAsync<T>(path)),
+            AnswerAsync("training", LoadAsync<T>(path)),
+            .. withStream ? [StreamAsync<T>(path, rows > 0 ? rows : files[0].Count('\n') - 1)] : Array.Empty<Task<Answer>>(),
+        ]);
+    }
+
+    private async Task<(string, IReadOnlyList<string>)> QueryAsync(string path)
+    {
+        var table = await cluster.Client.Sql.QueryAsync(SqlQuery.FromText($"SELECT v FROM '{path}' ORDER BY id"), Token);
+        return (Show(table.Rows.Select(row => row[0])), table.Warnings);
+    }
+
+    private async Task<(string, IReadOnlyList<string>)> RunPipelineAsync<T>(string path)
+        where T : IRow
+    {
+        var data = path.EndsWith(".jsonl") ? cluster.Client.Data.ReadJson<T>(path) : cluster.Client.Data.ReadCsv<T>(path);
+        var result = await data.WriteJsonAsync(_folder.File("out.jsonl"), Token);
+        var lines = await File.ReadAllLinesAsync(_folder.File("out.jsonl"), Token);
+        return (Show(lines.Select(line => JsonSerializer.Deserialize<T>(line, JsonSerializerOptions.Web)!)), result.Warnings);
+    }
+
+    // The numbers that a training gets, and the categories that they stand for.
+    private async Task<(string, IReadOnlyList<string>)> LoadAsync<T>(string path)
+    {
+        var table = await cluster.Client.Learning.ReadAsync(path, null, Token);
+        var source = Pack.FromBytes<TableSource>(table.Selected.Source);
+        var (id, v) = (source.IndexOf("id"), source.IndexOf("v"));
+        var rows = Enumerable.Range(0, source.Parts.Length).Select(source.Load).SelectMany(columns => columns[id].Zip(columns[v]));
+        var values = rows.OrderBy(row => row.First).Select(object? (row) => double.IsNaN(row.Second) ? null
+            : source.Columns[v].Kind == SourceColumnKind.Category ? source.Columns[v].Categories[(int)row.Second]
+            : typeof(T) == typeof(DateRow) ? DateTime.UnixEpoch.AddMinutes(Math.Round(row.Second * 24 * 60))
+            : row.Second);
+        return (Show(values), table.Warnings);
+    }
+
+    private async Task<Answer> StreamAsync<T>(string path, int rows)
+        where T : IRow
+    {
+        var name = $"meaning_{Guid.NewGuid():N}";
+        StreamSource<T> files = path.EndsWith(".jsonl") ? new JsonFiles<T>(path) : new CsvFiles<T>(path);
+        var stream = await cluster.Streams.From(files).ToView(name).StartAsync(name, Token);
+        var status = await Eventually.GivesAsync(() => stream.GetStatusAsync(Token), now => now.Problem is not null || now.Events >= rows);
+        await stream.StopAsync(Token);
+        var values = status.Problem is null ? Show(await cluster.Streams.ReadViewAsync<T>(name, Token)) : null;
+        await stream.ForgetAsync(Token);
+        return new Answer("stream", values, status.Problem, null);
+    }
+
+    private sealed record Answer(string Reader, string? Values, string? Error, string? Warning);
+
+    private sealed record NumberRow(int Id, double? V) : IRow
+    {
+        public object? Value() => V;
+    }
+
+    private sealed record DateRow(int Id, DateTime? V) : IRow
+    {
+        public object? Value() => V;
+    }
+
+    private sealed record TextRow(int Id, string? V) : IRow
+    {
+        public object? Value() => V;
+    }
+}
