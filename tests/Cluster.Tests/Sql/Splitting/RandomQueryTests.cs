@@ -1,4 +1,6 @@
-using Cluster.Tests.Cli;
+using System.Collections.Concurrent;
+using Cluster.Sql;
+using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Sql.Splitting;
 
@@ -9,56 +11,49 @@ public sealed class RandomQueryTests(SplittingCluster cluster)
     private static readonly bool IsFull = Environment.GetEnvironmentVariable("CLUSTER_FAULTS") == "full";
 
     [LongestFact]
-    public async Task RandomQueries_GiveTheAnswersOfOneDuckDb()
+    public Task RandomQueries_GiveTheAnswersOfOneDuckDb() => TryAsync(IsFull ? 3000 : 60, leastSplit: 0.75, (seed, _) =>
     {
-        var both = new SplitAndWhole(cluster);
-        var (first, count) = IsFull ? (DateTime.UtcNow.DayOfYear * 10_000, 3000) : (0, 60);
-        var split = 0;
-        await Parallel.ForEachAsync(
-            Enumerable.Range(first, count),
-            new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = TestContext.Current.CancellationToken },
-            async (seed, _) =>
-            {
-                var query = RandomQuery.Write(seed, out var isOrdered);
-                try
-                {
-                    var plan = await both.CompareAsync(query, isOrdered);
-                    TestContext.Current.SendDiagnosticMessage("{0}: {1}", query, plan.Reason);
-                    Interlocked.Add(ref split, plan.IsSplit ? 1 : 0);
-                }
-                catch (Exception e) when (e is not OperationCanceledException)
-                {
-                    throw new InvalidOperationException($"Query {seed}: {query}", e);
-                }
-            });
+        var query = RandomQuery.Write(seed, out var isOrdered);
+        return (query, new SplitAndWhole(cluster).CompareAsync(query, isOrdered));
+    });
 
-        Assert.True(split > count * 3 / 4, $"Only {split} of {count} queries were split.");
-    }
-
-    [LongestFact]
-    public async Task RandomFiles_GiveTheAnswersAndErrorsOfOneSilo()
+    [LongFact]
+    public Task RandomFiles_GiveTheAnswersAndErrorsOfOneSilo() => TryAsync(IsFull ? 400 : 24, leastSplit: 0.4, (seed, folder) =>
     {
-        var (first, count) = IsFull ? (DateTime.UtcNow.DayOfYear * 10_000, 400) : (0, 20);
-        var split = 0;
+        var (query, files) = RandomFiles.Write(seed, folder);
+        return ($"{query} over {files}", new SplitAndWhole(cluster, folder) { MayFail = true }.CompareAsync(query));
+    });
+
+    /// <param name="count">How many seeds are tried.</param>
+    /// <param name="leastSplit">The share of the queries that must be split, since the others show nothing.</param>
+    /// <param name="compare">Begins the comparison for a seed, with an empty folder, and says what it compares.</param>
+    private static async Task TryAsync(int count, double leastSplit, Func<int, string, (string What, Task<SqlPlan> Plan)> compare)
+    {
+        var (split, failures) = (0, new ConcurrentQueue<Exception>());
         await Parallel.ForEachAsync(
-            Enumerable.Range(first, count),
+            Enumerable.Range(IsFull ? DateTime.UtcNow.DayOfYear * 10_000 : 0, count),
             new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = TestContext.Current.CancellationToken },
             async (seed, _) =>
             {
                 using var folder = new TemporaryFolder();
-                var (query, files) = RandomFiles.Write(seed, folder.Path);
+                var (what, comparison) = compare(seed, folder.Path);
                 try
                 {
-                    var plan = await new SplitAndWhole(cluster, folder.Path) { MayFail = true }.CompareAsync(query);
-                    TestContext.Current.SendDiagnosticMessage("{0}: {1}", query, plan.Reason);
+                    var plan = await comparison;
+                    TestContext.Current.SendDiagnosticMessage("{0}: {1}", what, plan.Reason);
                     Interlocked.Add(ref split, plan.IsSplit ? 1 : 0);
                 }
                 catch (Exception e) when (e is not OperationCanceledException)
                 {
-                    throw new InvalidOperationException($"Files {seed}: {query} over {files}", e);
+                    failures.Enqueue(new InvalidOperationException($"Seed {seed}: {what}", e));
                 }
             });
 
-        Assert.True(split > count / 5, $"Only {split} of {count} queries were split.");
+        if (!failures.IsEmpty)
+        {
+            throw new AggregateException(failures);
+        }
+
+        Assert.True(split > count * leastSplit, $"Only {split} of {count} queries were split.");
     }
 }
