@@ -197,7 +197,7 @@ internal sealed class InputFiles
         var real = groups.Count == 0 ? [] : ResultColumns.Of(_database, SliceTable.Reading(groups), []);
         return real.Select(column => column.Name).SequenceEqual(columns.Select(column => column.Name))
             ? real
-            : throw new QueryException("The table has other columns than DuckDB's own reader finds.");
+            : throw new QueryException($"its call of {table["function"]!["function_name"]} reads files in a way that cannot be divided");
     }
 
     /// <summary>Adds how many rows the files have, which Parquet files say at their end.</summary>

@@ -36,7 +36,11 @@ internal static class LargeQuery
 
             return new QueryAnalysis(root, ResultColumns.Of(database, text, parameters), Inputs(database, root, parameters));
         }
-        catch (Exception e) when (e is DuckDBException or QueryException)
+        catch (QueryException unclear)
+        {
+            return new QueryAnalysis(root, [], []) { Obstacle = unclear.Message };
+        }
+        catch (DuckDBException)
         {
             return null;
         }

@@ -73,7 +73,7 @@ internal static class QueryRun
             SliceTable.Create(database, FileSlice.Read(request.Slice), stored.Folder, request.SpillBytes);
         }
 
-        if (request.AnalyseFrom < long.MaxValue && query.Tree is { } tree && !tables.HasFileName && LargeQuery.Analyse(
+        if (request.AnalyseFrom < long.MaxValue && query.Tree is { } tree && LargeQuery.Analyse(
             database, text, query with { Tree = uses.WithAliases(tree) }, parameters, tables.Groups, request.AnalyseFrom) is { } analysis)
         {
             return new WorkerFrame(WorkerFrameKind.Analysis, analysis.ToBytes());

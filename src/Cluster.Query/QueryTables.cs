@@ -23,9 +23,6 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
 
     public IReadOnlyList<string> Warnings => [.. _warnings.Distinct()];
 
-    /// <summary>Whether a view has the column <c>filename</c>, which the query's tree does not account for.</summary>
-    public bool HasFileName => _sources.Values.Any(source => source.HasFileName);
-
     /// <summary>Creates the views and macros, and returns the text that reads them.</summary>
     /// <param name="database">The query's.</param>
     /// <param name="text">The query.</param>

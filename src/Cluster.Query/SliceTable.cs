@@ -25,16 +25,16 @@ internal static partial class SliceTable
 
     /// <summary>The query that gives the rows of some files.</summary>
     public static string Reading(IEnumerable<FileGroup> groups) => string.Join(" UNION ALL ", groups.Select(group =>
-        $"SELECT {group.Select} FROM {group.Function}([{string.Join(", ", group.Files.Select(Database.Quoted))}], {group.Options})"));
+        $"SELECT {group.Select} FROM {group.Function}({Database.List(group.Files)}, {group.Options})"));
 
     private static FileGroup Cut(DuckDBConnection database, FileSlice slice, string folder, long maxBytes)
     {
         var (group, file) = (slice.Groups[0], slice.Groups[0].Files[0]);
 
         // DuckDB says whether this file may be read.
-        if (!FolderTables.List(database, file).Contains(file))
+        if (TableReadings.NotEmpty(database, [file]) is [])
         {
-            throw new QueryException($"There is no file {file}.");
+            throw new QueryException($"{file} is empty.");
         }
 
         // DuckDB makes columns of folders such as year=2024, so the copy lies in the same ones.

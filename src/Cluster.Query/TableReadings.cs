@@ -88,7 +88,7 @@ internal static class TableReadings
     }
 
     /// <summary>DuckDB opens each file before this program does, so that its limits on what may be read hold here, too.</summary>
-    private static List<string> NotEmpty(DuckDBConnection database, IReadOnlyList<string> files)
+    public static List<string> NotEmpty(DuckDBConnection database, IReadOnlyList<string> files)
     {
         var literal = files.Select(file => string.Concat(file.Select(letter => letter is '*' or '?' or '[' ? $"[{letter}]" : $"{letter}")));
         var sizes = Database.Rows(database, $"SELECT size FROM read_blob({Database.List(literal)})", row => row.GetInt64(0));

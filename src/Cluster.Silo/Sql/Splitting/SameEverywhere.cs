@@ -41,6 +41,7 @@ internal sealed class SameEverywhere(QueryAnalysis query)
         "TABLE_FUNCTION" => OfTableFunction(node, node["function"].Text("function_name")!),
         "BASE_TABLE" when node[QueryAnalysis.Files] is null && !ClearNames.IsNamedQuery(node) =>
             $"reads {node.Text("table_name")}, which is no file",
+        "JOIN" when node["using_columns"]!.AsArray().FirstOrDefault(name => Columns.Contains((string)name!)) is { } name => $"uses {name}",
         "LIMIT_MODIFIER" when node.Parent!.Parent != query.Query => "has a subquery with LIMIT, which may choose other rows each time",
         _ => null,
     };

@@ -34,7 +34,7 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
         }
 
         var found = SafeSyntax.Obstacle(root) ?? new SameEverywhere(query).Obstacle() ?? ClearNames.Obstacle(query);
-        obstacle = found is null ? null : $"it {found}";
+        obstacle = query.Obstacle ?? (found is null ? null : $"it {found}");
         if (obstacle is not null)
         {
             return null;

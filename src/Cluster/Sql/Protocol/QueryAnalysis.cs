@@ -15,6 +15,9 @@ internal sealed record QueryAnalysis(JsonObject Query, IReadOnlyList<ResultColum
 
     private static readonly JsonSerializerOptions Options = new() { MaxDepth = QueryTree.MaxDepth };
 
+    /// <summary>Why the analysis is incomplete, so that the query runs whole; null when it is complete.</summary>
+    public string? Obstacle { get; init; }
+
     public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, Options);
 
     public static QueryAnalysis Read(byte[] bytes) => JsonSerializer.Deserialize<QueryAnalysis>(bytes, Options)!;

@@ -147,6 +147,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     [InlineData("SELECT count(*) FROM 'trips' TABLESAMPLE 100%", "takes a sample")]
     [InlineData("SELECT max(file_row_number) FROM read_parquet('trips/*.parquet', file_row_number = true)", "uses file_row_number")]
     [InlineData("SELECT filename, count(*) FROM 'trips/*.parquet' GROUP BY filename", "uses filename")]
+    [InlineData("SELECT filename, count(*) FROM 'flights.csv' GROUP BY filename", "uses filename")]
     [InlineData("SELECT carrier FROM 'trips' WHERE id < 99 ORDER BY carrier COLLATE NOCASE, id", "collation")]
     [InlineData("WITH RECURSIVE t(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM t WHERE n < 5) SELECT count(*) FROM t, 'trips'", "RECURSIVE")]
     [InlineData("SELECT delay, id FROM 'trips' WHERE id % 100 = 0 ORDER BY #2", "by its position")]
