@@ -8,8 +8,8 @@ namespace Cluster.Cli.Sql;
 /// <param name="forSpreadsheet">Whether strings that a spreadsheet would run or change get an apostrophe before them.</param>
 internal sealed class SqlCsv(bool forSpreadsheet)
 {
-    /// <summary>Semicolons and tabs too: a spreadsheet that is set to them would begin a new cell there, which could be a formula.</summary>
-    private static readonly SearchValues<char> Special = SearchValues.Create(",;\t\"\r\n");
+    /// <summary>A spreadsheet may be set to semicolons or tabs. It would begin a new cell there, which could be a formula.</summary>
+    private readonly SearchValues<char> _special = SearchValues.Create(forSpreadsheet ? ",;\t\"\r\n" : ",\"\r\n");
 
     /// <summary>How many of the cells written so far a spreadsheet may run as formulas.</summary>
     public long Formulas { get; private set; }
@@ -32,7 +32,7 @@ internal sealed class SqlCsv(bool forSpreadsheet)
             Formulas += SpreadsheetText.IsFormula(text) ? 1 : 0;
         }
 
-        var isPlain = text.Length > 0 && text.AsSpan().Trim().Length == text.Length && !text.AsSpan().ContainsAny(Special);
+        var isPlain = text.Length > 0 && text.AsSpan().Trim().Length == text.Length && !text.AsSpan().ContainsAny(_special);
         return isPlain ? text : $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
     }
 }
