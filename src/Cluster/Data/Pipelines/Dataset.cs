@@ -109,7 +109,8 @@ public sealed class Dataset<T>
     /// <param name="path">An absolute path, in a folder that exists and that all silos can write to.</param>
     /// <param name="escapeFormulas">
     /// True puts an apostrophe before each string that begins with <c>=</c>, <c>+</c>, <c>-</c>, <c>@</c>, a tab or a carriage return, so
-    /// that a spreadsheet does not run it as a formula. Numbers stay as they are. Programs that read the file see the apostrophe.
+    /// that a spreadsheet does not run it as a formula. So do digits that it would change, such as <c>007</c>. Numbers stay as they are.
+    /// Programs that read the file see the apostrophe.
     /// </param>
     /// <param name="cancellationToken">Stops the waiting and the job.</param>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
@@ -125,7 +126,8 @@ public sealed class Dataset<T>
     public Task<JobResult> WriteJsonAsync(string path, CancellationToken cancellationToken = default) => WriteAsync(path, ItemFormats.Json, cancellationToken);
 
     /// <summary>
-    /// Runs the pipeline and writes its items to a Parquet file, with a column for each of their properties. Decimals get 18 places, and times are kept to the microsecond.
+    /// Runs the pipeline and writes its items to a Parquet file, with a column for each of their properties.
+    /// Decimals get 6 to 18 places, as their values need, and times are kept to the microsecond.
     /// See <see cref="WriteCsvAsync(string, CancellationToken)"/>.
     /// </summary>
     /// <inheritdoc cref="WriteCsvAsync(string, CancellationToken)" path="/param"/>
