@@ -4,7 +4,7 @@ using DuckDB.NET.Data;
 namespace Cluster.Query;
 
 /// <summary>
-/// How a column of a text file is read. DuckDB rounds 0.4 in a column of integers and drops the offset in a column of timestamps.
+/// How a column of a text file is read. DuckDB rounds 0.4 in a column of integers and drops the time of a date.
 /// So a column whose type was taken from the first rows is read as a wider type, and a value that does not fit fails the query.
 /// </summary>
 /// <param name="Type">The type in the table.</param>
@@ -49,9 +49,10 @@ internal sealed partial record ColumnReading(string Type, string ReadAs, Func<st
         ? $"CASE WHEN TRY_CAST({value} AS DOUBLE) IS NOT NULL THEN {Error(file)} ELSE {value} END"
         : $"(CASE WHEN {value} IS NOT NULL THEN {Error(file)} END)::{type}");
 
-    /// <summary>Reads dates or times in one of some formats of <c>strptime</c>.</summary>
+    /// <summary>Reads dates in some formats of <c>strptime</c>, which would take the word infinity for the year 1900.</summary>
     public static ColumnReading Formatted(string type, string file, params string[] formats) => new(type, Text, value =>
-        $"(CASE WHEN {value} IS NOT NULL THEN coalesce(try_strptime({value}, {Database.List(formats)}), {Error(file)}) END)::{type}");
+        $"CASE WHEN {value} >= 'A' OR starts_with({value}, '-') THEN coalesce(TRY_CAST({value} AS {type}), {Error(file)}) "
+        + $"WHEN {value} IS NOT NULL THEN coalesce(try_strptime({value}, {Database.List(formats)}), {Error(file)})::{type} END");
 
     /// <summary>Fails the queries that read the column, and only those.</summary>
     public static ColumnReading Refused(string type, string reason) =>
@@ -59,6 +60,10 @@ internal sealed partial record ColumnReading(string Type, string ReadAs, Func<st
 
     /// <summary>Has all rows inspected when a query reads the column: the first rows do not settle its meaning.</summary>
     public static ColumnReading Unsettled(string type, string file) => Refused(type, MisfitIn(file));
+
+    /// <summary>The same reading, with NULL for some markers of missing values.</summary>
+    public ColumnReading Without(IEnumerable<string> markers, string file) => new(Type, Text, value =>
+        Value($"(CASE WHEN {value} IN ({string.Join(", ", markers.Select(Database.Quoted))}) THEN NULL {Cast(value, ReadAs, file)} END)"));
 
     private static string HasOffset(string value) => $"contains({value}, '+') OR {value} LIKE '%:%-%'";
 

@@ -119,13 +119,17 @@ internal static partial class CsvTable
                     return null;
                 }
 
+                if (column.Type != ColumnReading.Text && file.Saved.Markers.TryGetValue(index, out var markers))
+                {
+                    reading = reading.Without(markers, files[0].Saved.Path);
+                }
+
                 read[index] = read[index] with { Type = reading.ReadAs };
                 var value = reading.Value(Database.Identifier(read[index].Name));
                 values.Add((column.Name, reading.Type == column.Type ? value : $"({value})::{column.Type}"));
             }
 
-            // Without a format DuckDB would drop the time from a later value in a column of dates.
-            var options = $"{sniffed.Options}, auto_detect = false, columns = {TableReading.Struct(read)}, dateformat = '%Y-%m-%d', {hive}";
+            var options = $"{sniffed.Options}, auto_detect = false, columns = {TableReading.Struct(read)}, {hive}";
             groups.Add(new FileGroup(file.Paths, "read_csv", options, TableReading.Select(values, partitions)) { Csv = sniffed.Lines });
         }
 
@@ -168,7 +172,7 @@ internal static partial class CsvTable
         var isLong = file.Saved.Surveys[index].Seen.HasFlag(ColumnSurvey.Traits.BeyondDouble) || file.Sniffed.Lines.Delimiter == ';';
         return !form.IsPlain || (form.Kind == ValueKind.Date && guessed == ColumnReading.Text) ? null
             : format is not null && form.Kind == ValueKind.Text ? ColumnReading.Formatted(type, table, format)
-            : file.IsSampled && type != "DATE" ? ColumnReading.Checked(type == "BIGINT" ? column.Type : type, table, isLong)
+            : file.IsSampled ? ColumnReading.Checked(type == "BIGINT" ? column.Type : type, table, isLong)
             : ColumnReading.Plain(type);
     }
 

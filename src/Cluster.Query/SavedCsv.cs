@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Unicode;
 using Cluster.Formats;
@@ -24,6 +25,9 @@ internal sealed class SavedCsv
 
     /// <summary>What each column holds in the rows that were inspected.</summary>
     public ColumnSurvey[] Surveys { get; private set; } = [];
+
+    /// <summary>The markers of missing values in each column. <see cref="Surveys"/> has seen them as empty fields.</summary>
+    public Dictionary<int, SortedSet<string>> Markers { get; } = [];
 
     /// <summary>The bytes before the first row of data.</summary>
     public byte[] Preamble { get; private init; } = [];
@@ -244,7 +248,18 @@ internal sealed class SavedCsv
         for (var column = 0; column < Surveys.Length; column++)
         {
             var field = row[column];
-            Surveys[column].See(Utf8.IsValid(field) ? field : throw NotUnicode(row.Line), row.Line);
+            if (!Utf8.IsValid(field))
+            {
+                throw NotUnicode(row.Line);
+            }
+
+            var isMarker = !field.IsEmpty && MissingValues.Contains(field) && !MissingValues.IsNotFinite(field);
+            if (isMarker)
+            {
+                (CollectionsMarshal.GetValueRefOrAddDefault(Markers, column, out _) ??= new(StringComparer.Ordinal)).Add(row.Text(column));
+            }
+
+            Surveys[column].See(isMarker ? [] : field, row.Line);
             isTotals ??= field.IsEmpty ? null : !char.IsAsciiDigit((char)field[^1]) && TotalsRow.Is(field);
         }
 

@@ -35,12 +35,13 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
     [InlineData("id,v\n1,'t Hooft\n2,Jones'\n", "count(*)", "2")]
     [InlineData("id,v\n1,'a, b'\n2,'c'\n", "min(v)", "a, b")]
     [InlineData("id,v\n1,\"a \\\"b\\\", c\"\nNA,x\n", "min(v) || sum(id)", "a \"b\", c1")]
+    [InlineData("id,v\nNA,true\n2,NA\n", "typeof(any_value(v)) || count(v) || count(id)", "BOOLEAN11")]
     [InlineData("# note\nid,v\n1,2\n# another\n3,4\n", "sum(v)", "6")]
     [InlineData("Sales\n\nid,v\n1,2\n3,4\n", "sum(v)", "6")]
-    [InlineData("id,v,t\n1,yes,10:00:00\nNA,no,11:00:00\n", "typeof(any_value(v)) || typeof(any_value(t))", "BOOLEANTIME")]
+    [InlineData("id,v,t\n1,yes,10:00:00\n$2,no,11:00:00\n", "typeof(any_value(v)) || typeof(any_value(t))", "BOOLEANTIME")]
     [InlineData("id,v,v,\n1,2,3,\n", "sum(v_1)", "3")]
     [InlineData("1,2\n3,4\n", "sum(column1)", "6")]
-    [InlineData("id,v\n1,2024-01-01\n2,infinity\n", "typeof(any_value(v))", "DATE")]
+    [InlineData("id,v\n1,2024-01-01\n2,infinity\n", "typeof(any_value(v)) || max(v)", "DATEinfinity")]
     public async Task Csv_IsReadAsItIsMeant(string text, string value, string expected)
     {
         Write("t.csv", text);
@@ -55,7 +56,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
     [InlineData("id,v\n1,ok\n2,\"big sale\n3,next\n4,last\n", "count(*)", "Line 3 of t.csv has a quote", "Close it")]
     [InlineData("id;v\n1;1.234\n2;2.500\n3;750\n", "sum(v)", "'1.234' in line 2 of t.csv", "decimal_separator")]
     [InlineData("id,v\n1,01/02/2024\n2,03/04/2024\n", "min(v)", "'01/02/2024' in line 2 of t.csv", "dateformat")]
-    [InlineData("id,v\nNA,01/02/2024\n2,03/04/2024\n", "min(v)", "'01/02/2024' in line 2 of t.csv", "dateformat")]
+    [InlineData("id,v\n$1,01/02/2024\n2,03/04/2024\n", "min(v)", "'01/02/2024' in line 2 of t.csv", "dateformat")]
     [InlineData("id,v\n1,5\n2,6\n3,soon\n", "sum(v)", "'soon' in line 4 of t.csv", "Correct the file")]
     public async Task Csv_ThatNeedsAGuess_IsRefusedWithLineAndRemedy(string text, string value, string place, string remedy)
     {
@@ -82,6 +83,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
     [Theory]
     [InlineData("1,1", "2,0.5", "sum(v)", "21000.5")]
     [InlineData("1,1", "2,NA", "count(v)", "21000")]
+    [InlineData("1,1\n1,NA", "2,-\n3,0.5", "sum(v)", "21000.5")]
     [InlineData("1,1", "2,9007199254740993", "max(v)", "9007199254740993")]
     [InlineData("1,1", "2,89490200001234567891", "max(v)", "89490200001234567891")]
     [InlineData("1,", "2,9\n3,100", "max(v)", "100")]

@@ -45,6 +45,18 @@ public sealed class SavedCsvTests(SplittingCluster cluster) : IDisposable
     }
 
     [Fact]
+    public async Task File_WithMarkersOfMissingValues_IsReadInPlace_AndKeepsItsPartitions()
+    {
+        Directory.CreateDirectory(_folder.File("year=2023"));
+        File.WriteAllText(_folder.File("year=2023/a.csv"), "country,amount\nNA,5\nDE,NA\n");
+
+        var table = await AskAsync("FROM 'year=*/*.csv' ORDER BY country");
+
+        Assert.Equal([["DE", null, 2023L], ["NA", 5L, 2023L]], table.Rows);
+        Assert.True(table.Plan!.IsSplit, table.Plan.Reason);
+    }
+
+    [Fact]
     public async Task Texts_ThatOnlyLookLikeNumbers_StayAsTheyAre()
     {
         File.WriteAllText(_folder.File("hosts.csv"), "address,load,id,note\n192.168.100.200,1.125,9007199254740993,\"a \"\"b\"\"\nc\"\n192.168.100.201,NA,1,x\n");
