@@ -23,7 +23,7 @@ public sealed class ClusterLearningOptions
 
     /// <summary>
     /// The size of the largest model that a training may give, in bytes, 1 MiB to 1 GiB; 1 GiB by default. The silo that drives a training
-    /// needs several times its model's size in memory.
+    /// needs up to ten times its model's size in memory.
     /// </summary>
     [Range(1 << 20, 1 << 30, ErrorMessage = OutOfRange)]
     public int ModelBytes { get; set; } = 1 << 30;

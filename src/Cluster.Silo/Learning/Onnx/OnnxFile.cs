@@ -36,7 +36,8 @@ internal sealed class OnnxFile
     public float[] Singles(string name) => Constant<float>(name, OnnxType.Single);
 
     /// <summary>The whole numbers of an attribute, which only one operation of the model may have.</summary>
-    public long[] Attribute(string name) => [.. Find(name).Where(field => field.Number == 8).SelectMany(field => field.Numbers)];
+    public IEnumerable<int> Attribute(string name) =>
+        Find(name).Where(field => field.Number == 8).SelectMany(field => field.Numbers).Select(number => (int)number);
 
     /// <summary>The numbers of an attribute that is a tensor.</summary>
     public double[] AttributeDoubles(string name) => NumbersOf<double>(Find(name).First(field => field.Number == 5).Message);

@@ -94,7 +94,7 @@ internal sealed class OnnxGraph
             .Message(8, new ProtoWriter().Text(1, "").Number(2, 17))
             .Message(8, new ProtoWriter().Text(1, "ai.onnx.ml").Number(2, 3));
         foreach (var (key, value) in metadata) file.Message(14, new ProtoWriter().Text(1, key).Text(2, value));
-        return file.Written.ToArray();
+        return file.ToArray();
     }
 
     private static ProtoWriter Value(string name, OnnxType type, int? width)
@@ -144,7 +144,7 @@ internal readonly record struct OnnxAttribute(ProtoWriter Content)
 
     public static OnnxAttribute OfSingle(string name, double value) => new(Begin(name, 1).Single(2, (float)value));
 
-    public static OnnxAttribute Of(string name, ReadOnlySpan<long> values) => new(Begin(name, 7).Numbers(8, values));
+    public static OnnxAttribute Of(string name, IEnumerable<long> values) => new(Begin(name, 7).Numbers(8, values));
 
     public static OnnxAttribute Of(string name, IEnumerable<string> values)
     {
@@ -153,8 +153,8 @@ internal readonly record struct OnnxAttribute(ProtoWriter Content)
         return new OnnxAttribute(content);
     }
 
-    public static OnnxAttribute Of(string name, ReadOnlySpan<double> values) =>
-        new(Begin(name, 4).Message(5, new ProtoWriter().Numbers(1, [values.Length]).Number(2, (long)OnnxType.Double).Text(8, name).Bytes(9, MemoryMarshal.AsBytes(values))));
+    public static OnnxAttribute Of(string name, int count, IEnumerable<double> values) => new(Begin(name, 4).Message(
+        5, new ProtoWriter().Numbers(1, [count]).Number(2, (long)OnnxType.Double).Text(8, name).Doubles(9, values)));
 
     // The numbers of the types of attributes are those of ONNX.
     private static ProtoWriter Begin(string name, long type) => new ProtoWriter().Text(1, name).Number(20, type);

@@ -12,38 +12,10 @@ internal static class TreeGraph
     public static string Add(OnnxGraph graph, string features, TreeModel model)
     {
         var isClassifier = model is TreeClassifier;
-        var (trees, nodes, splits, yes, no) = (new List<long>(), new List<long>(), new List<long>(), new List<long>(), new List<long>());
-        var (thresholds, weights) = (new List<double>(), new List<double>());
-        var (leafTrees, leafNodes, leafOutputs, leafValues) = (new List<long>(), new List<long>(), new List<long>(), new List<double>());
-        for (var number = 0; number < model.Trees.Length; number++)
-        {
-            var tree = model.Trees[number];
-            for (var node = 0; node < tree.Nodes; node++)
-            {
-                var isLeaf = tree.Features[node] < 0;
-                trees.Add(number);
-                nodes.Add(node);
-                splits.Add(isLeaf ? 0 : tree.Features[node]);
-                thresholds.Add(isLeaf ? 0 : tree.Thresholds[node]);
-                weights.Add(tree.Weights[node]);
-                yes.Add(isLeaf ? 0 : node + 1);
-                no.Add(isLeaf ? 0 : tree.Right[node]);
-                if (!isLeaf) continue;
 
-                var values = tree.Values.AsSpan(node * tree.Outputs, tree.Outputs);
-                var all = 0.0;
-                foreach (var value in values) all += value;
-                for (var output = 0; output < values.Length; output++)
-                {
-                    // Of two classes, ONNX Runtime takes a lone weight s for a margin, and answers [-s, s].
-                    if (values.Length > 2 && values[output] == 0) continue;
-                    leafTrees.Add(number);
-                    leafNodes.Add(node);
-                    leafOutputs.Add(output);
-                    leafValues.Add(isClassifier ? values[output] / all : values[output]);
-                }
-            }
-        }
+        // Enumerated anew for each attribute: lists would take several times the memory of the file.
+        var (nodes, leaves) = (Nodes(model), Leaves(model));
+        var (count, leafCount) = (model.Trees.Sum(tree => tree.Nodes), leaves.Count());
 
         // Trees compare numbers of single precision.
         var single = graph.Add("Cast", [features], OnnxAttribute.Of("to", (long)OnnxType.Single));
@@ -52,18 +24,18 @@ internal static class TreeGraph
         var prefix = isClassifier ? "class" : "target";
         OnnxAttribute[] common =
         [
-            OnnxAttribute.Of("nodes_treeids", trees.ToArray()),
-            OnnxAttribute.Of("nodes_nodeids", nodes.ToArray()),
-            OnnxAttribute.Of("nodes_featureids", splits.ToArray()),
-            OnnxAttribute.Of("nodes_modes", model.Trees.SelectMany(tree => tree.Features.Select(feature => feature < 0 ? "LEAF" : "BRANCH_LEQ"))),
-            OnnxAttribute.Of("nodes_values_as_tensor", thresholds.ToArray()),
-            OnnxAttribute.Of("nodes_hitrates_as_tensor", weights.ToArray()),
-            OnnxAttribute.Of("nodes_truenodeids", yes.ToArray()),
-            OnnxAttribute.Of("nodes_falsenodeids", no.ToArray()),
-            OnnxAttribute.Of($"{prefix}_treeids", leafTrees.ToArray()),
-            OnnxAttribute.Of($"{prefix}_nodeids", leafNodes.ToArray()),
-            OnnxAttribute.Of($"{prefix}_ids", leafOutputs.ToArray()),
-            OnnxAttribute.Of($"{prefix}_weights_as_tensor", leafValues.ToArray()),
+            OnnxAttribute.Of("nodes_treeids", nodes.Select(node => node.TreeNumber)),
+            OnnxAttribute.Of("nodes_nodeids", nodes.Select(node => node.Number)),
+            OnnxAttribute.Of("nodes_featureids", nodes.Select(node => node.IsLeaf ? 0L : node.Tree.Features[node.Number])),
+            OnnxAttribute.Of("nodes_modes", nodes.Select(node => node.IsLeaf ? "LEAF" : "BRANCH_LEQ")),
+            OnnxAttribute.Of("nodes_values_as_tensor", count, nodes.Select(node => node.IsLeaf ? 0 : node.Tree.Thresholds[node.Number])),
+            OnnxAttribute.Of("nodes_hitrates_as_tensor", count, nodes.Select(node => (double)node.Tree.Weights[node.Number])),
+            OnnxAttribute.Of("nodes_truenodeids", nodes.Select(node => node.IsLeaf ? 0 : node.Number + 1)),
+            OnnxAttribute.Of("nodes_falsenodeids", nodes.Select(node => node.IsLeaf ? 0L : node.Tree.Right[node.Number])),
+            OnnxAttribute.Of($"{prefix}_treeids", leaves.Select(leaf => leaf.Node.TreeNumber)),
+            OnnxAttribute.Of($"{prefix}_nodeids", leaves.Select(leaf => leaf.Node.Number)),
+            OnnxAttribute.Of($"{prefix}_ids", leaves.Select(leaf => leaf.Output)),
+            OnnxAttribute.Of($"{prefix}_weights_as_tensor", leafCount, leaves.Select(leaf => leaf.Value)),
         ];
         var sums = isClassifier
             ? graph.AddLearned("TreeEnsembleClassifier", compared, 2, [.. common, OnnxAttribute.Of("classlabels_int64s", [.. Enumerable.Range(0, outputs).Select(output => (long)output)])])
@@ -79,34 +51,50 @@ internal static class TreeGraph
         var prefix = classes > 0 ? "class" : "target";
         var outputs = Math.Max(classes, 1);
         var counts = file.Attribute("nodes_treeids").CountBy(tree => tree).OrderBy(tree => tree.Key).Select(tree => tree.Value).ToArray();
-        var starts = new int[counts.Length];
-        for (var tree = 1; tree < starts.Length; tree++) starts[tree] = starts[tree - 1] + counts[tree - 1];
-
-        var (splits, right, thresholds, weights) = (
-            file.Attribute("nodes_featureids"), file.Attribute("nodes_falsenodeids"), file.AttributeDoubles("nodes_values_as_tensor"), file.AttributeDoubles("nodes_hitrates_as_tensor"));
-        var values = new double[splits.Length * outputs];
-        var (leafTrees, leafNodes, leafOutputs, leafValues) = (
-            file.Attribute($"{prefix}_treeids"), file.Attribute($"{prefix}_nodeids"), file.Attribute($"{prefix}_ids"), file.AttributeDoubles($"{prefix}_weights_as_tensor"));
-        for (var i = 0; i < leafValues.Length; i++)
+        var (splits, right) = (file.Attribute("nodes_featureids").ToArray(), file.Attribute("nodes_falsenodeids").ToArray());
+        var (thresholds, weights) = (file.AttributeDoubles("nodes_values_as_tensor"), file.AttributeDoubles("nodes_hitrates_as_tensor"));
+        var (trees, start) = (new DecisionTree[counts.Length], 0);
+        foreach (var (number, count) in counts.Index())
         {
-            var node = starts[leafTrees[i]] + (int)leafNodes[i];
-            // Classes were counted: the rounding of their shares is undone.
-            values[node * outputs + leafOutputs[i]] = classes > 0 ? Math.Round(leafValues[i] * weights[node]) : leafValues[i];
-        }
-
-        return [.. starts.Zip(counts, (start, count) =>
-        {
-            int[] features = [.. Enumerable.Range(start, count).Select(node => right[node] == 0 ? -1 : (int)splits[node])];
-            int[] others = [.. Enumerable.Range(start, count).Select(node => right[node] == 0 ? -1 : (int)right[node])];
-            return new DecisionTree(
+            var nodes = Enumerable.Range(start, count);
+            int[] features = [.. nodes.Select(node => right[node] == 0 ? -1 : splits[node])];
+            int[] others = [.. nodes.Select(node => right[node] == 0 ? -1 : right[node])];
+            trees[number] = new DecisionTree(
                 features,
                 thresholds[start..(start + count)],
                 others,
-                values[(start * outputs)..((start + count) * outputs)],
+                new double[count * outputs],
                 new double[count],
-                [.. weights[start..(start + count)].Select(weight => (long)weight)],
+                [.. nodes.Select(node => (long)weights[node])],
                 Depth(features, others));
-        })];
+            start += count;
+        }
+
+        var leaves = file.Attribute($"{prefix}_treeids").Zip(file.Attribute($"{prefix}_nodeids"), file.Attribute($"{prefix}_ids"));
+        foreach (var ((tree, node, output), value) in leaves.Zip(file.AttributeDoubles($"{prefix}_weights_as_tensor")))
+        {
+            // Classes were counted: the rounding of their shares is undone.
+            trees[tree].Values[node * outputs + output] = classes > 0 ? Math.Round(value * trees[tree].Weights[node]) : value;
+        }
+        return trees;
+    }
+
+    private static IEnumerable<Node> Nodes(TreeModel model) =>
+        model.Trees.SelectMany((tree, number) => Enumerable.Range(0, tree.Nodes).Select(node => new Node(tree, number, node)));
+
+    private static IEnumerable<(Node Node, long Output, double Value)> Leaves(TreeModel model)
+    {
+        foreach (var leaf in Nodes(model).Where(node => node.IsLeaf))
+        {
+            var (values, outputs, all) = (leaf.Tree.Values, leaf.Tree.Outputs, 0.0);
+            for (var output = 0; output < outputs; output++) all += values[leaf.Number * outputs + output];
+            for (var output = 0; output < outputs; output++)
+            {
+                // Of two classes, ONNX Runtime takes a lone weight s for a margin, and answers [-s, s].
+                var value = values[leaf.Number * outputs + output];
+                if (outputs <= 2 || value != 0) yield return (leaf, output, model is TreeClassifier ? value / all : value);
+            }
+        }
     }
 
     private static int Depth(int[] features, int[] right)
@@ -116,5 +104,10 @@ internal static class TreeGraph
             if (features[node] >= 0)
                 depths[node + 1] = depths[right[node]] = depths[node] + 1;
         return depths.Max();
+    }
+
+    private readonly record struct Node(DecisionTree Tree, long TreeNumber, long Number)
+    {
+        public bool IsLeaf => Tree.Features[Number] < 0;
     }
 }

@@ -29,14 +29,14 @@ internal static class ExternalData
 
     /// <summary>Reads a model, and copies its external tensors into it.</summary>
     /// <exception cref="LearningFailedException">A file is damaged, missing, too large, or outside the model's folder.</exception>
-    public static async Task<ReadOnlyMemory<byte>> ReadModelAsync(string path, CancellationToken cancellationToken)
+    public static async Task<byte[]> ReadModelAsync(string path, CancellationToken cancellationToken)
     {
         var file = new FileInfo(path);
         var total = CheckSize(file.Length);
         var model = await File.ReadAllBytesAsync(path, cancellationToken).ConfigureAwait(false);
         try
         {
-            return Rewrite(model, Part.Model, 0, Embed)?.Memory ?? model;
+            return Rewrite(model, Part.Model, 0, Embed)?.ToArray() ?? model;
         }
         catch (InvalidDataException e)
         {
@@ -78,11 +78,11 @@ internal static class ExternalData
             place += field.Size;
             if (Inner(part, field.Number) is not { } inner || field.Bytes is not { } bytes) continue;
             if (Rewrite(bytes, inner, depth + 1, read) is not { } content) continue;
-            changed = (changed ?? new ProtoWriter()).Fields(message.Span[copied..start]).Message(field.Number, content);
+            changed = (changed ?? new ProtoWriter()).Encoded(message[copied..start]).Message(field.Number, content);
             copied = place;
         }
 
-        return changed?.Fields(message.Span[copied..]);
+        return changed?.Encoded(message[copied..]);
     }
 
     private static ProtoWriter? RewriteTensor(ReadOnlyMemory<byte> tensor, Func<Dictionary<string, string>, byte[]> read)
@@ -92,11 +92,11 @@ internal static class ExternalData
         foreach (var field in ProtoField.Read(tensor))
         {
             if (field.Number == Entries) entries[field.TextOf(1)] = field.TextOf(2);
-            if (field.Number is not (RawData or Entries or Location)) embedded.Fields(tensor.Span.Slice(place, field.Size));
+            if (field.Number is not (RawData or Entries or Location)) embedded.Encoded(tensor.Slice(place, field.Size));
             place += field.Size;
         }
 
-        return embedded.Bytes(RawData, read(entries));
+        return embedded.Message(RawData, new ProtoWriter().Encoded(read(entries)));
     }
 
     private static Part? Inner(Part part, int field) => (part, field) switch
