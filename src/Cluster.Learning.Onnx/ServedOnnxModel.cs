@@ -215,7 +215,8 @@ internal sealed class ServedOnnxModel : ServedModel
     {
         JsonValueKind.Number => value.GetDouble(),
         JsonValueKind.Null => double.NaN,
-        JsonValueKind.String when double.TryParse(value.GetString(), CultureInfo.InvariantCulture, out var number) => number,
+        JsonValueKind.String when double.TryParse(value.GetString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+            => number,
         _ => throw new LearningFailedException($"'{name}' takes numbers, and {value.GetRawText()} is none."),
     };
 }

@@ -81,17 +81,17 @@ internal sealed class FitCommand : CliCommand
         await using var connection = await context.ConnectAsync(cancellationToken);
         var all = await _table.ReadAsync(context, connection.Client.Learning, cancellationToken);
         target = all.Schema.Find(target).Name;
+        foreach (var warning in all.Warnings)
+        {
+            context.WriteNote($"warning: {warning}");
+        }
+
         var table = all.DropMissing(target);
         var (train, test) = Split(context, table);
         var estimator = Estimator(context, table.Schema, target);
         var pipeline = new Pipeline([.. ModelPreset.Steps(table.Schema, target, context.Arguments.GetValue(_scale)), estimator]);
 
         var model = await FitProgress.ShowAsync(context, progress => pipeline.FitAsync(train, target, progress, cancellationToken));
-        if (model.Report.EmptyColumns.Count > 0)
-        {
-            context.WriteNote($"left out, since no training row has a value: {string.Join(", ", model.Report.EmptyColumns)}");
-        }
-
         var score = await model.ScoreAsync(test, cancellationToken);
         if (context.Arguments.GetValue(_save) is { } file)
         {

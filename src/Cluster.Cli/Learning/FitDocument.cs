@@ -17,6 +17,7 @@ namespace Cluster.Cli.Learning;
 /// <param name="Coefficients">Those of a linear model by function and feature; else empty.</param>
 /// <param name="Intercepts">The intercept of each function.</param>
 /// <param name="FeatureImportances">Those of a tree or forest; else empty.</param>
+/// <param name="Warnings">What in the table may not have been read as it was meant.</param>
 internal sealed record FitDocument(
     string Model,
     string Target,
@@ -31,7 +32,8 @@ internal sealed record FitDocument(
     IReadOnlyList<string> Features,
     IReadOnlyList<IReadOnlyList<double>> Coefficients,
     IReadOnlyList<double> Intercepts,
-    IReadOnlyList<double> FeatureImportances)
+    IReadOnlyList<double> FeatureImportances,
+    IReadOnlyList<string> Warnings)
 {
     public static FitDocument From(string model, ModelReport report, ModelScore score) => new(
         model,
@@ -47,5 +49,6 @@ internal sealed record FitDocument(
         report.Features,
         report.Coefficients,
         report.Intercepts,
-        report.FeatureImportances);
+        report.FeatureImportances,
+        report.Warnings);
 }

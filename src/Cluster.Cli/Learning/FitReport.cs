@@ -57,6 +57,7 @@ internal static class FitReport
     {
         var features = fitted.Table.Schema.Columns.Where(column => column.Name != fitted.Target).ToList();
         var used = features.Where(column => column.Kind is ColumnKind.Number or ColumnKind.Category).ToList();
+        used.RemoveAll(column => fitted.Report.EmptyColumns.Contains(column.Name));
         return string.Join("; ", new[]
         {
             Part("missing values filled", used.Where(column => column.Missing > 0)),

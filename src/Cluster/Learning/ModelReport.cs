@@ -8,6 +8,9 @@ public sealed record ModelReport
     [Id(12)]
     private readonly IReadOnlyList<string>? _emptyColumns;
 
+    [Id(13)]
+    private readonly IReadOnlyList<string>? _warnings;
+
     /// <summary>The name of the predicted column.</summary>
     [Id(0)]
     public required string Target { get; init; }
@@ -64,4 +67,7 @@ public sealed record ModelReport
 
     /// <summary>The columns that had no value in any training row. The model ignores them.</summary>
     public IReadOnlyList<string> EmptyColumns { get => _emptyColumns ?? []; init => _emptyColumns = value; }
+
+    /// <summary>The <see cref="LearningTable.Warnings"/> of the table that the model was trained on.</summary>
+    public IReadOnlyList<string> Warnings { get => _warnings ?? []; init => _warnings = value; }
 }

@@ -102,6 +102,21 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
     }
 
     [Fact]
+    public async Task Fit_TableWithARowOfTotals_Warns()
+    {
+        using var folder = new TemporaryFolder();
+        var rows = Enumerable.Range(1, 10).Select(row => $"{(row % 2 == 0 ? "east" : "west")},{row},{10 * row}\n");
+        var file = folder.File("flats.csv", $"side,size,rent\n{string.Concat(rows)}Total,55,550\n");
+        string[] fit = ["learning", "fit", file, "--target", "rent", "--model", "ridge"];
+
+        var (text, json) = (await RunAsync(fit), await RunAsync([.. fit, "--json"]));
+
+        var warning = Assert.Single(json.Document.GetProperty("warnings").EnumerateArray()).GetString()!;
+        Assert.Contains("total", warning, StringComparison.OrdinalIgnoreCase);
+        Assert.Contains($"warning: {warning}", text.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Predict_EqualsSignsInNamesAndValues_AreToldApart_AndAnUnknownCategoryIsReported()
     {
         using var folder = new TemporaryFolder();

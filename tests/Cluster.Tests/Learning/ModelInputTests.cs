@@ -24,7 +24,7 @@ public sealed class ModelInputTests(SharedLearningCluster shared) : IDisposable
     [InlineData("01067 80331", "\"1067\"", 0)]
     [InlineData("01067 80331", "80331.0", 1)]
     [InlineData("01067 1067", "1067", 1)]
-    [InlineData("0.50 1.50", "1.5", 1)]
+    [InlineData("0.5 1.5", "1.5", 1)]
     [InlineData("9007199254740992 9007199254740993", "9007199254740993.0", 1)]
     [InlineData("9007199254740992 7", "9007199254740993", null)]
     [InlineData("01067 001067", "1067", null)]
@@ -42,6 +42,21 @@ public sealed class ModelInputTests(SharedLearningCluster shared) : IDisposable
         Assert.Equal(expected ?? 0.5, prediction.Number!.Value, 1e-9);
         Assert.Equal(expected is null ? 1 : 0, prediction.Warnings.Count);
         Assert.All(prediction.Warnings, warning => Assert.StartsWith($"'{json.Trim('"')}' did not occur in column 'kind'", warning));
+    }
+
+    [Theory]
+    [InlineData("2025-01-0#", "2025-02-01", 32)]
+    [InlineData("#%", "12%", 12)]
+    [InlineData("#%", "0.12", 12)]
+    [InlineData("$#", "$5.50", 5.5)]
+    [InlineData("#", "1.234", 1.234)]
+    public async Task Number_WrittenAsInTheTable_IsServed(string form, string given, double expected)
+    {
+        var table = await ReadAsync("x,y", Enumerable.Range(1, 9).Select(y => form.Replace('#', (char)('0' + y)) + $",{y}"));
+        await Cluster.Models.PublishAsync("forms", await new LinearRegression().FitAsync(table, "y", null, Token), Token);
+
+        Assert.Equal(expected, (await Cluster.Models.PredictAsync("forms", new { x = given }, Token)).Number!.Value, 1e-6);
+        Assert.Contains("holds numbers", await FailureAsync(Cluster.Models.PredictAsync("forms", new { x = "1,234" }, Token)));
     }
 
     [Fact]

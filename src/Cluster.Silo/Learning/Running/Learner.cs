@@ -83,6 +83,7 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
             Rows = rows,
             Rounds = _rounds,
             EmptyColumns = empty,
+            Warnings = source.WarningsWithout(task.Train.Dropped),
         });
         var file = await Task.Run(() => ModelFile.Write(stored, report), cancellationToken);
         CheckSize(file.Length);

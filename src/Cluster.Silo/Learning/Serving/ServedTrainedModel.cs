@@ -15,7 +15,7 @@ internal sealed class ServedTrainedModel : ServedModel
     private readonly ServedModel? _onnx;
     private readonly HashSet<string> _ignored;
     private readonly Dictionary<string, int> _columns = [];
-    private readonly KnownCategories[] _categories;
+    private readonly CategoryMatch[] _categories;
 
     /// <param name="model">The model.</param>
     /// <param name="report">What its training found.</param>
@@ -30,15 +30,16 @@ internal sealed class ServedTrainedModel : ServedModel
         // As in tables, upper and lower case count only where names differ in nothing else.
         foreach (var group in names.Index().GroupBy(column => column.Item, StringComparer.OrdinalIgnoreCase).Where(group => group.Count() == 1))
             _columns.TryAdd(group.Key.ToUpperInvariant(), group.First().Index);
-        _categories = [.. categories.Select((category, i) =>
-            new KnownCategories(model.Features.Encoder!.Categories[i].ToDictionary(code => category.Categories[(int)code])))];
+        string[][] known = [.. categories.Select((category, i) =>
+            Array.ConvertAll(model.Features.Encoder!.Categories[i], code => category.Categories[(int)code]))];
+        _categories = Array.ConvertAll(known, some => new CategoryMatch(some));
         Description = new ModelDescription
         {
             Kind = report.Estimator,
             Inputs =
             [
                 .. numbers.Select(name => new ModelInput(name, [])),
-                .. categories.Select((category, i) => new ModelInput(category.Name, [.. _categories[i].Names], true)),
+                .. categories.Select((category, i) => new ModelInput(category.Name, known[i], true)),
             ],
             Classes = model.Classes,
             Report = report,
@@ -125,7 +126,8 @@ internal sealed class ServedTrainedModel : ServedModel
         JsonValueKind.Number => field.Value.GetDouble(),
         // As forms and shells give it.
         JsonValueKind.String when field.Value.GetString() is "" => double.NaN,
-        JsonValueKind.String when double.TryParse(field.Value.GetString(), CultureInfo.InvariantCulture, out var number) => number,
+        JsonValueKind.String when double.TryParse(field.Value.GetString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+            || FeatureText.TryNumber(field.Value.GetString()!, out number) => number,
         _ => throw new LearningFailedException($"Column '{field.Name}' holds numbers, and {field.Value.GetRawText()} is none."),
     };
 
@@ -133,14 +135,14 @@ internal sealed class ServedTrainedModel : ServedModel
     {
         var text = field.Value.ValueKind == JsonValueKind.String ? field.Value.GetString()! : field.Value.GetRawText();
         if (field.Value.ValueKind == JsonValueKind.Null || text.Length == 0) return double.NaN;
-        if (_categories[index].Find(text, field.Value.ValueKind) is { } code) return code;
+        if (_categories[index].IndexOf(text) is var place and >= 0) return _model.Features.Encoder!.Categories[index][place];
         var unknown = $"'{text}' did not occur in column '{field.Name}' during the training.";
         if (_model.Features.Encoder!.IgnoreUnknown)
         {
             (warnings ??= []).Add($"{unknown} The prediction takes it for none of the known categories.");
             return -1;
         }
-        var names = _categories[index].Names;
+        var names = Description.Inputs[_model.Names.Numbers.Length + index].Categories;
         throw new LearningFailedException(
             $"{unknown} Known are {string.Join(", ", names.Take(MostNamed))}{(names.Count > MostNamed ? " and more" : "")}. "
             + "Train with a OneHotEncoder that has IgnoreUnknown set to predict others.");
