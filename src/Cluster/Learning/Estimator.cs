@@ -190,17 +190,19 @@ public abstract record TreeEstimator : Estimator
     public int MinSamplesLeaf { get; init; } = 1;
 
     /// <summary>
-    /// How many features are tried at each node: an integer such as <c>1</c> counts them, and <c>0.5</c> or <c>1.0</c> is a share.
-    /// Null is scikit-learn's default: the square root of their number for <see cref="RandomForestClassifier"/>, and otherwise all.
+    /// How many features are tried at each node: a share of them up to 1, which is all, or a count from 2 on. Null is scikit-learn's
+    /// default. A double cannot tell <c>1</c> from <c>1.0</c>, so each estimator hides this property with a <see cref="FeatureCount"/>.
     /// </summary>
-    public FeatureCount? MaxFeatures
+    public double? MaxFeatures { get => Features; init => Features = value; }
+
+    [Id(3)]
+    internal double? EncodedMaxFeatures { get; init; }
+
+    private protected FeatureCount? Features
     {
         get => EncodedMaxFeatures is { } encoded ? new FeatureCount(encoded) : default(FeatureCount?);
         init => EncodedMaxFeatures = value?.Encoded;
     }
-
-    [Id(3)]
-    internal double? EncodedMaxFeatures { get; init; }
 
     /// <summary>The same number gives the same trees. Null: other ones each time.</summary>
     [Id(4)]
@@ -230,6 +232,9 @@ public enum SplitCriterion
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.DecisionTreeClassifier")]
 public sealed record DecisionTreeClassifier : TreeEstimator
 {
+    /// <summary>How many features are tried at each node: <c>1</c> is one, <c>0.5</c> half, <c>1.0</c> all. Null: all.</summary>
+    public new FeatureCount? MaxFeatures { get => Features; init => Features = value; }
+
     /// <summary>What makes a split good.</summary>
     [Id(0)]
     public SplitCriterion Criterion { get; init; }
@@ -237,12 +242,19 @@ public sealed record DecisionTreeClassifier : TreeEstimator
 
 /// <summary>Predicts numbers with one tree.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.DecisionTreeRegressor")]
-public sealed record DecisionTreeRegressor : TreeEstimator;
+public sealed record DecisionTreeRegressor : TreeEstimator
+{
+    /// <summary>How many features are tried at each node: <c>1</c> is one, <c>0.5</c> half, <c>1.0</c> all. Null: all.</summary>
+    public new FeatureCount? MaxFeatures { get => Features; init => Features = value; }
+}
 
 /// <summary>Predicts classes with many trees, each grown from rows drawn with replacement.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.RandomForestClassifier")]
 public sealed record RandomForestClassifier : TreeEstimator
 {
+    /// <summary>How many features are tried at each node: <c>1</c> is one, <c>0.5</c> half, <c>1.0</c> all. Null: square root.</summary>
+    public new FeatureCount? MaxFeatures { get => Features; init => Features = value; }
+
     /// <summary>How many trees the forest has.</summary>
     [Id(0)]
     public int NEstimators { get; init; } = 100;
@@ -256,6 +268,9 @@ public sealed record RandomForestClassifier : TreeEstimator
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.RandomForestRegressor")]
 public sealed record RandomForestRegressor : TreeEstimator
 {
+    /// <summary>How many features are tried at each node: <c>1</c> is one, <c>0.5</c> half, <c>1.0</c> all. Null: all.</summary>
+    public new FeatureCount? MaxFeatures { get => Features; init => Features = value; }
+
     /// <summary>How many trees the forest has.</summary>
     [Id(0)]
     public int NEstimators { get; init; } = 100;

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Cluster.Learning;
 
 /// <summary>
-/// The value of <see cref="TreeEstimator.MaxFeatures"/>. As in scikit-learn, an integer counts features and a floating-point number up to
+/// The <c>MaxFeatures</c> of a tree or forest. As in scikit-learn, an integer counts features and a floating-point number up to
 /// 1.0 is a share of them: <c>1</c> is one feature, and <c>1.0</c> is all.
 /// </summary>
 public readonly record struct FeatureCount

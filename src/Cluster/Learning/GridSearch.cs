@@ -77,7 +77,7 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
         var adjustable = steps.Reverse().Where(step => step is not ColumnTransformer).ToList();
         foreach (var step in adjustable.Where(step => stepName is null || step.GetType().Name == stepName))
         {
-            if (step.GetType().GetProperty(name) is { CanWrite: true } property)
+            if (Settings(step).FirstOrDefault(found => found.Name == name) is { } property)
             {
                 var changed = step with { };
                 property.SetValue(changed, Convert(property, setting, value));
@@ -85,9 +85,15 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
             }
         }
 
-        var known = adjustable.SelectMany(step => step.GetType().GetProperties().Where(property => property.CanWrite).Select(property => step is Estimator ? property.Name : $"{step.GetType().Name}.{property.Name}"));
+        var known = adjustable.SelectMany(step =>
+            Settings(step).Select(property => step is Estimator ? property.Name : $"{step.GetType().Name}.{property.Name}"));
         throw new ArgumentException($"There is no setting '{setting}'. The settings are {string.Join(", ", known)}.");
     }
+
+    // A step's own property comes before the one that it hides.
+    private static IEnumerable<PropertyInfo> Settings(PipelineStep step) => step.GetType().GetProperties()
+        .Where(property => property.CanWrite).OrderBy(property => property.DeclaringType != step.GetType())
+        .DistinctBy(property => property.Name);
 
     private static FeatureCount ToFeatureCount(object? value)
     {

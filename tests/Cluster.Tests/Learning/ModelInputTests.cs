@@ -69,6 +69,8 @@ public sealed class ModelInputTests(SharedLearningCluster shared) : IDisposable
         Assert.NotEqual(all, one);
         Assert.Equal(all, await ImportancesAsync(tree with { MaxFeatures = 1.0 }));
         Assert.Equal(all, await ImportancesAsync(tree with { MaxFeatures = 10.0 }));
+        Assert.Equal(all, await ImportancesAsync((TreeEstimator)tree with { MaxFeatures = 1.0 }));
+        Assert.Equal(one, await ImportancesAsync((TreeEstimator)tree with { MaxFeatures = 0.1 }));
         Assert.Equal(one, await ImportancesAsync(tree with { MaxFeatures = 1 }));
         var search = await new GridSearch(tree, folds: 2) { ["MaxFeatures"] = [1, 1.0] }.FitAsync(table, "target", null, Token);
         Assert.Equal([tree with { MaxFeatures = 1 }, tree with { MaxFeatures = 1.0 }], search.Trials.Select(trial => trial.Estimator));
@@ -84,6 +86,8 @@ public sealed class ModelInputTests(SharedLearningCluster shared) : IDisposable
         double? read = new DecisionTreeClassifier { MaxFeatures = count }.MaxFeatures;
 
         Assert.Equal(3, read);
+        Assert.Equal(1, ((TreeEstimator)new RandomForestRegressor { MaxFeatures = 1.0 }).MaxFeatures);
+        Assert.Null(((TreeEstimator)new RandomForestRegressor() with { MaxFeatures = null }).MaxFeatures);
         Assert.True(new DecisionTreeClassifier { MaxFeatures = share }.MaxFeatures < 1);
     }
 
