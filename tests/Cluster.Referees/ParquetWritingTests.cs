@@ -8,7 +8,7 @@ namespace Cluster.Referees;
 /// <summary>pyarrow and DuckDB read the Parquet files that pipelines write.</summary>
 public sealed class ParquetWritingTests(RefereedCluster cluster) : IDisposable
 {
-    /// <summary>Compares each value with its text, then asks both readers for the rows on each side of some values of each column.</summary>
+    /// <summary>Compares each value with its text, then lets both readers filter each column by some of its values.</summary>
     private const string Referee = """
         import datetime as dt, decimal, duckdb, json, math, operator, struct, sys, uuid
         import pyarrow as pa, pyarrow.compute as pc, pyarrow.parquet as pq
@@ -109,7 +109,7 @@ public sealed class ParquetWritingTests(RefereedCluster cluster) : IDisposable
 
         var error = await Assert.ThrowsAsync<JobFailedException>(() => WriteAsync(numbers));
 
-        Assert.Contains("Amount has the value 79228162514264337593543950335 and one with 18 places", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"Amount has the value {decimal.MaxValue} and one with 18 places", error.Message, StringComparison.Ordinal);
     }
 
     private static Dictionary<string, string?> AsText(Record record) => typeof(Record).GetProperties().ToDictionary(

@@ -1,7 +1,7 @@
 namespace Cluster.Data;
 
 /// <summary>Keeps a spreadsheet from running a CSV cell as a formula. Apply it to strings and headers, not to numbers.</summary>
-internal static class SpreadsheetText
+public static class SpreadsheetText
 {
     /// <summary>Whether a spreadsheet may take a cell with this text for a formula.</summary>
     public static bool IsFormula(ReadOnlySpan<char> text) => text is ['=' or '+' or '-' or '@' or '\t' or '\r', ..];

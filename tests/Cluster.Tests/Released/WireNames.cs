@@ -19,7 +19,8 @@ internal static class WireNames
         [.. typeof(ClusterClient).Assembly.GetTypes(), .. typeof(Orleans.Hosting.ClusterSiloBuilderExtensions).Assembly.GetTypes()];
 
     public static IEnumerable<Type> GrainClasses => Types.Where(type =>
-        type is { IsClass: true, IsAbstract: false } && type.IsAssignableTo(typeof(IGrain)) && !type.IsAssignableTo(typeof(GrainReference)));
+        type is { IsClass: true, IsAbstract: false } && type.IsAssignableTo(typeof(IGrain))
+        && !type.IsAssignableTo(typeof(GrainReference)));
 
     public static List<string> All()
     {
@@ -60,7 +61,8 @@ internal static class WireNames
 
         var numbered = type.GetMembers(Declared).Where(member => member.IsDefined(typeof(IdAttribute))).ToList();
         var fields = numbered.Select(member =>
-            $"{member.GetCustomAttribute<IdAttribute>()!.Id} {Name((member as PropertyInfo)?.PropertyType ?? ((FieldInfo)member).FieldType)}");
+            $"{member.GetCustomAttribute<IdAttribute>()!.Id} "
+            + Name((member as PropertyInfo)?.PropertyType ?? ((FieldInfo)member).FieldType));
 
         // The parameters of a record that have no [Id] are numbered by their position.
         var deconstruct = type.GetMethods(Declared)
