@@ -12,12 +12,13 @@ internal static partial class ParquetTable
 
     public static TableReading Read(DuckDBConnection database, IReadOnlyList<string> files)
     {
-        var schemas = files.Count == 1 ? [] : Database.Rows(database, $"""
+        var misleading = WithWrongBounds(database, files);
+        var schemas = files.Count == 1 ? [(File: files[0], Schema: "")] : Database.Rows(database, $"""
             SELECT file_name, list_sort(list(concat_ws(' ', name, type, converted_type, scale, precision, logical_type)))::VARCHAR
             FROM parquet_schema({Database.List(files)}) WHERE column_id > 0 GROUP BY file_name ORDER BY file_name
             """, row => (File: row.GetString(0), Schema: row.GetString(1)));
-        var layouts = schemas.GroupBy(file => file.Schema, file => file.File).ToList();
-        if (layouts.Count <= 1)
+        var layouts = schemas.GroupBy(file => (file.Schema, IsMisleading: misleading.Contains(file.File)), file => file.File).ToList();
+        if (layouts.Count <= 1 && misleading.Count == 0)
         {
             return new TableReading([new FileGroup(files, "read_parquet", "")]) { IsDefault = true };
         }
@@ -30,12 +31,37 @@ internal static partial class ParquetTable
             .Select(column => column with { Type = Widest(column.Type, own.Select(types => types.GetValueOrDefault(column.Name, ""))) })
                 .ToList();
         var (partitions, options) = TableReading.Partitions(database, files);
-        return new TableReading([.. layouts.Zip(own, (layout, types) => new FileGroup([.. layout], "read_parquet", options, Cast(types)))]);
+        return new TableReading([.. layouts.Zip(own, (layout, types) =>
+            new FileGroup([.. layout], "read_parquet", options, Select(types, layout.Key.IsMisleading)))]);
 
-        string Cast(Dictionary<string, string> types) => TableReading.Select(
-            columns.Select(column =>
-                (column.Name, $"{(types.ContainsKey(column.Name) ? Database.Identifier(column.Name) : "NULL")}::{column.Type}")),
-            partitions);
+        string Select(Dictionary<string, string> types, bool isMisleading) => TableReading.Select(
+            columns.Select(column => (column.Name, Value(column, types.GetValueOrDefault(column.Name), isMisleading))), partitions);
+    }
+
+    /// <summary>
+    /// Finds the files whose minimum and maximum would make a filter skip rows. Parquet.Net 6.1 writes those of timestamps in milliseconds,
+    /// which as microseconds lie around 1970. Its bounds of UUIDs are wrong, too, but DuckDB does not use them.
+    /// </summary>
+    private static HashSet<string> WithWrongBounds(DuckDBConnection database, IReadOnlyList<string> files)
+    {
+        var written = Database.Rows(
+            database,
+            $"SELECT file_name FROM parquet_file_metadata({Database.List(files)}) WHERE starts_with(created_by, 'Parquet.Net')",
+            row => row.GetString(0));
+        return written.Count == 0 ? [] : [.. Database.Rows(database, $"""
+            SELECT DISTINCT file_name FROM parquet_metadata({Database.List(written)}), unnest([stats_min, stats_min_value]) AS bounds(bound)
+            WHERE type = 'INT64' AND bound GLOB '19[67]?-??-?? *'
+            """, row => row.GetString(0))];
+    }
+
+    /// <summary>A column of a file in the table's type. DuckDB derives no bounds for a value that has been text.</summary>
+    private static string Value(ResultColumn column, string? own, bool hasWrongBounds)
+    {
+        var value = own is null ? "NULL" : new SqlType(own).Convert(Database.Identifier(column.Name), (leaf, stored) =>
+            hasWrongBounds && leaf.Text.StartsWith(ColumnReading.Timestamp, StringComparison.Ordinal)
+                ? $"({stored}::VARCHAR || '')::{leaf.Text}"
+                : stored);
+        return $"({value})::{column.Type}";
     }
 
     /// <summary>

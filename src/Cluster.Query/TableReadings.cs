@@ -33,11 +33,6 @@ internal static class TableReadings
     /// <exception cref="QueryException">The files cannot be read without a guess.</exception>
     public static TableReading? Of(DuckDBConnection database, FoundFiles table, Inspection depth, string folder, long mostBytes)
     {
-        if (table is { Function: "read_parquet", Files.Count: 1 })
-        {
-            return ParquetTable.Read(database, table.Files);
-        }
-
         var versions = table.Files.Select(FileVersion.Of).ToArray();
         var isWhole = depth == Inspection.Whole || (depth == Inspection.Known && IsKnown(true));
         if (IsKnown(isWhole))

@@ -3,6 +3,8 @@ using System.Text;
 using System.Text.Json;
 using Cluster.Sql;
 using Cluster.Tests.Hosting;
+using Parquet;
+using Parquet.Schema;
 
 namespace Cluster.Tests.Sql;
 
@@ -256,6 +258,32 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Empty((await AskAsync("SELECT sum(id) FROM 't.csv'")).Warnings);
         Assert.Contains("'soon' in line 4",
             Assert.Single((await AskAsync("SELECT max(v) FROM 't.csv'")).Warnings), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Parquet_WithWrongBounds_LosesNoRowsUnderAFilter(bool isTime)
+    {
+        var id = Guid.Parse("01020304-0506-4708-890a-0b0c0d0e0f10");
+        DataField field = isTime
+            ? new DateTimeDataField("v", DateTimeFormat.Timestamp, true, DateTimeTimeUnit.Micros)
+            : new DataField<Guid>("v");
+        await using (var file = File.Create(_folder.File("t.parquet")))
+        {
+            var token = TestContext.Current.CancellationToken;
+            await using var writer = await ParquetWriter.CreateAsync(new ParquetSchema(field), file, cancellationToken: token);
+            using var group = writer.CreateRowGroup();
+            await (isTime
+                ? group.WriteAsync<DateTime>(field, new[] { new DateTime(2024, 6, 1, 0, 0, 0, DateTimeKind.Utc) }, cancellationToken: token)
+                : group.WriteAsync<Guid>(field, new[] { id }, cancellationToken: token));
+        }
+
+        var filter = isTime ? "WHERE v >= '2024-01-01'" : $"WHERE v = '{id}'";
+        Assert.Equal(isTime ? "0" : "1", await ValueAsync("count(*)", $"read_parquet('t.parquet', hive_partitioning = false) {filter}"));
+        Assert.Equal("1", await ValueAsync("count(*)", $"'t.parquet' {filter}"));
+        Assert.Equal("1", await ValueAsync("count(*)", $"read_parquet($path) {filter}", "t.parquet"));
+        Assert.Equal(isTime ? "2024-06-01 00:00:00+00" : $"{id}", await ValueAsync("max(v)", "'t.parquet'"));
     }
 
     private static string Repeated(string row) => new StringBuilder().Insert(0, $"{row}\n", Many).ToString();
