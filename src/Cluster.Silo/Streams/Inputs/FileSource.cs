@@ -40,7 +40,8 @@ internal sealed class TextFileSource(
 internal sealed class CsvFileSource<T>(
     CsvFiles<T> files, IOptions<ClusterDataOptions> options, ILogger<CsvFileSource<T>> logger, TimeProvider? time = null,
     FileGuard? guard = null)
-    : FileSource<T>(files.Path, files.Options?.Encoding, new CsvLines<T>(files.Options ?? new CsvOptions()), options.Value, logger, time, guard);
+    : FileSource<T>(
+        files.Path, files.Options?.Encoding, new CsvLines<T>(files.Options ?? new CsvOptions()), options.Value, logger, time, guard);
 
 internal sealed class JsonFileSource<T>(
     JsonFiles<T> files, IOptions<ClusterDataOptions> options, ILogger<JsonFileSource<T>> logger, TimeProvider? time = null,

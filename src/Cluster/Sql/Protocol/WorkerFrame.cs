@@ -14,7 +14,7 @@ internal readonly record struct WorkerFrame(WorkerFrameKind Kind, byte[] Content
     /// <summary>Up to this size the content is copied behind the header, so that the reader wakes up once.</summary>
     private const int SmallBytes = 32 << 10;
 
-    /// <summary>What the user should know about the files that were read. Warnings travel in a frame of their own before this one.</summary>
+    /// <summary>Warnings about the files that were read. They travel in a frame of their own before this one.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
     public async Task WriteAsync(Stream stream, CancellationToken cancellationToken)
