@@ -100,7 +100,7 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
     /// <summary>Sagas and try-confirm-cancel: transactions in steps that are undone by compensations.</summary>
     public ClusterSagas Sagas { get; }
 
-    /// <summary>SQL over CSV, JSON Lines and Parquet files.</summary>
+    /// <summary>SQL over CSV, JSON, Parquet and Excel files.</summary>
     public ClusterSql Sql { get; }
 
     /// <summary>Pipelines over inputs that do not end.</summary>

@@ -34,7 +34,7 @@ internal sealed class SqlCommand : CliCommand
 
     private readonly Option<bool> _plan = new("--plan") { Description = "Say afterwards how the silos shared the query, or why one of them ran it alone." };
 
-    public SqlCommand() : base("sql", "Runs an SQL query over CSV, JSON Lines and Parquet files that the silos can read.")
+    public SqlCommand() : base("sql", "Runs an SQL query over CSV, JSON, Parquet and Excel files that the silos can read.")
     {
         Add(_query);
         Add(_csv);

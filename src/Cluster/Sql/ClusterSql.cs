@@ -4,7 +4,7 @@ using Orleans.Runtime;
 namespace Cluster.Sql;
 
 /// <summary>
-/// SQL over files that the silos can read: CSV, JSON Lines and Parquet; single files, folders and globs.
+/// SQL over files that the silos can read: CSV, JSON, Parquet and Excel; single files, folders and globs.
 /// <code>
 /// record City(string Name, long Sales);
 /// var top = await cluster.Sql.QueryAsync&lt;City&gt;(
