@@ -19,6 +19,9 @@ internal sealed class ColumnSurvey
 
     private ColumnUnit _unit;
 
+    /// <summary>A bit for each count of digits that a short number had before its point.</summary>
+    private int _widths;
+
     /// <summary>What some field of the column was.</summary>
     [Flags]
     public enum Traits
@@ -60,6 +63,9 @@ internal sealed class ColumnSurvey
     public long Booleans { get; private set; }
 
     public long Texts { get; private set; }
+
+    /// <summary>Whether all numbers have the same count of digits, two or more, as postal codes and account numbers do.</summary>
+    public bool HasFixedWidth => int.IsPow2(_widths) && _widths >= 1 << 2;
 
     /// <summary>The percent or currency sign of the numbers, or zero.</summary>
     public char Unit => _unit.Sign;
@@ -133,6 +139,7 @@ internal sealed class ColumnSurvey
     public void Merge(ColumnSurvey other)
     {
         Seen |= other.Seen;
+        _widths |= other._widths;
         Missing += other.Missing;
         Numbers += other.Numbers;
         Dates += other.Dates;
@@ -172,6 +179,7 @@ internal sealed class ColumnSurvey
         var whole = point < 0 ? digits.Length : point;
         if (whole is 0 or > SafeDigits || digits.Length > LongestValue || Unit == '%') return false;
         if (digits[0] == '0' && whole > 1) Seen |= Traits.Code;
+        _widths |= 1 << whole;
         if (point >= 0)
         {
             Seen |= Traits.FractionByPoint;

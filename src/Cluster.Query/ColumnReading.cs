@@ -27,10 +27,10 @@ internal sealed partial record ColumnReading(string Type, string ReadAs, Func<st
     /// <summary>Reads values that may not fit.</summary>
     /// <param name="type">The type in the table.</param>
     /// <param name="file">The first file of the table.</param>
-    /// <param name="isLong">Whether integers are known to exceed a double's digits. Others are read as doubles, which is faster.</param>
-    public static ColumnReading Checked(string type, string file, bool isLong) => type switch
+    /// <param name="asText">Whether the spelling of integers is checked, too. Otherwise they are read as doubles, which is faster.</param>
+    public static ColumnReading Checked(string type, string file, bool asText) => type switch
     {
-        "BIGINT" when !isLong => new(type, "DOUBLE", value =>
+        "BIGINT" when !asText => new(type, "DOUBLE", value =>
             $"(CASE WHEN {value} <> trunc({value}) OR abs({value}) >= 9007199254740992e0 THEN {Error(file)} ELSE {value} END)::BIGINT"),
         "BIGINT" or "UBIGINT" or "HUGEINT" => new(type, Text, value =>
             $"CASE WHEN TRY_CAST({value} AS {type})::VARCHAR IS DISTINCT FROM {value} THEN {Error(file)} ELSE {value}::{type} END"),

@@ -168,11 +168,12 @@ internal static partial class CsvTable
                 : ColumnReading.Formatted(type, table, DayAndMonth().Replace(format, form.DayFirst == false ? "%m$1%d" : "%d$1%m"));
         }
 
-        // Beside semicolons, 1.000 may be a thousand.
-        var isLong = file.Saved.Surveys[index].Seen.HasFlag(ColumnSurvey.Traits.BeyondDouble) || file.Sniffed.Lines.Delimiter == ';';
+        // Beside semicolons, 1.000 may be a thousand. Postal codes that are sorted by state begin with a zero only later.
+        var survey = file.Saved.Surveys[index];
+        var asText = survey.Seen.HasFlag(ColumnSurvey.Traits.BeyondDouble) || file.Sniffed.Lines.Delimiter == ';' || survey.HasFixedWidth;
         return !form.IsPlain || (form.Kind == ValueKind.Date && guessed == ColumnReading.Text) ? null
             : format is not null && form.Kind == ValueKind.Text ? ColumnReading.Formatted(type, table, format)
-            : file.IsSampled ? ColumnReading.Checked(type == "BIGINT" ? column.Type : type, table, isLong)
+            : file.IsSampled ? ColumnReading.Checked(type == "BIGINT" ? column.Type : type, table, asText)
             : ColumnReading.Plain(type);
     }
 

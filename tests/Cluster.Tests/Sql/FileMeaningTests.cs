@@ -88,6 +88,8 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
     [InlineData("1,1\n1,NA", "2,-\n3,0.5", "sum(v)", "21000.5")]
     [InlineData("1,1", "2,9007199254740993", "max(v)", "9007199254740993")]
     [InlineData("1,1", "2,89490200001234567891", "max(v)", "89490200001234567891")]
+    [InlineData("1,99501", "2,06510", "min(v)", "06510")]
+    [InlineData("1,10", "2,0.5\n3,NA", "sum(v)", "210000.5")]
     [InlineData("1,", "2,9\n3,100", "max(v)", "100")]
     [InlineData("1,a", "2,\"b,c\"", "max(v)", "b,c")]
     [InlineData("1,1", "2,2\r\n3,3", "max(v)", "3")]
