@@ -13,6 +13,8 @@ internal sealed partial class TableUses
 {
     public const string FileName = "filename";
 
+    private static readonly string[] ExceptionLists = ["exclude_list", "qualified_exclude_list", "replace_list"];
+
     /// <summary>An entry lives as long as <see cref="Statement"/> remembers the query.</summary>
     private static readonly ConditionalWeakTable<CheckedQuery, TableUses> Known = [];
 
@@ -71,7 +73,7 @@ internal sealed partial class TableUses
             where source is not null && sources.Contains(source)
             let alias = Text(table, "alias") is { Length: > 0 } given ? given : source
             from star in query.Where(part => part.Key is not ("from_table" or "cte_map")).SelectMany(part => Nodes(part.Value, "subquery"))
-            where Text(star, "class") == "STAR" && star["expr"] is null
+            where Text(star, "class") == "STAR" && star["expr"] is null && !IsOrderByAll(star)
             where Text(star, "relation_name") is var of && (of == "" || alias.Equals(of, StringComparison.OrdinalIgnoreCase))
             select (star, alias)).ToList();
         if (stars.Count == 0)
@@ -116,6 +118,11 @@ internal sealed partial class TableUses
 
         return QueryTree.ToText(tree);
     }
+
+    /// <summary>This star means the select list. With an exclusion, it would mean the columns of the tables.</summary>
+    private static bool IsOrderByAll(JsonObject star) =>
+        star.Parent?.Parent is JsonArray { Count: 1, Parent: { } modifier } && Text(modifier, "type") == "ORDER_MODIFIER"
+        && ExceptionLists.All(list => star[list] is JsonArray { Count: 0 });
 
     private static JsonNode Parse(DuckDBConnection database, string text)
     {

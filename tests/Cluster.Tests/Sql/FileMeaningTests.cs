@@ -217,6 +217,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
     [Theory]
     [InlineData("SELECT sales.v FROM 'sales.csv' WHERE 'é' <> ''", "[[5]]")]
     [InlineData("SELECT 'é', sales.* FROM sales.csv", """[["\u00E9",1,5]]""")]
+    [InlineData("SELECT -n FROM 'sales.csv', range(2) t(n) WHERE filename <> '' ORDER BY ALL", "[[-1],[0]]")]
     [InlineData("FROM 'sales.csv' WHERE filename = 'sales.csv'", "[[1,5]]")]
     [InlineData("SELECT * FROM 'sales.csv' a JOIN read_csv(['sales.csv']) b USING (id) WHERE a.filename = b.filename", "[[1,5,5]]")]
     [InlineData("SELECT count(*) FROM (SELECT * FROM (SELECT filename FROM 'sales.csv'))", "[[1]]")]

@@ -24,6 +24,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     [InlineData("SELECT * EXCLUDE (tags), tags[1] AS \"my \"\"tag\"\"\" FROM 'trips/1.parquet' ORDER BY 1 DESC LIMIT 5", true)]
     [InlineData("SELECT DISTINCT carrier, is_late FROM 'trips'")]
     [InlineData("SELECT DISTINCT carrier FROM 'trips' ORDER BY carrier LIMIT 3", true)]
+    [InlineData("SELECT DISTINCT abs(delay) FROM 'trips' JOIN 'airports.csv' ON origin = iata ORDER BY ALL LIMIT 8 OFFSET 10", true)]
     [InlineData("SELECT DISTINCT day, price > 5 AS dear FROM 'trips' ORDER BY dear DESC, 1 LIMIT 10 OFFSET 4", true)]
     // Aggregates.
     [InlineData("SELECT count(*), count(price), sum(price), avg(price), min(day), max(day), sum(big), sum(hours), avg(delay) FROM 'trips'")]
