@@ -3,8 +3,8 @@ using Cluster.Formats;
 namespace Cluster.Silo.Files;
 
 /// <summary>
-/// The identity of a file behind its names. On Linux it is the device and the number of the inode, which links of both kinds share; elsewhere the
-/// path with all symbolic links resolved.
+/// The identity of a file behind its names. On Linux it is the device and the number of the inode, which links of both kinds share;
+/// elsewhere the path with all symbolic links resolved.
 /// </summary>
 internal readonly record struct FileIdentity(ulong Device, ulong Inode, string? Path)
 {

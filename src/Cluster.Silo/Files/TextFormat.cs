@@ -11,7 +11,7 @@ namespace Cluster.Silo.Files;
 /// <param name="IsCompressed">
 /// Whether it is compressed: with gzip, unless another property says otherwise. Older silos take every such file for gzip, and refuse it.
 /// </param>
-/// <param name="CanSplit">Whether it can be read from any line on. Decided once, in the plan, so that all silos cut the same splits.</param>
+/// <param name="CanSplit">Whether it can be read from any line on. The plan decides it, so that all silos cut the same splits.</param>
 /// <param name="LooksUtf8">Whether it looks like UTF-8 although the user named another encoding.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.TextFormat")]
 internal sealed record TextFormat(

@@ -3,7 +3,9 @@ using Cluster.Formats;
 
 namespace Cluster.Silo.Files;
 
-/// <summary>Opens the text of files as UTF-8 without a byte-order mark, whatever they are stored as. Memory does not grow with the file.</summary>
+/// <summary>
+/// Opens the text of files as UTF-8 without a byte-order mark, whatever they are stored as. Memory does not grow with the file.
+/// </summary>
 internal static class TextStream
 {
     /// <summary>The text of the lines that a range owns; <paramref name="lines"/> are their bytes in the file.</summary>
@@ -25,7 +27,9 @@ internal static class TextStream
             text.ReadAtLeast(stackalloc byte[format.MarkBytes], format.MarkBytes, throwOnEndOfStream: false);
         }
 
-        return format.CodePage == TextFormat.Plain.CodePage ? text : Encoding.CreateTranscodingStream(text, format.Encoding, new UTF8Encoding(false));
+        return format.CodePage == TextFormat.Plain.CodePage
+            ? text
+            : Encoding.CreateTranscodingStream(text, format.Encoding, new UTF8Encoding(false));
     }
 
     /// <summary>The decompressed bytes of a file. Those of a workbook must be seekable.</summary>

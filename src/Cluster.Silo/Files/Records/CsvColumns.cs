@@ -22,7 +22,9 @@ internal static class CsvColumns
     public static RecordShape ShapeOf(Type type)
     {
         var shape = RecordShape.Of(type);
-        return shape.Members.Count > 0 ? shape : throw new CannotTravelException(type, "it has no properties to read columns into. Use a record.");
+        return shape.Members.Count > 0
+            ? shape
+            : throw new CannotTravelException(type, "it has no properties to read columns into. Use a record.");
     }
 
     public static LambdaExpression Making(RecordShape shape)
@@ -54,7 +56,8 @@ internal static class CsvColumns
         }
 
         var value = Nullable.GetUnderlyingType(type);
-        return typeof(CsvColumns).GetMethod(value is null ? nameof(Required) : nameof(Optional), BindingFlags.Static | BindingFlags.NonPublic)!
+        return typeof(CsvColumns)
+            .GetMethod(value is null ? nameof(Required) : nameof(Optional), BindingFlags.Static | BindingFlags.NonPublic)!
             .MakeGenericMethod(value ?? type)
             .Invoke(null, BindingFlags.DoNotWrapExceptions, null, [index], null)!;
     }
@@ -105,7 +108,8 @@ internal static class CsvColumns
         _ when typeof(T) == typeof(TimeSpan) => new Parse<TimeSpan>(static (text, _, _, out value) =>
             TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out value)),
         _ when typeof(T) == typeof(Guid) => new Parse<Guid>(static (text, _, _, out value) => Guid.TryParse(text, out value)),
-        _ => throw new CannotTravelException(typeof(T), "no column of a CSV file can be read as this type. Use numbers, text, dates, Guid, bool and enums."),
+        _ => throw new CannotTravelException(
+            typeof(T), "no column of a CSV file can be read as this type. Use numbers, text, dates, Guid, bool and enums."),
     });
 
     private static Parse<T> Number<T>()

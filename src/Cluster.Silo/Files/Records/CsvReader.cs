@@ -7,8 +7,8 @@ using nietras.SeparatedValues;
 namespace Cluster.Silo.Files.Records;
 
 /// <summary>
-/// Records of CSV files. A file is cut at line feeds like any text when no value in it has a line break: the planner looks at its beginning, and here each line is held against
-/// it, since a line with such a value has an odd number of quotation marks.
+/// Records of CSV files. A file is cut at line feeds like any text when no value in it has a line break: the planner looks at its
+/// beginning, and here each line is held against it, since a line with such a value has an odd number of quotation marks.
 /// </summary>
 internal sealed class CsvReader<T> : RecordReader
 {
@@ -247,7 +247,8 @@ internal sealed class CsvReader<T> : RecordReader
             throw Unfit(
                 line,
                 null,
-                "a value has a line break, which the file's beginning did not show, or a quotation mark is not closed. Set HasLineBreaks in CsvOptions, so that the file is read as a whole.");
+                "a value has a line break, which the file's beginning did not show, or a quotation mark is not closed. "
+                + "Set HasLineBreaks in CsvOptions, so that the file is read as a whole.");
         }
     }
 

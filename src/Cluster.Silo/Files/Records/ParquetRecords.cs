@@ -111,7 +111,8 @@ internal sealed class ParquetRecords<T> : RecordReader
         property.Use(partition, path, typeof(T));
     }
 
-    private InputException Unfit(string reason) => new($"The input file {_range.File.Path} does not fit {TypeNames.Of(typeof(T))}: {reason}");
+    private InputException Unfit(string reason) =>
+        new($"The input file {_range.File.Path} does not fit {TypeNames.Of(typeof(T))}: {reason}");
 }
 
 /// <summary>The row that a record is made of, by its number within the row group.</summary>
