@@ -32,7 +32,11 @@ internal sealed class DurableReplicas : IAsyncDisposable
     {
         _log = log;
         foreach (var (shard, journal) in journals)
-            _shards[shard] = new DurableShard(shard, new RegisterReplica(log.Recovered.Identity, journal), log, OnDecided) { Accepted = OnAccepted };
+            _shards[shard] = new DurableShard(shard, new RegisterReplica(log.Recovered.Identity, journal), log, OnDecided)
+            {
+                Accepted = OnAccepted,
+                Touched = OnTouched,
+            };
     }
 
     /// <summary>The identity of the disk: another one after it was lost.</summary>
@@ -151,6 +155,12 @@ internal sealed class DurableReplicas : IAsyncDisposable
     /// <summary>Told of each value that a replica accepts, which may be decided or never will be; under the gate of its shard.</summary>
     public Action<string, Versioned>? Accepted { get; set; }
 
+    /// <inheritdoc cref="DurableShard.Touched"/>
+    public Action<int, string>? Touched { get; set; }
+
+    /// <inheritdoc cref="RegisterReplica.Names"/>
+    public string[] Names(int shard, string prefix) => Shard(shard).Names(prefix);
+
     /// <summary>Gives all convergent states for a snapshot.</summary>
     public Func<IEnumerable<LogRecord>>? CaptureConvergent { get; set; }
 
@@ -192,7 +202,11 @@ internal sealed class DurableReplicas : IAsyncDisposable
             if (_shards[shard] is { } made)
                 return made;
             var isInMemory = RegisterShards.IsInMemory(shard);
-            var durable = new DurableShard(shard, new RegisterReplica(IncarnationOf(shard), []), isInMemory ? null : _log, OnDecided) { Accepted = isInMemory ? null : OnAccepted };
+            var durable = new DurableShard(shard, new RegisterReplica(IncarnationOf(shard), []), isInMemory ? null : _log, OnDecided)
+            {
+                Accepted = isInMemory ? null : OnAccepted,
+                Touched = OnTouched,
+            };
             Volatile.Write(ref _shards[shard], durable);
             return durable;
         }
@@ -202,6 +216,8 @@ internal sealed class DurableReplicas : IAsyncDisposable
         [.. Existing.Where(shard => !RegisterShards.IsInMemory(shard.Shard)).SelectMany(shard => shard.Capture()), .. CaptureConvergent?.Invoke() ?? []];
 
     private void OnDecided(int shard, string register, Versioned value) => Decided?.Invoke(shard, register, value);
+
+    private void OnTouched(int shard, string register) => Touched?.Invoke(shard, register);
 
     private void OnAccepted(string register, Versioned value) => Accepted?.Invoke(register, value);
 }

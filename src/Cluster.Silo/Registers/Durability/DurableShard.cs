@@ -89,6 +89,15 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
             return [.. replica.Registers.Where(register => register.Value.Open is not null).Select(register => (register.Key, register.Value.Open!.Result))];
     }
 
+    /// <summary>Told the shard and name of each register that accepts a proposal or gets a decided value; under the gate.</summary>
+    public Action<int, string>? Touched { get; init; }
+
+    public string[] Names(string prefix)
+    {
+        lock (_gate)
+            return replica.Names(prefix);
+    }
+
     public RegisterState Peek(string register)
     {
         lock (_gate)
@@ -149,6 +158,8 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
                 decided(shard, register, replica.Peek(register).Current);
             else if (entry is AcceptedEntry accepted)
                 Accepted?.Invoke(accepted.Register, accepted.Proposal.Result);
+            if ((register ?? (entry as AcceptedEntry)?.Register) is { } touched)
+                Touched?.Invoke(shard, touched);
         }
     }
 

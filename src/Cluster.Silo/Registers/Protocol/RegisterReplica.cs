@@ -43,6 +43,9 @@ internal sealed partial class RegisterReplica
     public IEnumerable<KeyValuePair<string, RegisterState>> Registers =>
         _cells.OrderBy(cell => cell.Key, StringComparer.Ordinal).Select(cell => KeyValuePair.Create(cell.Key, cell.Value.State));
 
+    /// <summary>The names of the registers that begin with a prefix, in no order.</summary>
+    public string[] Names(string prefix) => [.. _cells.Keys.Where(name => name.StartsWith(prefix, StringComparison.Ordinal))];
+
     /// <summary>The state of a register, for watching and tests; it may not be durable yet.</summary>
     public RegisterState Peek(string register) => Find(register)?.State ?? RegisterState.Initial;
 
