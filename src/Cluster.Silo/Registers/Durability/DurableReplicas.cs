@@ -129,8 +129,18 @@ internal sealed class DurableReplicas : IAsyncDisposable
             }
         }
 
+        await Held;
         return responses;
     }
+
+    /// <summary>
+    /// Answers to proposers and acknowledgements of convergent states wait for this task. A backup sets it before it calls
+    /// <see cref="Freeze"/>, so that nobody learns of a later change until all silos have frozen theirs.
+    /// </summary>
+    public Task Held { get; set; } = Task.CompletedTask;
+
+    /// <summary>A shard's registers as they are now, in no order. Later changes do not show in the result.</summary>
+    public IEnumerable<KeyValuePair<string, RegisterState>> Freeze(int shard) => Shard(shard).Freeze();
 
     /// <summary>Gives a page of a shard to a replica that joins a later configuration.</summary>
     /// <inheritdoc cref="HandleAsync" path="/exception"/>
@@ -166,7 +176,8 @@ internal sealed class DurableReplicas : IAsyncDisposable
 
     /// <summary>Appends a record of a convergent state; the task completes when it and all before it are durable.</summary>
     /// <inheritdoc cref="HandleAsync" path="/exception"/>
-    public Task AppendConvergentAsync(int shard, byte[] record) => RegisterShards.IsInMemory(shard) ? Task.CompletedTask : _log.AppendAsync(ConvergentStream, record);
+    public Task AppendConvergentAsync(int shard, byte[] record) =>
+        RegisterShards.IsInMemory(shard) ? Task.CompletedTask : Task.WhenAll(_log.AppendAsync(ConvergentStream, record), Held);
 
     /// <summary>The epochs that the replicas on this silo's disk know.</summary>
     public IReadOnlyList<long> Epochs => [.. Existing.Where(shard => !RegisterShards.IsInMemory(shard.Shard)).Select(shard => shard.Epoch)];

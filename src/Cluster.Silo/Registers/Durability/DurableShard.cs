@@ -98,6 +98,13 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
             return replica.Names(prefix);
     }
 
+    /// <inheritdoc cref="DurableReplicas.Freeze"/>
+    public IEnumerable<KeyValuePair<string, RegisterState>> Freeze()
+    {
+        lock (_gate)
+            return replica.Freeze();
+    }
+
     public RegisterState Peek(string register)
     {
         lock (_gate)

@@ -46,6 +46,10 @@ internal sealed partial class RegisterReplica
     /// <summary>The names of the registers that begin with a prefix, in no order.</summary>
     public string[] Names(string prefix) => [.. _cells.Keys.Where(name => name.StartsWith(prefix, StringComparison.Ordinal))];
 
+    /// <summary>All registers as they are now, in no order. Copies references only, since writes wait meanwhile.</summary>
+    public IEnumerable<KeyValuePair<string, RegisterState>> Freeze() =>
+        _cells.Select(cell => KeyValuePair.Create(cell.Key, cell.Value.State)).ToArray();
+
     /// <summary>The state of a register, for watching and tests; it may not be durable yet.</summary>
     public RegisterState Peek(string register) => Find(register)?.State ?? RegisterState.Initial;
 
