@@ -66,7 +66,7 @@ internal sealed partial class RegisterFront(
         // A read whose answer gets lost is begun anew: it is asked for only after an answer that says to.
         if (Array.Exists(answers, answer => answer.Kind == RegisterReplyKind.Pending))
             _ops.Add(ops, replies, index => ops[index].IsRead && answers[index].Kind == RegisterReplyKind.Pending);
-        return new RegisterBatchReply(hosts.Local, answers, elsewhere);
+        return new RegisterBatchReply(hosts.Local, answers, elsewhere, hosts.IsCutOff);
     }
 
     /// <summary>
@@ -130,7 +130,7 @@ internal sealed partial class RegisterFront(
         for (var index = 0; index < keys.Length; index++)
             replies[index] = _ops.Find(keys[index].Id) ?? AskHome(keys[index], isHome);
         await ((Task)Task.WhenAny(replies)).WaitAsync(CollectFor, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return new RegisterBatchReply(hosts.Local, Answer(replies), []);
+        return new RegisterBatchReply(hosts.Local, Answer(replies), [], hosts.IsCutOff);
     }
 
     /// <summary>What is known of homes is out of date: the next operation is to find them anew.</summary>

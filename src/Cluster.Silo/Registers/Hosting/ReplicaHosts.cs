@@ -25,6 +25,9 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
     /// <summary>This silo's name.</summary>
     public string Local { get; }
 
+    /// <summary>Whether the network keeps this silo from a majority of silos.</summary>
+    public bool IsCutOff { get; set; }
+
     /// <summary>The names of the silos that take part now, in their order, this one included once it does.</summary>
     public IList<string> Names => Present.Keys;
 
