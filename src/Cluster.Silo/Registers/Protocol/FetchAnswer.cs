@@ -10,4 +10,7 @@ internal enum FetchAnswer
 
     /// <summary>The answerer is empty or has missed the source configuration; it cannot stand for a member of it.</summary>
     Incomplete,
+
+    /// <summary>A page of a replica that may have forgotten something; <see cref="FetchResponse.Recall"/> says why.</summary>
+    DoubtedPage,
 }

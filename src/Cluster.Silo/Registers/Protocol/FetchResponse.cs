@@ -6,4 +6,5 @@ internal sealed record FetchResponse(
     [property: Id(0)] FetchAnswer Answer,
     [property: Id(1)] long Epoch,
     [property: Id(2)] IReadOnlyList<KeyValuePair<string, RegisterState>> Registers,
-    [property: Id(3)] bool IsLast);
+    [property: Id(3)] bool IsLast,
+    [property: Id(4)] Recall Recall = Recall.Untold);

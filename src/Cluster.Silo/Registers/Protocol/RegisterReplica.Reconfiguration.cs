@@ -10,6 +10,7 @@ internal sealed partial class RegisterReplica
     {
         if (configuration.Epoch < Epoch
             || CompleteEpoch == configuration.Epoch
+            || configuration.Epoch <= Doubt?.Through
             || !configuration.Members.Contains(new ReplicaMember(name, Incarnation)))
         {
             return Respond<StateTransfer?>(null, 0);
@@ -27,19 +28,19 @@ internal sealed partial class RegisterReplica
     {
         // A silo that came back with another disk is not the member that is asked. What it has caught up with since may be another map's.
         if (request.Incarnation != 0 && request.Incarnation != Incarnation)
-            return Respond(new FetchResponse(FetchAnswer.Incomplete, Epoch, [], IsLast: false), 0);
+            return Respond(new FetchResponse(FetchAnswer.Incomplete, Epoch, [], IsLast: false, Recall.Lost), 0);
         if (request.Epoch < Epoch)
             return Respond(new FetchResponse(FetchAnswer.StaleEpoch, Epoch, [], IsLast: false), 0);
 
         Seal(request.Epoch);
-        if (CompleteEpoch < request.SourceEpoch)
-            return Respond(new FetchResponse(FetchAnswer.Incomplete, Epoch, [], IsLast: false), 0);
+        if (CompleteEpoch < request.SourceEpoch || Recall == Recall.Untold)
+            return Respond(new FetchResponse(FetchAnswer.Incomplete, Epoch, [], IsLast: false, Recall), 0);
 
         var page = Registers
             .SkipWhile(register => request.After is not null && string.CompareOrdinal(register.Key, request.After) <= 0)
             .Take(request.Limit)
             .ToArray();
-        return Respond(new FetchResponse(FetchAnswer.Page, Epoch, page, IsLast: page.Length < request.Limit), EntryCount);
+        return Respond(new FetchResponse(PageAnswer, Epoch, page, IsLast: page.Length < request.Limit, Recall), EntryCount);
     }
 
     /// <summary>Takes over what a complete transfer brought, and votes as soon as the entries are durable.</summary>
@@ -64,13 +65,14 @@ internal sealed partial class RegisterReplica
             }
 
             Change(new EpochEntry(Epoch, Epoch));
+            Doubt = null;
         }
 
         return Respond(CompleteEpoch, EntryCount);
     }
 
     /// <summary>Which configuration this replica serves, as far as that is durable.</summary>
-    public ReplicaResult<ReplicaStanding> Stand() => Respond(new ReplicaStanding(Epoch, CompleteEpoch), 0);
+    public ReplicaResult<ReplicaStanding> Stand() => Respond(Standing, 0);
 
     private void Seal(long epoch)
     {

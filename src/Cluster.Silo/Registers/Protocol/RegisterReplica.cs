@@ -37,7 +37,7 @@ internal sealed partial class RegisterReplica
     public long CompleteEpoch { get; private set; }
 
     /// <summary>Whether the replica votes.</summary>
-    public bool IsServing => Epoch > 0 && CompleteEpoch == Epoch;
+    public bool IsServing => Epoch > 0 && CompleteEpoch == Epoch && Doubt is null;
 
     /// <summary>All registers in the order of their names, for snapshots and transfers.</summary>
     public IEnumerable<KeyValuePair<string, RegisterState>> Registers =>

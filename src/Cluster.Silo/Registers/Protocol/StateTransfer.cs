@@ -12,13 +12,15 @@ internal sealed class StateTransfer
     public StateTransfer(ReplicaConfiguration configuration)
     {
         Configuration = configuration;
+        Tally = new SourceTally(configuration.Sources);
         _sources = configuration.Sources.ToDictionary(member => member.Name, member => new Source(member.Incarnation), StringComparer.Ordinal);
     }
 
     public ReplicaConfiguration Configuration { get; }
 
-    public bool IsComplete => Configuration.SourceEpoch == 0
-        || _sources.Values.Count(source => source.Complete) >= ReplicaConfiguration.QuorumOf(_sources.Count);
+    public SourceTally Tally { get; }
+
+    public bool IsComplete => Configuration.SourceEpoch == 0 || Tally.IsEnough;
 
     /// <summary>What to ask of whom next; asking again is harmless.</summary>
     public IEnumerable<(string Source, FetchRequest Request)> Outstanding => IsComplete
@@ -35,10 +37,10 @@ internal sealed class StateTransfer
     /// <summary>Takes the answer to a request; false if it was refused, or answered before.</summary>
     public bool TryAdd(string name, FetchRequest request, FetchResponse response)
     {
-        if (response.Answer != FetchAnswer.Page
-            || !_sources.TryGetValue(name, out var source)
+        if (!_sources.TryGetValue(name, out var source)
             || source.Complete
-            || request != RequestFor(source))
+            || request != RequestFor(source)
+            || !Tally.Count(name, response))
         {
             return false;
         }

@@ -1,0 +1,38 @@
+namespace Cluster.Silo.Registers.Protocol;
+
+/// <summary>What is known of whether a replica still has everything that it acknowledged. Later members are worse.</summary>
+internal enum Recall
+{
+    /// <summary>The replica has not looked yet, or is of a release that does not say.</summary>
+    Untold,
+
+    /// <summary>The replica has run without a break since it caught up.</summary>
+    Whole,
+
+    /// <summary>The replica was restarted. Nothing shows a loss, but its disk may be an older copy.</summary>
+    Restarted,
+
+    /// <summary>The end of its log was cut: a torn write, or damage to a batch that it had acknowledged.</summary>
+    Cut,
+
+    /// <summary>Its log is shorter than it once was, or is another log.</summary>
+    Lost,
+}
+
+/// <summary>Why a replica that was restarted does not vote, and until when. docs/decisions/0058 has the reasoning.</summary>
+/// <param name="Recall">What is known of its disk.</param>
+/// <param name="Through">The last epoch in which it may have voted before the restart. It votes again in a later one.</param>
+internal readonly record struct Doubt(Recall Recall, long Through)
+{
+    /// <summary>The doubt of a replica that has not yet compared its disk with the store.</summary>
+    public static Doubt Unchecked { get; } = new(Recall.Untold, long.MaxValue);
+
+    /// <summary>The doubt of a replica after a start.</summary>
+    /// <param name="found">What this start shows of the log.</param>
+    /// <param name="earlier">The doubt that an earlier start recorded. It still counts if the replica has not caught up since.</param>
+    /// <param name="complete">The last epoch that the replica has caught up with, by its disk.</param>
+    /// <param name="configuration">The shard's configuration, read from the store after the start.</param>
+    public static Doubt After(Recall found, Doubt? earlier, long complete, ReplicaConfiguration configuration) => new(
+        earlier is { } known && complete <= known.Through && known.Recall > found ? known.Recall : found,
+        Math.Max(complete, configuration.IsActive ? configuration.Epoch : configuration.Epoch - 1));
+}

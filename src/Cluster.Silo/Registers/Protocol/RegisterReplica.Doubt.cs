@@ -1,0 +1,19 @@
+namespace Cluster.Silo.Registers.Protocol;
+
+internal sealed partial class RegisterReplica
+{
+    /// <summary>
+    /// Set when the replica starts on a disk that it has used before, which may be an older copy or may have lost its last batch.
+    /// The replica does not vote until it has caught up with a later configuration, which ends the doubt.
+    /// </summary>
+    public Doubt? Doubt { get; set; }
+
+    private Recall Recall => Doubt?.Recall ?? Recall.Whole;
+
+    /// <summary>Joiners of earlier releases know only <see cref="FetchAnswer.Page"/>, and so count no replica that is in doubt.</summary>
+    private FetchAnswer PageAnswer => Doubt is null ? FetchAnswer.Page : FetchAnswer.DoubtedPage;
+
+    private ReplicaStanding Standing => Doubt is { } doubt
+        ? new ReplicaStanding(Epoch, Complete: 0, CompleteEpoch, doubt.Recall == Recall.Untold ? 0 : doubt.Through)
+        : new ReplicaStanding(Epoch, CompleteEpoch);
+}
