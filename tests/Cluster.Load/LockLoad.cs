@@ -37,7 +37,7 @@ internal sealed class LockLoad(IFencedLockProvider locks, LockLoadOptions option
     {
         var name = $"{options.Prefix}{Random.Shared.Next(options.Names)}";
         var asked = Now();
-        await using var held = await locks.CreateLock(name).TryAcquireAsync(Patience, stopping);
+        await using var held = await TryAcquireAsync(name, stopping);
         var entry = new HistoryEntry { Client = options.Client, Key = name, Op = "acquire", Mode = "x", StartNs = asked, EndNs = Now(), Ok = Outcome.Failed };
         history.Add(held is null ? entry : entry with { Token = held.FencingToken, Ok = Outcome.Ok });
         if (held is null)
@@ -51,6 +51,19 @@ internal sealed class LockLoad(IFencedLockProvider locks, LockLoadOptions option
         var end = Now();
         if (held.IsHeld)
             history.Add(entry with { Op = "release", Token = held.FencingToken, StartNs = end, EndNs = Now(), Ok = Outcome.Ok });
+    }
+
+    private async Task<IFencedLockHandle?> TryAcquireAsync(string name, CancellationToken stopping)
+    {
+        try
+        {
+            return await locks.CreateLock(name).TryAcquireAsync(Patience, stopping);
+        }
+        catch (ClusterUnreachableException)
+        {
+            // The lock's silo is cut off. The lock is not held, and the request is withdrawn.
+            return null;
+        }
     }
 
     /// <summary>Uses the resource without looking whether the lock is still held: that is what the token is for.</summary>

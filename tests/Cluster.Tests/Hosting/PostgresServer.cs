@@ -14,21 +14,26 @@ internal sealed class PostgresServer : IAsyncDisposable
     private readonly TemporaryFolder _folder;
     private readonly string _file;
     private readonly string[] _arguments;
+    private readonly string _address;
     private readonly int _port;
+    private readonly string? _namespace;
     private Process _server;
 
-    private PostgresServer(TemporaryFolder folder, string file, string[] arguments, int port)
+    private PostgresServer(TemporaryFolder folder, string file, string[] arguments, string address, int port, string? networkNamespace)
     {
-        (_folder, _file, _arguments, _port) = (folder, file, arguments, port);
-        _server = Start(file, arguments);
-        ConnectionString = $"Host=127.0.0.1;Port={port};Username=postgres;Database=grains";
+        (_folder, _file, _arguments, _address, _port, _namespace) = (folder, file, arguments, address, port, networkNamespace);
+        _server = Start(_namespace, file, arguments);
+        ConnectionString = $"Host={address};Port={port};Username=postgres;Database=grains";
     }
 
     public string ConnectionString { get; }
 
     /// <summary>Starts a server, or returns null when PostgreSQL is not installed.</summary>
     /// <param name="settings">Settings such as <c>max_prepared_transactions=10</c>.</param>
-    public static async Task<PostgresServer?> TryStartAsync(params string[] settings)
+    public static Task<PostgresServer?> TryStartAsync(params string[] settings) => TryStartInAsync(null, "127.0.0.1", settings);
+
+    /// <summary>The same in a network namespace of the test's own, at its address there.</summary>
+    public static async Task<PostgresServer?> TryStartInAsync(string? networkNamespace, string address, params string[] settings)
     {
         if (FindBinaries() is not { } binaries)
         {
@@ -39,10 +44,16 @@ internal sealed class PostgresServer : IAsyncDisposable
         var data = folder.File("data");
         var port = FreePorts.Take(1)[0];
         await RunAsync("cp", "-a", await Template.Value, data);
+        if (networkNamespace is not null)
+        {
+            await File.AppendAllTextAsync(Path.Combine(data, "pg_hba.conf"), "host all all samenet trust\n");
+        }
+
         await OwnAsync(folder);
-        string[] arguments = ["-D", data, "-p", $"{port}", "-h", "127.0.0.1", "-k", folder.Path, "-F", .. settings.SelectMany(setting => new[] { "-c", setting })];
-        var server = new PostgresServer(folder, Path.Combine(binaries, "postgres"), arguments, port);
-        await Eventually.TrueAsync(() => AnswersAsync(port), "PostgreSQL answers");
+        string[] arguments =
+            ["-D", data, "-p", $"{port}", "-h", address, "-k", folder.Path, "-F", .. settings.SelectMany(setting => new[] { "-c", setting })];
+        var server = new PostgresServer(folder, Path.Combine(binaries, "postgres"), arguments, address, port, networkNamespace);
+        await Eventually.TrueAsync(server.AnswersAsync, "PostgreSQL answers");
         return server;
     }
 
@@ -58,17 +69,17 @@ internal sealed class PostgresServer : IAsyncDisposable
     /// <summary>Starts it again after it was killed: not before the sessions of its last life have ended, since it refuses to.</summary>
     public async Task RestartAsync()
     {
-        _server = Start(_file, _arguments);
+        _server = Start(_namespace, _file, _arguments);
         await Eventually.TrueAsync(
             async () =>
             {
                 if (_server.HasExited)
                 {
                     _server.Dispose();
-                    _server = Start(_file, _arguments);
+                    _server = Start(_namespace, _file, _arguments);
                 }
 
-                return await AnswersAsync(_port);
+                return await AnswersAsync();
             },
             "PostgreSQL answers again");
     }
@@ -92,7 +103,8 @@ internal sealed class PostgresServer : IAsyncDisposable
         var folder = new TemporaryFolder();
         AppDomain.CurrentDomain.ProcessExit += (_, _) => folder.Dispose();
         await OwnAsync(folder);
-        using var initdb = Start(Path.Combine(FindBinaries()!, "initdb"), "-D", folder.File("data"), "-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-sync");
+        using var initdb = Start(
+            null, Path.Combine(FindBinaries()!, "initdb"), "-D", folder.File("data"), "-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-sync");
         await WaitAsync(initdb);
         return folder.File("data");
     }
@@ -100,11 +112,11 @@ internal sealed class PostgresServer : IAsyncDisposable
     /// <summary>The server refuses to run as root; its package brings a user along.</summary>
     private static Task OwnAsync(TemporaryFolder folder) => Environment.UserName == "root" ? RunAsync("chown", "postgres", folder.Path) : Task.CompletedTask;
 
-    private static async Task<bool> AnswersAsync(int port)
+    private async Task<bool> AnswersAsync()
     {
         try
         {
-            await using var connection = new NpgsqlConnection($"Host=127.0.0.1;Port={port};Username=postgres;Database=postgres;Pooling=false");
+            await using var connection = new NpgsqlConnection($"Host={_address};Port={_port};Username=postgres;Database=postgres;Pooling=false");
             await connection.OpenAsync();
             return true;
         }
@@ -114,11 +126,12 @@ internal sealed class PostgresServer : IAsyncDisposable
         }
     }
 
-    private static Process Start(string file, params string[] arguments)
+    private static Process Start(string? networkNamespace, string file, params string[] arguments)
     {
-        var start = Environment.UserName == "root"
-            ? new ProcessStartInfo("setpriv", ["--reuid", "postgres", "--regid", "postgres", "--clear-groups", file, .. arguments])
-            : new ProcessStartInfo(file, arguments);
+        string[] inside = networkNamespace is null ? [] : ["ip", "netns", "exec", networkNamespace];
+        string[] user = Environment.UserName == "root" ? ["setpriv", "--reuid", "postgres", "--regid", "postgres", "--clear-groups"] : [];
+        string[] command = [.. inside, .. user, file, .. arguments];
+        var start = new ProcessStartInfo(command[0], command[1..]);
         start.RedirectStandardOutput = start.RedirectStandardError = true;
         start.WorkingDirectory = Path.GetTempPath();
         var process = Process.Start(start)!;
