@@ -139,6 +139,7 @@ public static class ClusterSiloBuilderExtensions
 
         builder.Services.AddSingleton<SiloWatch>();
         builder.Services.AddHostedService(provider => provider.GetRequiredService<SiloWatch>());
+        builder.Services.AddPeerWatch();
         builder.Services.AddSingleton<ProcessorUse>();
         builder.AddGrainService<SiloFigures>();
         builder.Services.AddSingleton<ISiloFiguresClient, SiloFiguresClient>();

@@ -1,0 +1,16 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+
+namespace Cluster.Silo;
+
+/// <summary>Adds what lets a majority of silos live on when the network is cut.</summary>
+internal static class PeerWatchServices
+{
+    public static void AddPeerWatch(this IServiceCollection services)
+    {
+        // Orleans waits a second between attempts, which would add to every heal. A default: the program's own setting comes after it.
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ConnectionOptions>>(
+            new ConfigureOptions<ConnectionOptions>(connections => connections.ConnectionRetryDelay = TimeSpan.FromMilliseconds(250))));
+    }
+}
