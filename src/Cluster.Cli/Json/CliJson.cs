@@ -32,6 +32,8 @@ namespace Cluster.Cli.Json;
 [JsonSerializable(typeof(IReadOnlyList<PublishedModel>))]
 [JsonSerializable(typeof(RegisterAdviceDocument))]
 [JsonSerializable(typeof(RegisterDocument))]
+[JsonSerializable(typeof(RegisterEventDocument))]
+[JsonSerializable(typeof(RegisterLeaseDocument))]
 [JsonSerializable(typeof(RegisterStatusDocument))]
 [JsonSerializable(typeof(IReadOnlyList<RegisterStatusDocument>))]
 [JsonSerializable(typeof(RegisterWriteDocument))]

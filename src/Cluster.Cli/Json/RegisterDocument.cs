@@ -9,6 +9,7 @@ namespace Cluster.Cli.Json;
 /// <param name="Session">What the session has seen by now; null without one.</param>
 /// <param name="Type">The name of the type that the value was written as; null when the register is absent or an earlier version did not note it.</param>
 /// <param name="Bytes">The value's size; null when the register is absent, and of what was just written.</param>
+/// <param name="Lease">The id of the lease that the value ends with; null when it has none.</param>
 internal sealed record RegisterDocument(
     string Name,
     bool Exists,
@@ -20,7 +21,8 @@ internal sealed record RegisterDocument(
     long? VersionsBehind,
     string? Session,
     string? Type,
-    int? Bytes)
+    int? Bytes,
+    string? Lease)
 {
     public static RegisterDocument From(string name, RegisterValue<AnyValue> read, RegisterSession? session = null) =>
         From(name, read, read.Value?.Text, session, read.Value is { Type.Length: > 0 } value ? value.Type : null, read.Value?.Bytes);
@@ -29,5 +31,6 @@ internal sealed record RegisterDocument(
     public static RegisterDocument From(string name, RegisterValue<string> written) => From(name, written, written.Value, null, nameof(String), null);
 
     private static RegisterDocument From<T>(string name, RegisterValue<T> read, string? text, RegisterSession? session, string? type, int? bytes) => new(
-        name, read.Exists, text, read.Version.ToString(), read.Level.ToString(), read.Replica, read.Staleness?.TotalSeconds, read.VersionsBehind, session?.ToString(), type, bytes);
+        name, read.Exists, text, read.Version.ToString(), read.Level.ToString(), read.Replica, read.Staleness?.TotalSeconds,
+        read.VersionsBehind, session?.ToString(), type, bytes, read.Lease);
 }

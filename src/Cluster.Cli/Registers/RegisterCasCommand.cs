@@ -7,28 +7,14 @@ namespace Cluster.Cli.Registers;
 /// <summary><c>cluster register cas NAME VERSION VALUE</c>: writes a register if it still has a version.</summary>
 internal sealed class RegisterCasCommand : CliCommand
 {
-    private const string Absent = "none";
-
     private readonly RegisterNameArgument _name = new();
     private readonly DurabilityOption _durability = new();
     private readonly Argument<string> _value = new("VALUE") { Description = "The text to write." };
 
     private readonly Argument<RegisterVersion> _version = new("VERSION")
     {
-        Description = $"The version that the register must have, as get prints it; {Absent} for an absent register.",
-        CustomParser = result =>
-        {
-            var text = result.Tokens[0].Value;
-            try
-            {
-                return text == Absent ? RegisterVersion.None : RegisterVersion.Parse(text);
-            }
-            catch (FormatException e)
-            {
-                result.AddError(e.Message);
-                return default;
-            }
-        },
+        Description = $"The version that the register must have, as get prints it; {RegisterText.Absent} for an absent register.",
+        CustomParser = RegisterText.ParseVersion,
     };
 
     public RegisterCasCommand() : base("cas", "Compare-and-set: writes a text if the register still has a version; ends with exit code 1 when it has not.")
@@ -49,9 +35,7 @@ internal sealed class RegisterCasCommand : CliCommand
             .CompareAndSetAsync(context.Arguments.GetValue(_version), context.Arguments.GetRequiredValue(_value), cancellationToken: cancellationToken);
         if (!result.Succeeded)
         {
-            throw new CommandFailedException(
-                ExitCode.Failed,
-                $"Nothing was written: {RegisterNameArgument.Display(name)} {(result.Current.Exists ? "has" : "is absent, at")} version {result.Current.Version}.");
+            throw new CommandFailedException(ExitCode.Failed, $"Nothing was written: {RegisterText.Found(name, result.Current)}.");
         }
 
         if (context.Json)

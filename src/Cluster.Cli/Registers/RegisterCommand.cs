@@ -11,7 +11,9 @@ internal sealed class RegisterCommand : Command
         Add(new RegisterSetCommand());
         Add(new RegisterCasCommand());
         Add(new RegisterDeleteCommand());
+        Add(new RegisterHoldCommand());
         Add(new RegisterWatchCommand());
+        Add(new RegisterWatchPrefixCommand());
         Add(new RegisterListCommand());
         Add(new RegisterShowCommand());
         Add(new RegisterAdviseCommand());

@@ -1,4 +1,6 @@
+using System.CommandLine;
 using Cluster.Cli.Json;
+using Cluster.Registers;
 
 namespace Cluster.Cli.Registers;
 
@@ -9,21 +11,39 @@ internal sealed class RegisterDeleteCommand : CliCommand
     private readonly DurabilityOption _durability = new();
     private readonly LevelOption _level = new();
 
+    private readonly Option<RegisterVersion?> _version = new("--if-version")
+    {
+        Description = "Compare-and-delete: only if the register still has this version, as get prints it; else exit code 1.",
+        HelpName = "VERSION",
+        CustomParser = result => RegisterText.ParseVersion(result),
+    };
+
     public RegisterDeleteCommand() : base("delete", "Makes a register absent.")
     {
         Add(_name);
+        Add(_version);
         Add(_level);
         Add(_durability);
     }
 
-    public override IReadOnlyList<string> Examples => ["cluster register delete orders/limit"];
+    public override IReadOnlyList<string> Examples =>
+        ["cluster register delete orders/limit", "cluster register delete orders/limit --if-version 0.0.12"];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         var name = context.Arguments.GetRequiredValue(_name);
         var level = context.Arguments.GetRequiredValue(_level);
+        var version = context.Arguments.GetValue(_version);
+        if (version is not null && level.Level.Kind != ConsistencyKind.Strong)
+        {
+            throw new CommandFailedException(ExitCode.Usage, "--if-version is always strong: leave --level out.");
+        }
+
         await using var connection = await context.ConnectAsync(cancellationToken);
-        var deleted = await connection.Client.Registers.Get<string>(name, context.Arguments.GetValue(_durability)).DeleteAsync(level.Level, cancellationToken);
+        var register = connection.Client.Registers.Get<AnyValue>(name, context.Arguments.GetValue(_durability));
+        var deleted = version is { } expected
+            ? Deleted(name, await register.CompareAndDeleteAsync(expected, cancellationToken))
+            : await register.DeleteAsync(level.Level, cancellationToken);
         if (context.Json)
         {
             context.WriteDocument(RegisterWriteDocument.From(name, deleted, level.Session), CliJson.Documents.RegisterWriteDocument);
@@ -39,4 +59,8 @@ internal sealed class RegisterDeleteCommand : CliCommand
 
         return ExitCode.Ok;
     }
+
+    private static RegisterWrite Deleted(string name, CompareAndSetResult<AnyValue> result) => result.Succeeded
+        ? new RegisterWrite(result.Current.Version, result.Current.Replica)
+        : throw new CommandFailedException(ExitCode.Failed, $"Nothing was deleted: {RegisterText.Found(name, result.Current)}.");
 }

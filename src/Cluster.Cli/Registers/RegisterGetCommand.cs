@@ -37,7 +37,7 @@ internal sealed class RegisterGetCommand : CliCommand
         }
 
         context.WriteLine(RegisterText.Value(read.Value));
-        context.WriteNote($"version {read.Version}, from {read.Replica}");
+        context.WriteNote($"version {read.Version}, from {read.Replica}{(read.Lease is null ? "" : $", under lease {read.Lease}")}");
         if (level.Session is { } session)
         {
             context.WriteNote($"session {session}");

@@ -1,3 +1,4 @@
+using System.CommandLine.Parsing;
 using System.Globalization;
 using Cluster.Registers;
 
@@ -6,6 +7,27 @@ namespace Cluster.Cli.Registers;
 /// <summary>Registers in words.</summary>
 internal static class RegisterText
 {
+    /// <summary>Stands for the version of an absent register.</summary>
+    public const string Absent = "none";
+
+    public static RegisterVersion ParseVersion(ArgumentResult result)
+    {
+        var text = result.Tokens[0].Value;
+        try
+        {
+            return text == Absent ? RegisterVersion.None : RegisterVersion.Parse(text);
+        }
+        catch (FormatException e)
+        {
+            result.AddError(e.Message);
+            return default;
+        }
+    }
+
+    /// <summary>What a comparison of versions found instead.</summary>
+    public static string Found<T>(string name, RegisterValue<T> current) =>
+        $"{RegisterNameArgument.Display(name)} {(current.Exists ? "has" : "is absent, at")} version {current.Version}";
+
     public static string Type(RegisterType type) => type switch
     {
         RegisterType.GrowOnlyCounter => "grow-only-counter",

@@ -55,6 +55,9 @@ public static class ClusterRegistersSiloBuilderExtensions
         services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, RegisterMaster>();
         services.AddSingleton<RegisterMeasures>();
         services.AddSingleton<RegisterCensus>();
+        services.AddSingleton<PrefixFeeds>();
+        services.AddSingleton<PrefixHosts>();
+        builder.AddGrainService<PrefixHost>();
         services.AddSingleton<ReplicaServices>();
         services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, ReplicaServices>();
         services.AddHealthChecks().AddCheck<RegisterHealthCheck>("registers", tags: ["ready"]);

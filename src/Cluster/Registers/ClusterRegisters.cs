@@ -19,12 +19,13 @@ public sealed partial class ClusterRegisters
     private static readonly Lazy<Serializer> Fallback = new(() => new ServiceCollection().AddSerializer().BuildServiceProvider().GetRequiredService<Serializer>());
 
     private readonly IGrainFactory _grains;
+    private readonly TimeProvider _time;
     private readonly Lazy<RegisterClient> _client;
     private readonly Lazy<Serializer> _serializer;
 
     internal ClusterRegisters(IGrainFactory grains, TimeProvider time, RegistersClientOptions options, Serializer? serializer, Func<INearRegisters?>? near = null, Links? links = null)
     {
-        _grains = grains;
+        (_grains, _time) = (grains, time);
         _client = new Lazy<RegisterClient>(() => new RegisterClient(way => grains.GetGrain<IRegisterGateway>(way), time, options, near?.Invoke(), links));
         _serializer = serializer is null ? Fallback : new Lazy<Serializer>(serializer);
     }
@@ -181,6 +182,7 @@ public sealed partial class ClusterRegisters
         Level = level?.Kind ?? ConsistencyKind.Strong,
         Staleness = reply.Staleness,
         VersionsBehind = reply.VersionsBehind,
+        Lease = LeaseMark.Of(reply.Value),
     };
 
     internal static RegisterValue<T> Value<T>(T value, RegisterReply reply) => new()
@@ -209,6 +211,10 @@ public sealed partial class ClusterRegisters
     internal RegisterOp WriteOp(string name, RegisterDurability durability, byte[]? value, ConsistencyLevel? level, TimeSpan? timeToLive) => timeToLive is null || timeToLive > TimeSpan.Zero
         ? Op(name, durability, RegisterOpKind.Write, level) with { Value = value, TimeToLive = timeToLive, Replicas = level?.Write ?? 0 }
         : throw new ArgumentException($"A time to live is positive; this one is {timeToLive}.", nameof(timeToLive));
+
+    /// <summary>A compare-and-set; without a value it deletes.</summary>
+    internal RegisterOp CompareOp(string name, RegisterDurability durability, RegisterVersion expected, byte[]? value, TimeSpan? lasts) =>
+        WriteOp(name, durability, value, null, lasts) with { Kind = RegisterOpKind.CompareAndSet, Expected = expected };
 
     /// <summary>Carries out a read; null when it could not be had in time and is to be tried again.</summary>
     internal async Task<RegisterReply?> TrySendAsync(RegisterOp op, CancellationToken cancellationToken)

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Registers.Protocol;
+using Cluster.Registers.Typing;
 
 namespace Cluster.Registers;
 
@@ -73,20 +74,20 @@ public sealed class Register<T>
     public async ValueTask<CompareAndSetResult<T>> CompareAndSetAsync(
         RegisterVersion expectedVersion, T value, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default)
     {
-        if (!expectedVersion.IsStrong)
-            throw new ArgumentException("A compare-and-set is strong and expects the version of a strong read or write; this one is of a weaker write.", nameof(expectedVersion));
-        var op = _registers.WriteOp(Name, Durability, _registers.Bytes(value), null, timeToLive) with { Kind = RegisterOpKind.CompareAndSet, Expected = expectedVersion };
-        var reply = await _registers.SendAsync(op, null, cancellationToken).ConfigureAwait(false);
-        if (reply.Kind != RegisterReplyKind.Mismatch)
-            return new CompareAndSetResult<T>(true, ClusterRegisters.Value(value, reply));
-        try
-        {
-            return new CompareAndSetResult<T>(false, _registers.Value<T>(reply, null));
-        }
-        catch (RegisterTypeException exception)
-        {
-            throw new RegisterTypeException($"Nothing was written, since the register has another version, {reply.Version}. {exception.Message}", exception);
-        }
+        var reply = await CompareAsync(expectedVersion, _registers.Bytes(value), timeToLive, cancellationToken).ConfigureAwait(false);
+        return reply.Kind == RegisterReplyKind.Mismatch ? Mismatch(reply) : new(true, ClusterRegisters.Value(value, reply));
+    }
+
+    /// <summary>Deletes the register if it still has the version that was read. Always strong.</summary>
+    /// <param name="expectedVersion">From a strong read or write.</param>
+    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <returns>Whether it was deleted, and what it holds now.</returns>
+    /// <inheritdoc cref="WriteAsync" path="/exception"/>
+    public async ValueTask<CompareAndSetResult<T>> CompareAndDeleteAsync(
+        RegisterVersion expectedVersion, CancellationToken cancellationToken = default)
+    {
+        var reply = await CompareAsync(expectedVersion, null, null, cancellationToken).ConfigureAwait(false);
+        return reply.Kind == RegisterReplyKind.Mismatch ? Mismatch(reply) : new(true, _registers.Value<T>(reply, null));
     }
 
     /// <summary>Reads, computes and writes, again if somebody else wrote in between. Always strong.</summary>
@@ -119,22 +120,59 @@ public sealed class Register<T>
     /// <summary>
     /// Gives what the register holds, and then again after each change, by strong reads: never an older value after a newer one, and never a stop while
     /// a newer one is there. Changes that follow each other quickly may be told as one, by the last of them. Goes on over another silo when one dies, from
-    /// the version that was told last, for as long as it takes.
+    /// the version that was told last, for as long as it takes. Renewals of a lease are not reported.
     /// </summary>
     /// <param name="after">Begin with what is newer than this version, told by an earlier watch.</param>
     /// <param name="cancellationToken">Ends the stream.</param>
     public async IAsyncEnumerable<RegisterValue<T>> WatchAsync(
         RegisterVersion? after = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var (known, isKnown) = (after ?? RegisterVersion.None, after is not null);
+        var (known, seen) = (after, after);
+        RegisterReply? before = null;
         while (true)
         {
+            // The silo waits for another version than the one seen last, which may be older than the one to begin after.
             var op = _registers.ReadOp(Name, Durability, null);
-            var reply = await _registers.TrySendAsync(isKnown ? op with { Kind = RegisterOpKind.Watch, Expected = known } : op, cancellationToken).ConfigureAwait(false);
-            if (reply is null || (isKnown && reply.Version <= known))
+            op = seen is { } version ? op with { Kind = RegisterOpKind.Watch, Expected = version } : op;
+            var reply = await _registers.TrySendAsync(op, cancellationToken).ConfigureAwait(false);
+            seen = reply?.Version ?? seen;
+            if (reply is null || reply.Version <= known)
                 continue;
-            (known, isKnown) = (reply.Version, true);
-            yield return _registers.Value<T>(reply, null);
+            var isNews = before is null || IsChange(before, reply);
+            (known, before) = (reply.Version, reply);
+            if (isNews)
+                yield return _registers.Value<T>(reply, null);
+        }
+    }
+
+    /// <summary>A version also rises when a lease is renewed, and, to a step of 0, when replicas remove absent registers.</summary>
+    private static bool IsChange(RegisterReply before, RegisterReply after) => before.Value is null
+        ? after.Value is not null || after.Version.Step > 0
+        : !LeaseMark.IsRenewal(before.Value, after.Value);
+
+    private Task<RegisterReply> CompareAsync(
+        RegisterVersion expectedVersion, byte[]? value, TimeSpan? timeToLive, CancellationToken cancellationToken)
+    {
+        if (!expectedVersion.IsStrong)
+        {
+            throw new ArgumentException(
+                "A compare-and-set is strong and expects the version of a strong read or write; this one is of a weaker write.",
+                nameof(expectedVersion));
+        }
+
+        return _registers.SendAsync(_registers.CompareOp(Name, Durability, expectedVersion, value, timeToLive), null, cancellationToken);
+    }
+
+    private CompareAndSetResult<T> Mismatch(RegisterReply reply)
+    {
+        try
+        {
+            return new CompareAndSetResult<T>(false, _registers.Value<T>(reply, null));
+        }
+        catch (RegisterTypeException exception)
+        {
+            throw new RegisterTypeException(
+                $"Nothing was written, since the register has another version, {reply.Version}. {exception.Message}", exception);
         }
     }
 }

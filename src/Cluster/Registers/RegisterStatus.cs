@@ -28,8 +28,8 @@ public sealed record RegisterStatus
     [Id(5)]
     public required IReadOnlyList<RegisterReplicaStatus> Replicas { get; init; }
 
-    /// <summary>Whether a replica that was reached holds a value.</summary>
-    public bool Exists => Replicas.Any(replica => replica.Exists);
+    /// <summary>Whether the newest version that was found has a value. Replicas that lag may still hold one.</summary>
+    public bool Exists => Replicas.Any(replica => replica.Exists && replica.Version == Version);
 
     /// <summary>The newest version that was found.</summary>
     public RegisterVersion Version => Replicas.Count == 0 ? RegisterVersion.None : Replicas.Max(replica => replica.Version);

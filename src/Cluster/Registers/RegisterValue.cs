@@ -30,4 +30,7 @@ public sealed record RegisterValue<T>
     /// versions. Null where that is not measured.
     /// </summary>
     public long? VersionsBehind { get; init; }
+
+    /// <summary>The id of the <see cref="RegisterLease"/> that the value ends with; null when it has none.</summary>
+    public string? Lease { get; init; }
 }

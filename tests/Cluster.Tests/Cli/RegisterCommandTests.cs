@@ -63,6 +63,8 @@ public sealed class RegisterCommandTests(RegisterCluster cluster) : IClassFixtur
     [InlineData("cas", "none", "x")]
     [InlineData("delete")]
     [InlineData("watch")]
+    [InlineData("watch-prefix")]
+    [InlineData("hold", "x")]
     [InlineData("show")]
     public async Task ARegisterOfThePlatform_IsRefusedWithExitCode2(string command, params string[] arguments)
     {
@@ -158,6 +160,41 @@ public sealed class RegisterCommandTests(RegisterCluster cluster) : IClassFixtur
     }
 
     [Fact]
+    public async Task Delete_IfVersion_DeletesOnlyThatVersion()
+    {
+        var old = await cluster.Client.Registers.Get<int>("cli/cad").WriteAsync(1, cancellationToken: Token);
+        var current = await cluster.Client.Registers.Get<int>("cli/cad").WriteAsync(2, cancellationToken: Token);
+
+        var refused = await RunAsync("register", "delete", "cli/cad", "--if-version", $"{old.Version}");
+        var deleted = await RunAsync("register", "delete", "cli/cad", "--if-version", $"{current.Version}", "--json");
+
+        Assert.Equal((ExitCode.Failed, ExitCode.Ok), (refused.ExitCode, deleted.ExitCode));
+        Assert.Contains($"has version {current.Version}", refused.Error, StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Failed, (await RunAsync("register", "get", "cli/cad")).ExitCode);
+    }
+
+    [Fact]
+    public async Task Hold_UntilCancelled_KeepsARegisterThatWatchPrefixLists()
+    {
+        using var enough = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        var output = new LineWriter();
+        var terminal = new Terminal { Output = output, Error = TextWriter.Null, WorkingDirectory = _appHost.Folder };
+        var hold = new CommandLine(terminal) { ConnectAsync = ConnectAsync }
+            .RunAsync(["register", "hold", "cli/held/a", "two\nlines", "--lease", "600", "--json"], enough.Token);
+        await output.WaitForAsync("""{"name":"cli/held/a","lease":""");
+
+        var listed = await RunAsync("register", "watch-prefix", "cli/held/", "--once");
+        var taken = await RunAsync("register", "hold", "cli/held/a", "other", "--if-absent");
+        await enough.CancelAsync();
+
+        Assert.Matches(@"^written  cli/held/a  \S+  two\\u000alines\r?\nlisted\s*$", listed.Output);
+        Assert.Equal((ExitCode.Failed, ExitCode.Cancelled), (taken.ExitCode, await hold));
+        await Eventually.GivesAsync(
+            () => RunAsync("register", "watch-prefix", "cli/held/", "--once", "--json"),
+            run => run.Output.StartsWith("""{"kind":"Listed",""", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task ListAndShow_OfARegister_TellItsReplicas()
     {
         await RunAsync("register", "set", "cli/listed/1", "x");
@@ -186,6 +223,9 @@ public sealed class RegisterCommandTests(RegisterCluster cluster) : IClassFixtur
     [InlineData("cas", "x", "7", "value")]
     [InlineData("set", "x", "value", "--ttl", "0")]
     [InlineData("get", "")]
+    [InlineData("delete", "x", "--if-version", "7")]
+    [InlineData("delete", "x", "--if-version", "0.0.7", "--level", "weak")]
+    [InlineData("hold", "x", "value", "--lease", "0")]
     public async Task WrongArguments_AreExitCode2(params string[] args)
     {
         var run = await RunAsync(["register", .. args]);

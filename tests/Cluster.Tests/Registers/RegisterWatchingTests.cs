@@ -26,6 +26,33 @@ public sealed class RegisterWatchingTests(RegisterCluster cluster)
     }
 
     [Fact]
+    public async Task ListAsync_RightAfterDeletions_LeavesThemOut()
+    {
+        await Registers.Get<int>("cleared/last").WriteAsync(1, cancellationToken: Token);
+        for (var round = 0; round < 5; round++)
+        {
+            var names = Enumerable.Range(0, 200).ToDictionary(number => $"cleared/{number}");
+            await Registers.WriteManyAsync(names, cancellationToken: Token);
+            await Task.WhenAll(names.Keys.Select(name => Registers.Get<int>(name).DeleteAsync(cancellationToken: Token).AsTask()));
+
+            Assert.Equal("cleared/last", Assert.Single(await Registers.ListAsync("cleared/", 3, Token)).Name);
+        }
+    }
+
+    [Fact]
+    public async Task CompareAndDeleteAsync_OfAnOldVersion_KeepsTheValue_AndOfTheCurrentOneDeletesIt()
+    {
+        var register = Registers.Get<int>("compared away");
+        var old = await register.WriteAsync(1, cancellationToken: Token);
+        var current = await register.WriteAsync(2, cancellationToken: Token);
+
+        Assert.True(await register.CompareAndDeleteAsync(old.Version, Token) is { Succeeded: false, Current.Value: 2 });
+        Assert.False((await register.CompareAndDeleteAsync(RegisterVersion.None, Token)).Succeeded);
+        Assert.True(await register.CompareAndDeleteAsync(current.Version, Token) is { Succeeded: true, Current.Exists: false });
+        Assert.True(await register.CompareAndDeleteAsync(current.Version, Token) is { Succeeded: false, Current.Exists: false });
+    }
+
+    [Fact]
     public async Task DescribeAsync_OfAStrongRegister_ShowsThatAllReplicasComeToHoldIt()
     {
         var written = await Registers.Get<string>("described").WriteAsync("hello", cancellationToken: Token);

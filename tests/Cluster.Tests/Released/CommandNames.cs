@@ -46,6 +46,8 @@ internal static class CommandNames
         ["register cas"] = typeof(RegisterDocument),
         ["register delete"] = typeof(RegisterWriteDocument),
         ["register watch"] = typeof(RegisterDocument),
+        ["register watch-prefix"] = typeof(RegisterEventDocument),
+        ["register hold"] = typeof(RegisterLeaseDocument),
         ["register list"] = typeof(IReadOnlyList<RegisterStatusDocument>),
         ["register show"] = typeof(RegisterStatusDocument),
         ["register advise"] = typeof(RegisterAdviceDocument),

@@ -41,6 +41,10 @@ internal static class StoredValue
     /// <summary>Reads something from a plain value's bytes, without a copy of them; the default where there are none.</summary>
     public static T? Read<T>(byte[]? stored, Func<ReadOnlySpan<byte>, T> read) => stored is [Plain, ..] ? read(stored.AsSpan(1)) : default;
 
+    /// <summary>When the value ends; null if it never does.</summary>
+    public static DateTimeOffset? EndOf(byte[]? stored) =>
+        stored is [Expiring, ..] ? DateTimeOffset.FromUnixTimeMilliseconds(BinaryPrimitives.ReadInt64LittleEndian(stored.AsSpan(1))) : null;
+
     public static bool HasEnded(byte[]? stored, DateTimeOffset now) =>
         stored is [Expiring, ..] && BinaryPrimitives.ReadInt64LittleEndian(stored.AsSpan(1)) <= now.ToUnixTimeMilliseconds();
 }

@@ -18,4 +18,9 @@ internal readonly record struct ReplicaView(
     [property: Id(3)] int Bytes,
     [property: Id(4)] ulong Digest,
     [property: Id(5)] TimeSpan? Since,
-    [property: Id(6)] TimeSpan? Staleness);
+    [property: Id(6)] TimeSpan? Staleness)
+{
+    /// <summary>The version of the newest strong change here, decided or only accepted, if it is a deletion.</summary>
+    [Id(30)]
+    public RegisterVersion? Deletion { get; init; }
+}

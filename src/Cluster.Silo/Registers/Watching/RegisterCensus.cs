@@ -58,6 +58,12 @@ internal sealed class RegisterCensus(ReplicaHosts hosts, ReplicaStorage storage,
             state.Value is { } value ? StoredValue.LengthOf(Stored(value)) : ConvergentCodec.EncodeState(state).Length,
             state.Digest,
             since,
-            staleness);
+            staleness)
+        {
+            Deletion = key == ConvergentShard.ValueKey(shard, name) ? DeletionIn(storage.Replicas.Peek(shard, name))?.ToVersion() : null,
+        };
     }
+
+    private static Carstamp? DeletionIn(RegisterState state) =>
+        (state.Open?.Result ?? state.Current) is { Value: null } deletion ? deletion.Version : null;
 }

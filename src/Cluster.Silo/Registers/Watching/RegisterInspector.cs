@@ -13,7 +13,8 @@ namespace Cluster.Silo.Registers.Watching;
 [StatelessWorker(1), Reentrant]
 [GrainType("registerinspector")]
 internal sealed class RegisterInspector(
-    ReplicaHosts hosts, RegisterConfigurations configurations, RegisterHomes homes, TimeProvider time, ILogger<RegisterInspector> logger) : Grain, IRegisterInspector
+    ReplicaHosts hosts, PrefixHosts prefixes, RegisterFront front, RegisterConfigurations configurations, RegisterHomes homes,
+    TimeProvider time, ILogger<RegisterInspector> logger) : Grain, IRegisterInspector
 {
     /// <summary>How long a silo that has just started may take to learn which silos hold what.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
@@ -21,21 +22,25 @@ internal sealed class RegisterInspector(
     public async Task<RegisterStatus[]> ListAsync(string prefix, int limit)
     {
         await WaitUntilServedAsync();
-        var names = new FirstNames(limit);
-        foreach (var key in (await AskAllAsync(host => host.NamesAsync(prefix, limit))).SelectMany(silo => silo.Answer).Distinct(StringComparer.Ordinal))
-        {
-            // Silos of an earlier version name some of the platform's own, too.
-            if (!ReservedNames.Has(RegisterKeys.NameOf(key)))
-                names.Add(key);
-        }
 
-        return (await LookAsync(names.Take())).Found;
+        // A replica that lags names registers that are deleted. They must not take the place of those that exist.
+        for (var asked = limit; ; asked = (int)Math.Min(2L * asked, int.MaxValue))
+        {
+            var keys = await NamesAsync(prefix, asked);
+            var (found, _, deleting) = await LookAsync(keys);
+            var deleted = await FindDeletedAsync(deleting);
+            var existing = found.Where(status => status.Exists && !deleted.Contains(status)).Take(limit).ToArray();
+            if (existing.Length == limit || keys.Length < asked)
+                return existing;
+        }
     }
+
+    public Task<PrefixReply> FollowAsync(string silo, PrefixQuestion question) => prefixes.AskAsync(silo, question);
 
     public async Task<RegisterStatus[]> DescribeAsync(string name)
     {
         await WaitUntilServedAsync();
-        var (found, isCertain) = await LookAsync(RegisterKeys.Of(name));
+        var (found, isCertain, _) = await LookAsync(RegisterKeys.Of(name));
         return found.Length > 0 || isCertain
             ? found
             : throw new QuorumUnreachableException($"Too few replicas answered to tell whether there is a register '{name}'.", mayHaveTakenEffect: false);
@@ -56,14 +61,44 @@ internal sealed class RegisterInspector(
         }
     }
 
-    /// <summary>The registers that some replica knows, and whether a majority of the replicas of each other one answered.</summary>
-    private async Task<(RegisterStatus[] Found, bool IsCertain)> LookAsync(string[] keys)
+    private async Task<string[]> NamesAsync(string prefix, int limit)
+    {
+        var (names, answers) = (new FirstNames(limit), await AskAllAsync(host => host.NamesAsync(prefix, limit)));
+        foreach (var key in answers.SelectMany(silo => silo.Answer).Distinct(StringComparer.Ordinal))
+        {
+            // Silos of an earlier version name some of the platform's own, too.
+            if (!ReservedNames.Has(RegisterKeys.NameOf(key)))
+                names.Add(key);
+        }
+
+        return names.Take();
+    }
+
+    /// <summary>A deletion is acknowledged before any replica learns that it is decided: only a strong read tells.</summary>
+    private async Task<HashSet<RegisterStatus>> FindDeletedAsync(List<RegisterStatus> deleting)
+    {
+        var reads = await Task.WhenAll(deleting.Select(status => Task.Run(() => front.ExecuteHereAsync(new RegisterOp
+        {
+            Id = new RegisterOpId(Guid.NewGuid(), 0),
+            Name = status.Name,
+            Durability = status.Type == RegisterType.Replicated ? RegisterDurability.Replicated : RegisterDurability.Durable,
+            Kind = RegisterOpKind.Read,
+            Timeout = TimeSpan.FromSeconds(1),
+        }))));
+        return [.. deleting.Where((_, index) => reads[index] is { Kind: RegisterReplyKind.Done, Value: null })];
+    }
+
+    /// <summary>
+    /// The registers that some replica knows; whether a majority of the replicas of each other one answered; and those that seem to exist
+    /// while a replica has accepted their deletion.
+    /// </summary>
+    private async Task<(RegisterStatus[] Found, bool IsCertain, List<RegisterStatus> Deleting)> LookAsync(string[] keys)
     {
         if (keys.Length == 0)
-            return ([], true);
+            return ([], true, []);
         var views = (await AskAllAsync(host => host.LookAsync(keys))).ToDictionary(silo => silo.Name, silo => silo.Answer, StringComparer.Ordinal);
         var (map, home) = (configurations.Latest, homes.All());
-        var (found, isCertain) = (new List<RegisterStatus>(), true);
+        var (found, isCertain, deleting) = (new List<RegisterStatus>(), true, new List<RegisterStatus>());
         for (var index = 0; index < keys.Length; index++)
         {
             var shard = RegisterKeys.ShardOf(keys[index]);
@@ -83,9 +118,11 @@ internal sealed class RegisterInspector(
                 Home = home[shard],
                 Replicas = ReplicaComparison.Compare([.. members.Select(member => (member, views.GetValueOrDefault(member)?.Registers[index], views.GetValueOrDefault(member)?.Votes[shard]))]),
             });
+            if (found[^1].Exists && views.Values.Any(silo => silo.Registers[index]?.Deletion > found[^1].Version))
+                deleting.Add(found[^1]);
         }
 
-        return ([.. found], isCertain);
+        return ([.. found], isCertain, deleting);
     }
 
     private async Task<List<(string Name, TAnswer Answer)>> AskAllAsync<TAnswer>(Func<IReplicaHost, Task<TAnswer>> ask)

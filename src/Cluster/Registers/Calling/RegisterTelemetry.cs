@@ -60,6 +60,7 @@ internal static class RegisterTelemetry
     {
         { Kind: RegisterOpKind.Read } => "read",
         { Kind: RegisterOpKind.Watch } => "watch",
+        { Kind: RegisterOpKind.CompareAndSet, Value: null } => "compare-and-delete",
         { Kind: RegisterOpKind.CompareAndSet } => "compare-and-set",
         { Convergent: not null } => "change",
         { Kind: RegisterOpKind.Write, Value: null } => "delete",

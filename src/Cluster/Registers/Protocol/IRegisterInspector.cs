@@ -12,6 +12,10 @@ internal interface IRegisterInspector : IGrainWithIntegerKey
     [Alias("Describe"), ResponseTimeout("00:00:10")]
     Task<RegisterStatus[]> DescribeAsync(string name);
 
+    /// <summary>Passes a watcher's question on to a silo, which answers when it has news, or after a second.</summary>
+    [Alias("Follow"), ResponseTimeout("00:00:10")]
+    Task<PrefixReply> FollowAsync(string silo, PrefixQuestion question);
+
     /// <summary>What silos have measured, summed over those that can be reached.</summary>
     [Alias("Statistics"), ResponseTimeout("00:00:10")]
     Task<RegisterStatistics> StatisticsAsync();

@@ -59,6 +59,18 @@ internal static class TypedValue
         return (long)length + shapes + TailBytes == stored.Length && shapes > 0 ? (int)length : stored.Length;
     }
 
+    /// <summary>The shapes of a value; empty when it has none.</summary>
+    public static ReadOnlySpan<byte> ShapesOf(ReadOnlySpan<byte> stored) =>
+        LengthOf(stored) is var length && length < stored.Length ? stored[length..^TailBytes] : default;
+
+    /// <summary>What <see cref="Write"/> gave, with one more shape after the others.</summary>
+    public static byte[] WithShape(ReadOnlySpan<byte> stored, ReadOnlySpan<byte> shape)
+    {
+        byte[] longer = [.. stored[..^TailBytes], .. shape, .. stored[^TailBytes..]];
+        BinaryPrimitives.WriteUInt32LittleEndian(longer.AsSpan(^8), (uint)(ShapesOf(stored).Length + shape.Length));
+        return longer;
+    }
+
     /// <summary>Reads a value as what it is.</summary>
     /// <exception cref="RegisterTypeException">It cannot be read as this type without changing it.</exception>
     public static T Read<T>(Serializer serializer, ReadOnlySpan<byte> stored)

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Cluster.Locks;
+namespace Cluster;
 
 /// <summary>
 /// The system's clock for whoever judges a lease. Its timestamps count the time for which the machine was suspended: a holder that wakes up must find that its lease

@@ -1,0 +1,226 @@
+namespace Cluster.Registers;
+
+/// <summary>
+/// Keeps registers for as long as their owner lives. They are deleted when the lease is disposed, and expire <see cref="Duration"/>
+/// after the last renewal when the process dies. Safe for use by many threads at once.
+/// </summary>
+/// <remarks>
+/// A lease is for presence, such as service discovery. Silos judge expiry by their wall clocks, and there is no fencing token: for
+/// mutual exclusion use a lock.
+/// </remarks>
+/// <example><code>
+/// await using var lease = cluster.Registers.CreateLease();
+/// await lease.WriteAsync("services/billing/a", "10.0.0.5:8080");
+/// await ServeAsync(lease.Lost);
+/// </code></example>
+public sealed class RegisterLease : IAsyncDisposable
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+    private readonly CancellationTokenSource _lost = new();
+    private readonly ManualLease _lease;
+    private readonly TimeProvider _time;
+    private readonly ITimer _timer;
+    private string? _whyLost;
+    private bool _isDisposed;
+
+    internal RegisterLease(ManualLease lease, TimeProvider time)
+    {
+        (_lease, _time) = (lease, LeaseClock.For(time));
+        var period = LeaseClock.NextLook(Duration / 20);
+
+        // Renewals do not belong to the trace of the call that created the lease.
+        using (ExecutionContext.SuppressFlow())
+            _timer = _time.CreateTimer(_ => Tick(), null, period, period);
+    }
+
+    /// <inheritdoc cref="ManualLease.Id"/>
+    public string Id => _lease.Id;
+
+    /// <summary>How long its registers outlast the last renewal. Each is renewed after a third of this time.</summary>
+    public TimeSpan Duration => _lease.Duration;
+
+    /// <summary>
+    /// Is cancelled when the lease loses one of its registers: it could not be renewed in time, or the next renewal found it overwritten
+    /// or deleted. A lost lease renews nothing any more: dispose it and create another.
+    /// </summary>
+    public CancellationToken Lost => _lost.Token;
+
+    /// <inheritdoc cref="ManualLease.WriteAsync"/>
+    /// <exception cref="RegisterLeaseLostException">The lease was lost.</exception>
+    public async Task WriteAsync<T>(string name, T value, CancellationToken cancellationToken = default) =>
+        await PutAsync(name, value, overwrites: true, cancellationToken).ConfigureAwait(false);
+
+    /// <inheritdoc cref="ManualLease.TryWriteAsync"/>
+    /// <exception cref="RegisterLeaseLostException">The lease was lost.</exception>
+    public Task<bool> TryWriteAsync<T>(string name, T value, CancellationToken cancellationToken = default) =>
+        PutAsync(name, value, overwrites: false, cancellationToken);
+
+    /// <summary>Stops renewing one register, and deletes it if this lease still has it. The lease keeps its other registers.</summary>
+    /// <inheritdoc cref="ManualLease.DeleteAsync"/>
+    public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default)
+    {
+        lock (_gate)
+            _entries.Remove(ClusterRegisters.Checked(name));
+        return _lease.DeleteAsync(name, cancellationToken);
+    }
+
+    /// <summary>Throws when the lease is lost at this moment, even if this process was paused and has not noticed yet.</summary>
+    /// <exception cref="RegisterLeaseLostException">The lease was lost.</exception>
+    /// <exception cref="ObjectDisposedException">The lease was disposed.</exception>
+    public void ThrowIfLost()
+    {
+        lock (_gate)
+        {
+            LoseOverdue();
+            ThrowIfEnded();
+        }
+    }
+
+    /// <summary>Deletes the registers that the lease still has. It does not throw: what cannot be deleted now expires.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        string[] names;
+        lock (_gate)
+        {
+            (names, _isDisposed) = ([.. _entries.Keys], true);
+            _entries.Clear();
+        }
+
+        await _timer.DisposeAsync().ConfigureAwait(false);
+        await Task.WhenAll(names.Select(ReleaseAsync)).ConfigureAwait(false);
+    }
+
+    private async Task<bool> PutAsync<T>(string name, T value, bool overwrites, CancellationToken cancellationToken)
+    {
+        var (began, entry) = (_time.GetTimestamp(), new Entry());
+        bool wasHeld;
+        lock (_gate)
+        {
+            ThrowIfEnded();
+
+            // Noted first, so that disposal also deletes a write whose outcome stayed unknown.
+            wasHeld = !_entries.TryAdd(ClusterRegisters.Checked(name), entry) && _entries[name].Renewed is not null;
+        }
+
+        var isWritten = true;
+        if (wasHeld)
+            isWritten = await _lease.ReplaceAsync(name, value, cancellationToken).ConfigureAwait(false);
+        else if (overwrites)
+            await _lease.WriteAsync(name, value, cancellationToken).ConfigureAwait(false);
+        else
+            isWritten = await _lease.TryWriteAsync(name, value, cancellationToken).ConfigureAwait(false);
+
+        lock (_gate)
+        {
+            if (!_isDisposed)
+            {
+                if (isWritten)
+                    _entries[name] = new Entry { Renewed = began };
+                else if (wasHeld)
+                    LoseTaken(name);
+                else if (_entries.GetValueOrDefault(name) == entry)
+                    _entries.Remove(name);
+                ThrowIfEnded();
+                return isWritten;
+            }
+        }
+
+        await ReleaseAsync(name).ConfigureAwait(false);
+        throw new ObjectDisposedException(nameof(RegisterLease));
+    }
+
+    private void Tick()
+    {
+        List<KeyValuePair<string, Entry>> due;
+        lock (_gate)
+        {
+            LoseOverdue();
+            if (_whyLost is not null)
+                return;
+
+            // A renewal that hangs with a silo is not waited for: another one overtakes it.
+            due = [.. _entries.Where(held => Age(held.Value.Renewed) >= Duration / 3 && !(Age(held.Value.Asked) < Duration / 6))];
+            foreach (var (_, entry) in due)
+                entry.Asked = _time.GetTimestamp();
+        }
+
+        foreach (var (name, entry) in due)
+            _ = RenewAsync(name, entry);
+    }
+
+    private async Task RenewAsync(string name, Entry entry)
+    {
+        var began = _time.GetTimestamp();
+        try
+        {
+            var isRenewed = await _lease.RenewAsync(name).ConfigureAwait(false);
+            lock (_gate)
+            {
+                if (isRenewed)
+                    (entry.Renewed, entry.Failure) = (Math.Max(began, entry.Renewed!.Value), null);
+                else if (_entries.GetValueOrDefault(name) == entry)
+                    LoseTaken(name);
+            }
+        }
+        catch (ClusterException failure)
+        {
+            lock (_gate)
+                (entry.Asked, entry.Failure) = (null, failure.Message);
+        }
+    }
+
+    /// <summary>The second try goes to another silo, where the first was lost with one.</summary>
+    private async Task ReleaseAsync(string name)
+    {
+        for (var tries = 0; tries < 2; tries++)
+        {
+            try
+            {
+                await _lease.DeleteAsync(name).ConfigureAwait(false);
+                return;
+            }
+            catch (ClusterException)
+            {
+                // Without renewals the register expires.
+            }
+        }
+    }
+
+    /// <summary>Gives up two ticks early, so that the owner knows before the register expires.</summary>
+    private void LoseOverdue()
+    {
+        if (_entries.FirstOrDefault(held => Age(held.Value.Renewed) >= Duration * 0.9) is ({ } name, var entry))
+            Lose($"Register '{name}' could not be renewed in time. {entry.Failure}".TrimEnd());
+    }
+
+    private void LoseTaken(string name) => Lose($"Register '{name}' was overwritten or deleted, or has expired.");
+
+    private void Lose(string why)
+    {
+        _whyLost ??= why;
+
+        // The owner's callbacks must not run under the gate.
+        _ = _lost.CancelAsync();
+    }
+
+    private void ThrowIfEnded()
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        if (_whyLost is not null)
+            throw new RegisterLeaseLostException($"Lease {Id} is lost. {_whyLost}");
+    }
+
+    private TimeSpan? Age(long? timestamp) => timestamp is { } then ? _time.GetElapsedTime(then) : null;
+
+    private sealed class Entry
+    {
+        /// <summary>When the last write or renewal that succeeded was begun; null while none has.</summary>
+        public long? Renewed { get; set; }
+
+        /// <summary>When the last renewal was begun; null after a failure.</summary>
+        public long? Asked { get; set; }
+
+        public string? Failure { get; set; }
+    }
+}

@@ -1,0 +1,176 @@
+using System.Runtime.CompilerServices;
+using Cluster.Registers.Protocol;
+
+namespace Cluster.Registers.Watching;
+
+/// <summary>
+/// Runs one <see cref="PrefixFollower"/>: keeps a question open at each silo and does the reads. Nothing new is asked while the caller
+/// handles an event, so a slow caller holds at most one answer of each silo.
+/// </summary>
+internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider time, string prefix, RegisterDurability durability)
+{
+    private const int ReadsAtOnce = 512;
+    private const int Ways = 16;
+
+    /// <summary>No silo has this name: the answer only says which there are.</summary>
+    private const string AnySilo = "";
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Long enough for two questions in a row to be lost with a silo.</summary>
+    private static readonly TimeSpan LeastPatience = TimeSpan.FromSeconds(5);
+
+    private readonly PrefixFollower _follower = new(prefix, durability);
+    private readonly Dictionary<string, Route> _routes = new(StringComparer.Ordinal);
+    private readonly long _began = time.GetTimestamp();
+    private int _ways = Random.Shared.Next(Ways);
+    private string? _obstacle;
+
+    private TimeSpan Now => time.GetElapsedTime(_began);
+
+    public async IAsyncEnumerable<PrefixEvent<T>> RunAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var (wasListed, isListed, stuckFor) = (false, false, TimeSpan.Zero);
+        while (true)
+        {
+            var began = Now;
+            await WaitAsync(cancellationToken).ConfigureAwait(false);
+            var hasListings = await HearAsync().ConfigureAwait(false);
+            var (changes, isRead) = await ReadAsync(cancellationToken).ConfigureAwait(false);
+            stuckFor = isRead && (hasListings || _follower.HasQuorums) ? TimeSpan.Zero : stuckFor + (Now - began);
+            foreach (var (name, reply) in changes)
+                yield return Event(name, reply);
+
+            if (stuckFor >= registers.Timeout && stuckFor >= LeastPatience)
+            {
+                if (!wasListed)
+                    throw NotListed();
+                _follower.Interrupt();
+            }
+
+            if (_follower.IsListed != isListed)
+            {
+                (wasListed, isListed) = (true, !isListed);
+                yield return new PrefixEvent<T>(isListed ? PrefixEventKind.Listed : PrefixEventKind.Interrupted, "", default, default);
+            }
+        }
+    }
+
+    /// <summary>Asks the silos that have answered, and waits for an answer or for something to read.</summary>
+    private async Task WaitAsync(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        if (_routes.Count == 0)
+            _routes.Add(AnySilo, new Route(NextWay()));
+        foreach (var (silo, route) in _routes)
+            route.Answer ??= AskAsync(silo, route, _follower.QuestionFor(silo));
+        var left = _follower.NextRead - Now;
+        if (left <= TimeSpan.Zero)
+            return;
+        Task answer = Task.WhenAny(_routes.Values.Select(route => route.Answer!));
+        await answer.WaitAsync(left < LeastPatience ? left.Value : LeastPatience, time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+    }
+
+    /// <summary>Gives null when no answer came. Each failure makes the next question wait longer, and takes it over another silo.</summary>
+    private async Task<PrefixReply?> AskAsync(string silo, Route route, PrefixQuestion question)
+    {
+        try
+        {
+            var reply = await registers.InspectorOn(route.Way).FollowAsync(silo, question)
+                .WaitAsync(TimeSpan.FromSeconds(Math.Min(2 + route.Failures, 10)), time).ConfigureAwait(false);
+            if (reply.News is null && (silo != AnySilo || reply.Silos.Length == 0))
+                await Task.Delay(Pause, time).ConfigureAwait(false);
+            return reply;
+        }
+        catch (Exception failure)
+        {
+            // Orleans reports a silo that is gone, or too old for this call, by exceptions of many types.
+            _obstacle = failure.Message;
+            await Task.Delay(Pause, time).ConfigureAwait(false);
+            return null;
+        }
+    }
+
+    /// <summary>Passes on the answers that have come; true if one of them listed a shard.</summary>
+    private async Task<bool> HearAsync()
+    {
+        var hasListings = false;
+        foreach (var (silo, route) in _routes.Where(route => route.Value.Answer!.IsCompleted).ToList())
+        {
+            var reply = await route.Answer!.ConfigureAwait(false);
+            route.Answer = null;
+            (route.Way, route.Failures) = reply is null ? (NextWay(), route.Failures + 1) : (route.Way, 0);
+            if (reply?.News is { } news)
+            {
+                _follower.Hear(silo, news, Now);
+                hasListings |= news.Listed.Length > 0;
+            }
+            else
+            {
+                _follower.NotHeard(silo);
+            }
+
+            if (reply is { News: null })
+                _routes.Remove(silo);
+            foreach (var other in (reply?.Silos ?? []).Where(other => !_routes.ContainsKey(other)))
+                _routes.Add(other, new Route(NextWay()));
+        }
+
+        return hasListings;
+    }
+
+    private async Task<(List<(string Name, RegisterReply Reply)> Changes, bool IsRead)> ReadAsync(CancellationToken cancellationToken)
+    {
+        var (changes, isRead) = (new List<(string, RegisterReply)>(), true);
+        var ops = _follower.Take(ReadsAtOnce, Now).ConvertAll(name => registers.ReadOp(name, durability, null));
+        foreach (var (op, reply) in ops.Zip(await registers.ExecuteAsync(ops, cancellationToken).ConfigureAwait(false)))
+        {
+            if (reply.Kind != RegisterReplyKind.Done)
+            {
+                (isRead, _obstacle) = (false, reply.Reason ?? $"Register '{op.Name}' could not be read.");
+                _follower.NotRead(op.Name);
+            }
+            else if (_follower.Read(op.Name, reply.Version, reply.Value))
+            {
+                changes.Add((op.Name, reply));
+            }
+        }
+
+        if (!isRead)
+            await Task.Delay(Pause, time, cancellationToken).ConfigureAwait(false);
+        return (changes, isRead);
+    }
+
+    private PrefixEvent<T> Event(string name, RegisterReply reply)
+    {
+        try
+        {
+            var read = registers.Value<T>(reply, null);
+            var kind = read.Exists ? PrefixEventKind.Written : PrefixEventKind.Deleted;
+            return new PrefixEvent<T>(kind, name, read.Value, read.Version) { Lease = read.Lease };
+        }
+        catch (RegisterTypeException exception)
+        {
+            throw new RegisterTypeException($"The watch of '{prefix}' ends at register '{name}'. {exception.Message}", exception);
+        }
+    }
+
+    private QuorumUnreachableException NotListed() => new(
+        $"The registers under '{prefix}' cannot be listed: no majority of their replicas answered. Start the silos that are down, and "
+        + $"update those of version 0.2.0 or earlier, which cannot serve a watch of a prefix. {_obstacle}".TrimEnd(),
+        mayHaveTakenEffect: false);
+
+    private int NextWay() => _ways = (_ways + 1) % Ways;
+
+    /// <summary>The way to one silo: Orleans connects different keys to different gateways.</summary>
+    private sealed class Route(int way)
+    {
+        public int Way { get; set; } = way;
+
+        public int Failures { get; set; }
+
+        public Task<PrefixReply?>? Answer { get; set; }
+    }
+}
