@@ -2,7 +2,7 @@ using System.ComponentModel.DataAnnotations;
 
 namespace Cluster.Silo;
 
-/// <summary>How long leases of locks are. Bound from the section <c>Cluster:Locks</c>; all silos should have the same.</summary>
+/// <summary>Leases and storage of locks. Bound from the section <c>Cluster:Locks</c>; all silos should have the same.</summary>
 public sealed class ClusterLocksOptions
 {
     /// <summary>The configuration section of these options.</summary>
@@ -19,8 +19,15 @@ public sealed class ClusterLocksOptions
 
     /// <summary>
     /// How long a shard of locks goes on granting and renewing after it last saw in storage that it has no successor; it looks twice as often.
-    /// When grain storage is away for longer, nothing is granted and leases run out. 500 ms to 1 hour; 5 s by default.
+    /// When its record cannot be read for longer, nothing is granted and leases run out. 500 ms to 1 hour; 5 s by default.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:00.5", "01:00:00", ErrorMessage = OutOfRange)]
     public TimeSpan Authority { get; set; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// Whether the records of lock shards are kept in registers. Then locks need a majority of the silos and no database, and fencing
+    /// tokens outlive the loss of either. With false on any silo they are kept in grain storage: locks need the database and one silo,
+    /// which suits a cluster of two. True by default; it has no effect without registers, or with fewer than three replicas configured.
+    /// </summary>
+    public bool KeepInRegisters { get; set; } = true;
 }

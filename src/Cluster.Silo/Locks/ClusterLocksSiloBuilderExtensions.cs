@@ -5,6 +5,7 @@ using Cluster.Silo.Locks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
+using Orleans.Metadata;
 using Orleans.Runtime;
 
 namespace Orleans.Hosting;
@@ -13,7 +14,8 @@ namespace Orleans.Hosting;
 public static class ClusterLocksSiloBuilderExtensions
 {
     /// <summary>
-    /// Adds the grains of locks, configured by the section <c>Cluster:Locks</c>; they keep their epochs in the grain storage named <c>Default</c>.
+    /// Adds the grains of locks, configured by the section <c>Cluster:Locks</c>. They keep their records in the grain storage
+    /// named <c>Default</c>, and in registers where the silo has them.
     /// <c>AddCluster</c> does it already; call it to change options in code.
     /// </summary>
     public static ISiloBuilder AddClusterLocks(this ISiloBuilder builder, Action<ClusterLocksOptions>? configure = null)
@@ -31,6 +33,10 @@ public static class ClusterLocksSiloBuilderExtensions
         services.TryAddSingleton<Links>();
         services.AddSingleton<LockHost>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, LocksEnd>();
+        services.AddSingleton<LockRecordPreference>();
+        services.AddSingleton<IGrainPropertiesProvider>(provider => provider.GetRequiredService<LockRecordPreference>());
+        services.AddSingleton<LockRecordKeeper>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<LockRecordKeeper>());
 
         // The silo's own session, for grains that take locks or have to know who lives.
         services.TryAddSingleton(provider => LockSession.WithDefaults(provider.GetRequiredService<IGrainFactory>(), provider.GetRequiredService<Links>()));

@@ -23,6 +23,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
     private LockOutbox? _outbox;
     private TimeSpan _armed = TimeSpan.MaxValue;
     private Task _saving = Task.CompletedTask;
+    private bool _isFailing;
 
     private HostedShard(LockHost host, LockShardStorage storage, Action ended)
     {
@@ -41,7 +42,11 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
         var mine = LockShard.TakeOver(last, owner, host.Times);
         var began = host.Now;
         await storage.WriteAsync(mine);
-        host.Logger.Took(index, mine.Epoch, mine.Sessions.Count, last?.Claims is not null);
+        host.Logger.Took(index, mine.Epoch, mine.Sessions.Count, last.Claims is not null);
+        if (last.IsAfterLoss)
+            host.Logger.TookAfterLoss(index, mine.Epoch, mine.LeasesLast);
+        if (mine.Epoch > LockToken.MaxEpoch / 2)
+            host.Logger.EpochsRunLow(index, mine.Epoch, LockToken.MaxEpoch);
 
         var hosted = new HostedShard(host, storage, ended);
         hosted.Begin(out var outbox, now =>
@@ -131,7 +136,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
         await _saving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
-            await _storage.WriteAsync(record);
+            await _storage.HandOverAsync(record);
             _host.Logger.HandedOver(_shard!.Index, record.Epoch, record.Claims?.Count ?? 0);
         }
         catch (Exception e)
@@ -168,17 +173,18 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
         try
         {
             var record = await _storage.ReadAsync();
+            Volatile.Write(ref _isFailing, false);
             Do((shard, now) =>
             {
-                if (record is { } found && found.Epoch == shard.Epoch && found.Owner == shard.Owner)
+                if (record.Epoch == shard.Epoch && record.Owner == shard.Owner)
                     shard.Checked(began, now);
                 else
-                    Stop(shard, record?.Epoch);
+                    Stop(shard, record.Epoch);
             });
         }
         catch (Exception e)
         {
-            _host.Logger.StorageFailed(e, _shard!.Index);
+            Report(e);
             Do((shard, now) => shard.CheckFailed(now));
         }
     }
@@ -193,7 +199,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
         }
         catch (Exception e)
         {
-            _host.Logger.StorageFailed(e, _shard!.Index);
+            Report(e);
             await FindOutAsync();
         }
     }
@@ -206,25 +212,32 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
             var found = await _storage.ReadForWriteAsync();
             Do((shard, now) =>
             {
-                if (found is { } record && record.Epoch == shard.Epoch && record.Owner == shard.Owner)
+                if (found.Epoch == shard.Epoch && found.Owner == shard.Owner)
                     shard.SaveFailed(now);
                 else
-                    Stop(shard, found?.Epoch);
+                    Stop(shard, found.Epoch);
             });
         }
         catch (Exception e)
         {
-            _host.Logger.StorageFailed(e, _shard!.Index);
+            Report(e);
             Do((shard, now) => shard.SaveFailed(now));
         }
     }
 
-    private void Stop(LockShard shard, long? successor)
+    /// <summary>Logs the first failure since a check last succeeded: the shard tries five times a second.</summary>
+    private void Report(Exception failure)
+    {
+        if (!Interlocked.Exchange(ref _isFailing, true))
+            _host.Logger.StorageFailed(failure, _shard!.Index);
+    }
+
+    private void Stop(LockShard shard, long successor)
     {
         if (shard.IsStopped)
             return;
         shard.Stop();
-        _host.Logger.Replaced(shard.Index, shard.Epoch, successor ?? 0);
+        _host.Logger.Replaced(shard.Index, shard.Epoch, successor);
         _ended();
     }
 

@@ -27,4 +27,17 @@ internal static partial class LockHostLog
 
     [LoggerMessage(8, LogLevel.Information, "While deadlocks were looked for, {Who} gave no answer; what it alone knows is left out, and looked at again later.")]
     public static partial void NoAnswer(this ILogger logger, Exception exception, string who);
+
+    [LoggerMessage(9, LogLevel.Information, "The records of all lock shards are kept in {Home}.")]
+    public static partial void RecordsKept(this ILogger logger, string home);
+
+    [LoggerMessage(10, LogLevel.Warning, "Grain storage or the registers cannot be reached to note the epochs of locks; trying again.")]
+    public static partial void RecordsNotCompared(this ILogger logger, Exception exception);
+
+    [LoggerMessage(
+        11, LogLevel.Warning, "The record of lock shard {Shard} was lost or restored. Epoch {Epoch} grants after {Wait}.")]
+    public static partial void TookAfterLoss(this ILogger logger, int shard, long epoch, TimeSpan wait);
+
+    [LoggerMessage(12, LogLevel.Warning, "Lock shard {Shard} is in epoch {Epoch}. After epoch {Last} it can grant no more locks.")]
+    public static partial void EpochsRunLow(this ILogger logger, int shard, long epoch, long last);
 }

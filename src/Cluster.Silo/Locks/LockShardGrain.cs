@@ -1,7 +1,7 @@
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
 using Cluster.Messaging.Hosting;
-using Microsoft.Extensions.DependencyInjection;
+using Cluster.Registers;
 using Orleans.Concurrency;
 using Orleans.Configuration;
 using Orleans.Placement;
@@ -14,9 +14,16 @@ namespace Cluster.Silo.Locks;
 /// messages for it may arrive through a neighbour, which Orleans does not see.
 /// </summary>
 [HashBasedPlacement, Reentrant, CollectionAgeLimit(AlwaysActive = true)]
-[GrainType("lockshard")]
-internal sealed class LockShardGrain(LockHost host, Links links, [FromKeyedServices("Default")] IGrainStorage storage) : Grain, ILockShardGrain
+[GrainType(TypeName)]
+internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeeper records) : Grain, ILockShardGrain
 {
+    public const string TypeName = "lockshard";
+
+    /// <summary>How long an activation goes on trying: registers are served a moment after a silo has started.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
     private HostedShard? _shard;
 
     private int Index => (int)this.GetPrimaryKeyLong();
@@ -25,8 +32,22 @@ internal sealed class LockShardGrain(LockHost host, Links links, [FromKeyedServi
     {
         if ((uint)this.GetPrimaryKeyLong() >= LockShards.Count)
             throw new ArgumentOutOfRangeException(nameof(cancellationToken), this.GetPrimaryKeyLong(), $"Shards are numbered from 0 to {LockShards.Count - 1}.");
-        _shard = await HostedShard.StartAsync(Index, host, new LockShardStorage(storage, this.GetGrainId()), Deactivate());
+        var end = host.Now + Patience;
+        while (_shard is null)
+        {
+            try
+            {
+                await records.PrepareAsync(Index);
+                _shard = await HostedShard.StartAsync(Index, host, new LockShardStorage(records.StoresOf(Index)), Deactivate());
+            }
+            catch (Exception failure) when (failure is QuorumUnreachableException or InconsistentStateException && host.Now < end)
+            {
+                await Task.Delay(Pause, host.Time, cancellationToken);
+            }
+        }
+
         host.Add(Index, _shard);
+        records.Note(Index);
     }
 
     public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)

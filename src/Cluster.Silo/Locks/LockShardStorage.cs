@@ -1,30 +1,36 @@
-using System.Text.Json;
+using Cluster.Registers;
 using Cluster.Silo.Locks.Protocol;
-using Cluster.Silo.Storage;
-using Orleans.Runtime;
 using Orleans.Storage;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>Reads and writes the record of one shard, each write naming the ETag of the last.</summary>
-internal sealed class LockShardStorage(IGrainStorage storage, GrainId shard)
+/// <summary>Reads and writes the record of one shard for one activation, each write naming the version of the last.</summary>
+internal sealed class LockShardStorage(RecordStores stores)
 {
-    private readonly JsonRow _row = new(storage, "locks", shard);
-    private string? _eTag;
+    private StoredRecord? _last;
 
-    /// <summary>Reads the record and remembers its ETag for the next write.</summary>
-    public async Task<LockShardRecord?> ReadForWriteAsync()
-    {
-        (var json, _eTag) = await _row.ReadAsync();
-        return Parse(json);
-    }
+    /// <summary>Reads the record and remembers its version for the next write.</summary>
+    public async Task<LockShardRecord> ReadForWriteAsync() => (_last = await stores.FindAsync()).Record;
 
     /// <summary>Reads the record.</summary>
-    public async Task<LockShardRecord?> ReadAsync() => Parse((await _row.ReadAsync()).Json);
+    public async Task<LockShardRecord> ReadAsync() => (await stores.FindAsync()).Record;
 
     /// <summary>Writes the record over the one that was last read for it or written.</summary>
     /// <exception cref="InconsistentStateException">There is another record by now.</exception>
-    public async Task WriteAsync(LockShardRecord record) => _eTag = await _row.WriteAsync(JsonSerializer.Serialize(record), _eTag);
+    public async Task WriteAsync(LockShardRecord record) => _last = await stores.TryReplaceAsync(_last!, record)
+        ?? throw new InconsistentStateException("Another activation has written the record of the lock shard.");
 
-    private static LockShardRecord? Parse(string? json) => json is null ? null : JsonSerializer.Deserialize<LockShardRecord>(json);
+    /// <summary>Writes the activation's last record, to the row if the register has no quorum.</summary>
+    public async Task HandOverAsync(LockShardRecord record)
+    {
+        try
+        {
+            await WriteAsync(record);
+        }
+        catch (QuorumUnreachableException)
+        {
+            if (!await stores.TryLeaveAsync(record))
+                throw;
+        }
+    }
 }

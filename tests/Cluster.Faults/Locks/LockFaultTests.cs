@@ -65,7 +65,10 @@ public sealed class LockFaultTests(ThreeSilos silos, ITestOutputHelper output) :
             await run.StrikeAsync(TestContext.Current.CancellationToken);
     }
 
-    private async Task RunAsync(NodeCluster cluster, string word, Func<LockFaultRun, Task> strike)
+    private Task RunAsync(NodeCluster cluster, string word, Func<LockFaultRun, Task> strike) => RunAsync(cluster, word, output, strike);
+
+    /// <summary>Lets clients lock while something strikes, and checks their history.</summary>
+    internal static async Task RunAsync(NodeCluster cluster, string word, ITestOutputHelper output, Func<LockFaultRun, Task> strike)
     {
         using var resource = new FencedResourceServer();
         using var folder = new TemporaryFolder();
@@ -86,6 +89,6 @@ public sealed class LockFaultTests(ThreeSilos silos, ITestOutputHelper output) :
         Assert.True(resource.Accepted > 0);
     }
 
-    private static int Setting(string name, int usual) =>
+    internal static int Setting(string name, int usual) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? int.Parse(value, CultureInfo.InvariantCulture) : usual;
 }

@@ -17,6 +17,9 @@ internal sealed class SimulatedStore(World world)
     /// <summary>The ETag that a record has at this moment; 0 when it is absent.</summary>
     public long ETag(string key) => _records.GetValueOrDefault(key).ETag;
 
+    /// <summary>Replaces a record behind everybody's back, as a restore does; null makes it absent.</summary>
+    public void Replace(string key, object? value) => _records[key] = (value, value is null ? 0 : ++_eTag);
+
     /// <summary>Reads as of some instant between the call and the answer. An absent record has ETag 0.</summary>
     public void Read(SimulatedNode caller, string key, Action<object?, long> found, Action failed) =>
         Perform(caller, () =>

@@ -8,6 +8,18 @@ internal sealed record LockScenario
 {
     public int Silos { get; init; } = 2;
 
+    /// <summary>How many of the silos know the register. The others are of an earlier release and know only the row.</summary>
+    public int NewSilos { get; init; }
+
+    /// <summary>The store that loses its data at some moment, if one does.</summary>
+    public RecordHome? Loses { get; init; }
+
+    /// <summary>The database goes away once the record is in the register, and never comes back.</summary>
+    public bool DatabaseStaysAway { get; init; }
+
+    /// <summary>A store as a new silo sees it; a planted fault replaces it.</summary>
+    public Func<IRecordStore, IRecordStore> Storing { get; init; } = store => store;
+
     public int Clients { get; init; } = 3;
 
     public int WorkersPerClient { get; init; } = 2;

@@ -1,4 +1,5 @@
 using Cluster.Locks.Protocol;
+using Cluster.Silo.Locks.Protocol;
 using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Locks;
@@ -74,6 +75,49 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
         Assert.Equal(0, summary["lost locks"]);
     }
 
+    [Fact]
+    public void Locks_WithSilosOfBothReleases_KeepTheirPromises()
+    {
+        var summary = Seeds.Run(UsualSeeds / 6, world => LockWorld.Run(world, PlantedFaults.Upgrading), oneIn: 2);
+
+        output.WriteLine(summary.ToString());
+        Assert.True(summary["moves"] > 0, summary.ToString());
+    }
+
+    [Theory]
+    [InlineData(true, 3)]
+    [InlineData(false, 3)]
+    [InlineData(false, 2)]
+    public void Locks_WhenOneStoreLosesItsData_KeepTheirPromises(bool isRow, int newSilos)
+    {
+        var losing = PlantedFaults.Losing(isRow ? RecordHome.Row : RecordHome.Register) with { NewSilos = newSilos };
+        var summary = Seeds.Run(UsualSeeds / 12, world => LockWorld.Run(world, losing), oneIn: 4);
+
+        output.WriteLine(summary.ToString());
+        Assert.True(summary["losses"] > 0, summary.ToString());
+    }
+
+    [Fact]
+    public void Locks_WhileTheDatabaseStaysAway_AreGranted()
+    {
+        var away = PlantedFaults.Upgrading with { NewSilos = 3, DatabaseStaysAway = true };
+        var summary = Seeds.Run(UsualSeeds / 12, world => LockWorld.Run(world, away), oneIn: 4);
+
+        output.WriteLine(summary.ToString());
+        Assert.True(summary["outages"] > 0, summary.ToString());
+    }
+
+    [Fact]
+    public void Locks_WhileOnlyTheirRecordMoves_LoseNothing()
+    {
+        var moves = PlantedFaults.Upgrading with { Faults = LockFaults.None, NetworkIsFaulty = false };
+        var summary = Seeds.Run(UsualSeeds / 30, world => LockWorld.Run(world, moves), oneIn: 10);
+
+        output.WriteLine(summary.ToString());
+        Assert.True(summary["moves"] > 0, summary.ToString());
+        Assert.Equal(0, summary["lost locks"]);
+    }
+
     [Theory]
     [MemberData(nameof(Faults))]
     public void PlantedFault_IsFound(string fault)
@@ -96,9 +140,10 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
         for (var seed = 1UL; seed <= 20; seed++)
         {
             var first = new World(seed);
-            LockWorld.Run(first, new LockScenario());
+            var scenario = seed % 4 == 0 ? PlantedFaults.Upgrading : new LockScenario();
+            LockWorld.Run(first, scenario);
             var second = new World(seed);
-            LockWorld.Run(second, new LockScenario());
+            LockWorld.Run(second, scenario);
             Assert.Equal((first.Steps, first.Fingerprint), (second.Steps, second.Fingerprint));
         }
     }

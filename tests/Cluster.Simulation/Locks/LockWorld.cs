@@ -22,6 +22,7 @@ internal sealed class LockWorld
         Times = scenario.Times();
         Rules = scenario.Rules();
         Store = new SimulatedStore(world);
+        Records = new RecordWorld(this);
         Directory = new LockDirectory(this);
         Holders = new HoldersInTime { OnlyTokensCount = !scenario.DriftIsBounded };
         Terms = MakeTerms(scenario.Names);
@@ -48,6 +49,8 @@ internal sealed class LockWorld
     public LockRules Rules { get; }
 
     public SimulatedStore Store { get; }
+
+    public RecordWorld Records { get; }
 
     public LockDirectory Directory { get; }
 
@@ -89,8 +92,10 @@ internal sealed class LockWorld
 
         var trouble = new LockTrouble(this);
         trouble.Begin();
+        Records.BeginTrouble();
         World.RunUntil(Scenario.Trouble);
         trouble.End();
+        Records.EndTrouble();
 
         CheckProgress();
         CheckNothingLeft();
@@ -99,6 +104,7 @@ internal sealed class LockWorld
         if (LockHistoryChecker.Check(History.Entries, Scenario.DriftIsBounded) is [var first, ..])
             throw new SimulationFailedException(first);
         return trouble.Summary
+            .Add(Records.Check())
             .With("steps", World.Steps)
             .With("messages", World.Network.Sent)
             .With("lost", World.Network.Lost)

@@ -39,7 +39,27 @@ internal static class PlantedFaults
             ["releases get lost for good"] = (new LockScenario { Leaving = WithoutReleases }, [Left, Progress]),
             ["grants get lost for good"] = (new LockScenario { Answering = WithoutSomeGrants }, [Left, Progress]),
             ["operations overtake each other"] = (new LockScenario { Leaving = OutOfOrder }, [Left, Progress, Exclusion]),
+            ["earlier releases go on in a row that the record has left"] = (
+                Changed(Upgrading, document => document.Kept is { } kept ? kept with { Role = document.Role, Kept = kept } : document),
+                [Exclusion, Tokens]),
+            ["the record moves over a later write"] = (Upgrading with { Storing = store => new BlindMove(store) }, [Exclusion, Tokens]),
+            ["a lost register is taken for an unused one"] = (
+                AfterLoss(_ => new LockShardRecord()), [Exclusion, Tokens]),
+            ["the note is taken for the last epoch"] = (
+                AfterLoss(record => record with { Epoch = record.Epoch - LockShardRecord.LossMargin }), [Tokens]),
+            ["nobody waits for the holders that a lost record named"] = (AfterLoss(record => record with { Sessions = [] }), [Exclusion]),
         };
+
+    /// <summary>Silos of both releases activate the shard, while the new ones disagree on where its record belongs.</summary>
+    public static LockScenario Upgrading => new() { Silos = 3, NewSilos = 2, FaultEvery = TimeSpan.FromMilliseconds(600), LongHolds = 0.2 };
+
+    public static LockScenario Losing(RecordHome store) => Upgrading with { NewSilos = 3, Loses = store };
+
+    private static LockScenario Changed(LockScenario scenario, Func<LockShardRecord, LockShardRecord> written) =>
+        scenario with { Storing = store => new ChangedWrites(store, written) };
+
+    private static LockScenario AfterLoss(Func<LockShardRecord, LockShardRecord> change) =>
+        Changed(Losing(RecordHome.Register), document => document.IsAfterLoss ? change(document) : document);
 
     private static LockScenario With(LockRules rules) => new() { Rules = () => rules };
 
@@ -66,6 +86,22 @@ internal static class PlantedFaults
     };
 
     private static LockRequest OutOfOrder(LockRequest request) => request with { Ops = [.. request.Ops.Reverse()] };
+
+    private sealed class ChangedWrites(IRecordStore store, Func<LockShardRecord, LockShardRecord> change) : IRecordStore
+    {
+        public Task<StoredRecord> ReadAsync() => store.ReadAsync();
+
+        public Task<StoredRecord?> TryWriteAsync(StoredRecord over, LockShardRecord document) =>
+            store.TryWriteAsync(over, change(document));
+    }
+
+    private sealed class BlindMove(IRecordStore store) : IRecordStore
+    {
+        public Task<StoredRecord> ReadAsync() => store.ReadAsync();
+
+        public async Task<StoredRecord?> TryWriteAsync(StoredRecord over, LockShardRecord document) =>
+            await store.TryWriteAsync(document.Role == RecordRole.Leaving ? await store.ReadAsync() : over, document);
+    }
 
     private sealed class TokenTwice : LockRules
     {

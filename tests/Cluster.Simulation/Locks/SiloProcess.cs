@@ -10,6 +10,7 @@ internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimula
     private readonly SimulatedNode _node = node;
     private readonly LockWorld _world = world;
     private readonly List<LockRequest> _waiting = [];
+    private readonly SiloRecords _records = world.Records.Of(node);
     private Activation? _activation;
 
     /// <summary>The state machine of the activation, once it has its epoch.</summary>
@@ -46,9 +47,8 @@ internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimula
 
     private sealed class Activation(SiloProcess silo) : ILockShardHost
     {
-        private const string Key = "locks/0";
         private readonly Guid _owner = silo._world.World.Random.NextGuid();
-        private long _eTag;
+        private object? _eTag;
         private TimeSpan _armed = TimeSpan.MaxValue;
 
         public LockShard? Shard { get; private set; }
@@ -58,7 +58,7 @@ internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimula
         public void Begin()
         {
             silo._activation = this;
-            silo._world.Store.Read(silo._node, Key, (last, eTag) => TakeOver((LockShardRecord?)last, eTag), Retry);
+            silo._records.Read(TakeOver, Retry);
         }
 
         public void Do(Action<TimeSpan> action)
@@ -75,9 +75,7 @@ internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimula
         public void Check()
         {
             var began = Now;
-            silo._world.Store.Read(
-                silo._node,
-                Key,
+            silo._records.Read(
                 (record, _) => Do(now =>
                 {
                     if (record is LockShardRecord mine && mine.Owner == _owner)
@@ -114,13 +112,19 @@ internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimula
             Write(record, () => { }, () => { }, () => { });
         }
 
-        private void TakeOver(LockShardRecord? last, long eTag)
+        private void TakeOver(LockShardRecord? last, object eTag)
         {
+            // A silo of an earlier release throws here when the record has left the row.
+            if (last?.Epoch == LockToken.MaxEpoch)
+            {
+                silo._activation = null;
+                silo._waiting.Clear();
+                return;
+            }
+
             var began = Now;
             var mine = silo._world.Scenario.TakeOver(last, _owner, silo._world.Times);
-            silo._world.Store.Write(
-                silo._node,
-                Key,
+            silo._records.Write(
                 mine,
                 eTag,
                 written =>
@@ -142,11 +146,9 @@ internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimula
 
         /// <summary>Writes over the last record; after a failure that may have been none, finds out whether the record is still this activation's.</summary>
         private void Write(LockShardRecord record, Action written, Action conflict, Action failed) =>
-            silo._world.Store.Write(
-                silo._node,
-                Key,
+            silo._records.Write(
                 record,
-                _eTag,
+                _eTag!,
                 eTag =>
                 {
                     _eTag = eTag;
@@ -156,9 +158,7 @@ internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimula
                 () => FindOwn(conflict, failed));
 
         private void FindOwn(Action conflict, Action failed) =>
-            silo._world.Store.Read(
-                silo._node,
-                Key,
+            silo._records.Read(
                 (record, eTag) =>
                 {
                     if (record is LockShardRecord mine && mine.Owner == _owner)

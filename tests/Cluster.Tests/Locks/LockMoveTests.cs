@@ -41,6 +41,23 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.False(held.Lost.IsCancellationRequested);
     }
 
+    /// <summary>These silos have no registers, so only the client knows which epoch the shard had reached.</summary>
+    [LongFact]
+    public async Task GrainStorageLost_RunningClient_GetsTheLockWithAHigherToken()
+    {
+        var client = _cluster.NewClient();
+        await (await client.AcquireAsync("lost", Token)).DisposeAsync();
+        await MoveAsync("lost");
+        var before = await client.AcquireAsync("lost", Token);
+
+        _cluster.Storage.Lose(_ => true);
+        await MoveAsync("lost");
+        await before.DisposeAsync();
+
+        await using var after = await client.TryAcquireAsync("lost", LockCluster.Patience, Token);
+        Assert.True(LockToken.Epoch(after!.FencingToken) > LockToken.Epoch(before.FencingToken));
+    }
+
     [Fact]
     public async Task SiloStopped_LocksOnIt_AreNotLost()
     {

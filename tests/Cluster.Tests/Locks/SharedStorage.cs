@@ -20,6 +20,13 @@ internal sealed class SharedStorage : IGrainStorage
 
     public int Writes { get; private set; }
 
+    /// <summary>Loses all states whose names pass.</summary>
+    public void Lose(Func<string, bool> isLost)
+    {
+        foreach (var key in _records.Keys.Where(key => isLost(key.Item1)))
+            _records.TryRemove(key, out _);
+    }
+
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
         lock (_gate)

@@ -26,6 +26,6 @@ internal interface ILockShardHost
     /// </summary>
     void Suspect();
 
-    /// <summary>Asks to be handed over to a new activation, because this epoch has few tokens left.</summary>
+    /// <summary>Asks to be handed over to a new activation, because this epoch has few tokens left or is below an earlier one.</summary>
     void Retire();
 }

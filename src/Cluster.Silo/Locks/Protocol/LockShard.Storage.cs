@@ -14,6 +14,11 @@ internal sealed partial class LockShard
     private bool _saving;
     private bool _saveWanted;
     private bool _grantsHeldBack;
+    private long _heardEpoch;
+    private TimeSpan _heardAt;
+
+    /// <summary>A check has found no successor although a client had heard of one before: storage has lost data.</summary>
+    private bool IsOutdated => _heardEpoch > Epoch && _checkedAt > _heardAt;
 
     /// <summary>A check that began at <paramref name="beganAt"/> has found the epoch to be this activation's.</summary>
     public void Checked(TimeSpan beganAt, TimeSpan now)
@@ -76,6 +81,8 @@ internal sealed partial class LockShard
     {
         var complete = _awaited == 0 && !_stopped;
         Stop();
+        if (IsOutdated)
+            return LockShardRecord.AfterLoss([Record() with { Epoch = _heardEpoch }]);
         return Record() with
         {
             MayHaveRival = now < _aloneAt,
@@ -103,6 +110,12 @@ internal sealed partial class LockShard
             return;
         if (beganAt > _checkedAt)
             _checkedAt = beganAt;
+        if (IsOutdated)
+        {
+            _host.Retire();
+            return;
+        }
+
         if (_grantsHeldBack && HasAuthority(now))
         {
             _grantsHeldBack = false;
@@ -116,12 +129,19 @@ internal sealed partial class LockShard
         Tick(now);
     }
 
+    /// <summary>Only the lower half of all epochs is believed, so that no client can use them up.</summary>
+    private void HearOf(long epoch, TimeSpan now)
+    {
+        if (epoch > _heardEpoch && epoch <= LockToken.MaxEpoch / 2 && !IsOutdated)
+            (_heardEpoch, _heardAt) = (epoch, now);
+    }
+
     /// <summary>Whether the shard may grant and renew just now. Renews the authority in the background, before it ends, while there is work.</summary>
     private bool HasAuthority(TimeSpan now)
     {
         if (now >= _checkedAt + (_times.Authority / 2))
             AskForCheck();
-        return _times.HasAuthority(_checkedAt, now);
+        return _times.HasAuthority(_checkedAt, now) && !IsOutdated;
     }
 
     private bool MayGrant(LockQueue queue, TimeSpan now)

@@ -135,6 +135,7 @@ internal sealed partial class LockShard
         if (request.Epoch > Epoch)
         {
             // The client has heard of a successor. Until storage says so too there is nothing to tell it.
+            HearOf(request.Epoch, now);
             AskForCheck();
             return;
         }
@@ -181,7 +182,7 @@ internal sealed partial class LockShard
         foreach (var session in _dirty)
         {
             session.IsDirty = false;
-            if (session.Route is null)
+            if (session.Route is null || session.Id == LockShardRecord.UnknownClients.Id)
                 continue;
 
             if (session.State is SessionState.Open or SessionState.Welcome && session.Key != 0)

@@ -10,7 +10,10 @@ internal abstract class SiloLoop(IFatalErrorHandler fatal) : ILifecycleParticipa
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
 
-    public virtual void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(GetType().Name, ServiceLifecycleStage.Active, StartAsync, StopAsync);
+    /// <summary>The stage of the silo's life in which the loop is begun and stopped.</summary>
+    protected virtual int Stage => ServiceLifecycleStage.Active;
+
+    public virtual void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(GetType().Name, Stage, StartAsync, StopAsync);
 
     public virtual void Dispose() => _stopping.Dispose();
 

@@ -4,7 +4,7 @@ namespace Cluster.Locks.Protocol;
 
 /// <summary>
 /// Fencing tokens: 64 bits, the epoch of the shard's activation in the high ones and a counter in the low ones. An epoch is taken by one
-/// ETag-checked write, so no two activations share one, and tokens rise across all activations for ever.
+/// compare-and-set, so no two activations share one, and tokens rise across all activations for ever.
 /// </summary>
 internal static class LockToken
 {

@@ -12,7 +12,10 @@ internal static class ReservedNames
     /// <summary>Registers that list sagas.</summary>
     public const string SagaIndex = "cluster/saga-index/";
 
-    private static readonly string[] OfSilos = [Participants, Sagas, SagaIndex];
+    /// <summary>Registers with the records of lock shards; the shard's number follows.</summary>
+    public const string Locks = "cluster/lock-shards/";
+
+    private static readonly string[] OfSilos = [Participants, Sagas, SagaIndex, Locks];
 
     private static readonly string[] All = [DecisionRegisters.Prefix, DecisionRegisters.FencePrefix, DecisionRegisters.OutboxPrefix, .. OfSilos];
 

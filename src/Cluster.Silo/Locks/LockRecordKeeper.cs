@@ -1,0 +1,159 @@
+using Cluster.Locks.Protocol;
+using Cluster.Silo.Locks.Protocol;
+using Cluster.Silo.Registers.Configuration;
+using Cluster.Silo.Registers.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Storage;
+
+namespace Cluster.Silo.Locks;
+
+/// <summary>
+/// Keeps the records of all shards where all silos can use them, and their epochs noted in the other store. Every silo does so.
+/// What it believes of the other silos decides only where a record is; nothing that is safe rests on it.
+/// </summary>
+internal sealed class LockRecordKeeper(
+    IServiceProvider services,
+    LockRecordPreference preference,
+    LockHost host,
+    IClusterMembershipService membership,
+    IClusterManifestProvider manifests,
+    IFatalErrorHandler fatal) : SiloLoop(fatal)
+{
+    /// <summary>One shard is looked at unasked in so many rounds. If it needed repair, all are: a database was replaced.</summary>
+    private const int ProbeEvery = 10;
+
+    /// <summary>Silos that start together get in each other's way now and then, which is not worth a warning.</summary>
+    private const int FailuresUntilWarning = 3;
+
+    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RowPatience = TimeSpan.FromSeconds(2);
+    private static readonly GrainType ShardType = GrainType.Create(LockShardGrain.TypeName);
+
+    private readonly RegisterConfigurations? _configurations = services.GetService<RegisterConfigurations>();
+    private readonly bool[] _isDue = new bool[LockShards.Count];
+    private readonly bool[] _wasCompared = new bool[LockShards.Count];
+    private RecordHome? _reached;
+
+    /// <summary>Where this silo has last seen the records of all shards; null until it has.</summary>
+    public RecordHome? Reached => _reached;
+
+    public RecordStores StoresOf(int shard) => new(
+        new LockShardRow(services.GetRequiredKeyedService<IGrainStorage>("Default"), shard),
+        _configurations is null ? null : new LockShardRegister(services.GetRequiredService<RegisterFront>(), _configurations, shard),
+        trustsRow: !preference.WantsRegisters);
+
+    /// <summary>
+    /// Compares a shard's two stores before its first activation since this silo started: the registers of all silos may have been put
+    /// back from a copy. A database that is away does not hold the activation up for long.
+    /// </summary>
+    public async Task PrepareAsync(int shard)
+    {
+        if (!preference.WantsRegisters || Volatile.Read(ref _wasCompared[shard]))
+            return;
+
+        // Waits for the registers, so that the patience is for the row.
+        await StoresOf(shard).FindAsync();
+        var comparing = Task.Run(() => ReconcileAsync(shard, Wanted()));
+        comparing.Ignore(); // the loop tries again, and reports what lasts
+        await ((Task)comparing).WaitAsync(RowPatience, host.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    /// <summary>Has the new epoch of a shard noted soon.</summary>
+    public void Note(int shard) => Volatile.Write(ref _isDue[shard], true);
+
+    protected override async Task RunAsync(CancellationToken stopping)
+    {
+        if (_configurations is null)
+            return;
+
+        // Silos begin at different shards, and so share the work.
+        var first = (int)((uint)Guid.NewGuid().GetHashCode() % LockShards.Count);
+        var (goal, failures) = ((RecordHome?)null, 0);
+        for (var round = 0L; ; round++)
+        {
+            await Task.Delay(Pace, host.Time, stopping);
+            var wanted = Wanted();
+            if (!MayWrite(_configurations, wanted))
+                continue;
+            if (wanted is not null && wanted != goal)
+                Array.Fill(_isDue, true);
+            goal = wanted;
+            try
+            {
+                var probed = (int)((first + (round / ProbeEvery)) % LockShards.Count);
+                if ((failures > 0 || round % ProbeEvery == 0) && await ReconcileAsync(probed, wanted).WaitAsync(stopping))
+                    Array.Fill(_isDue, true);
+                await ReconcileDueAsync(first, wanted, stopping);
+                if (wanted is { } home && (home != _reached || failures >= FailuresUntilWarning))
+                    host.Logger.RecordsKept(home == RecordHome.Row ? "grain storage" : "registers");
+                (_reached, failures) = (wanted ?? _reached, 0);
+            }
+            catch (Exception failure) when (!stopping.IsCancellationRequested)
+            {
+                if (++failures == FailuresUntilWarning)
+                    host.Logger.RecordsNotCompared(failure);
+            }
+            catch (Exception) when (stopping.IsCancellationRequested)
+            {
+                return;
+            }
+        }
+    }
+
+    /// <summary>
+    /// A new silo that is alone writes no register before a lock is used: its map can give way to that of silos that come with
+    /// registers only while it has none (decision 32).
+    /// </summary>
+    private bool MayWrite(RegisterConfigurations configurations, RecordHome? wanted) => configurations.Serving.IsCompleted
+        && (wanted == RecordHome.Row || host.Shards > 0 || configurations.Latest!.Shards[0].Members.Count >= 3);
+
+    private async Task ReconcileDueAsync(int first, RecordHome? wanted, CancellationToken stopping)
+    {
+        for (var offset = 0; offset < LockShards.Count; offset++)
+        {
+            var shard = (first + offset) % LockShards.Count;
+            if (!Interlocked.Exchange(ref _isDue[shard], false))
+                continue;
+            try
+            {
+                await ReconcileAsync(shard, wanted).WaitAsync(stopping);
+            }
+            catch
+            {
+                Note(shard);
+                throw;
+            }
+        }
+    }
+
+    private async Task<bool> ReconcileAsync(int shard, RecordHome? wanted)
+    {
+        var (live, hasWritten) = await StoresOf(shard).ReconcileAsync(wanted);
+        Volatile.Write(ref _wasCompared[shard], true);
+
+        // The wait for unknown holders begins with the activation. This way all shards wait now, and not each at its first use.
+        if (live.Record.IsAfterLoss)
+            host.Grains.GetGrain<ILockShardGrain>(shard).CountAsync().Ignore();
+        return hasWritten;
+    }
+
+    /// <summary>The row if a silo cannot or will not use registers; null while that is not known of all silos.</summary>
+    private RecordHome? Wanted()
+    {
+        if (!preference.WantsRegisters)
+            return RecordHome.Row;
+        var known = manifests.Current.Silos;
+        RecordHome? wanted = RecordHome.Register;
+        var members = membership.CurrentSnapshot.Members.Values;
+        foreach (var silo in members.Where(silo => silo.Status is SiloStatus.Joining or SiloStatus.Active))
+        {
+            if (!known.TryGetValue(silo.SiloAddress, out var manifest))
+                wanted = null;
+            else if (manifest.Grains.TryGetValue(ShardType, out var type) && !type.Properties.ContainsKey(LockRecordPreference.Property))
+                return RecordHome.Row;
+        }
+
+        return wanted;
+    }
+}

@@ -1,0 +1,31 @@
+using System.Text.Json;
+using Cluster.Locks.Protocol;
+using Cluster.Silo.Locks.Protocol;
+
+namespace Cluster.Silo.Locks;
+
+/// <summary>What a restore writes for a lock shard, so that its tokens are above those that were given out after the backup.</summary>
+internal static class LockRestore
+{
+    /// <summary>
+    /// The JSON of the shard's row. The restore leaves the shard's register absent. The next activation waits out the leases of holders
+    /// that it cannot know.
+    /// </summary>
+    /// <param name="copies">The JSON of the shard's rows and registers, in the backup and in the target; null where there is none.</param>
+    /// <param name="age">How old the backup is.</param>
+    /// <param name="aboveToken">A token that all new ones must exceed.</param>
+    /// <exception cref="ClusterException">No epoch is left above these.</exception>
+    public static string Raise(IEnumerable<string?> copies, TimeSpan age, long aboveToken = 0)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(aboveToken);
+        var known = copies.OfType<string>().Select(json => JsonSerializer.Deserialize<LockShardRecord>(json)!);
+        var record = LockShardRecord.AfterLoss([.. known.Select(copy => copy.Kept ?? copy), new() { Epoch = LockToken.Epoch(aboveToken) }]);
+
+        // The margin grows with age, so that a second restore of a backup lands above the first one. It grows ever more slowly, so that
+        // an old backup does not use the epochs up: 9,400 for a day, 180,000 for a year.
+        var epoch = record.Epoch + (long)(32 * Math.Sqrt(Math.Max(0, age.TotalSeconds)));
+        return epoch < LockToken.MaxEpoch
+            ? JsonSerializer.Serialize(record with { Epoch = epoch })
+            : throw new ClusterException($"Locks would continue in epoch {epoch}, but fencing tokens end with epoch {LockToken.MaxEpoch}.");
+    }
+}

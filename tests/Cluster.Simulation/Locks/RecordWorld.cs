@@ -1,0 +1,97 @@
+using Cluster.Silo.Locks.Protocol;
+using Cluster.Simulation.Engine;
+
+namespace Cluster.Simulation.Locks;
+
+/// <summary>The shard's two stores, and what goes wrong with them. Does nothing while all silos are of an earlier release.</summary>
+internal sealed class RecordWorld(LockWorld world)
+{
+    public const string Key = "locks/0";
+
+    private readonly SimulatedStore _registers = new(world.World);
+    private readonly List<object?> _dumps = [null];
+    private SeedSummary _summary = new();
+    private bool _isOver;
+    private bool _hasLost;
+    private bool _staysAway;
+
+    private SeededRandom Random => world.World.Random;
+
+    private bool IsMixed => world.Scenario.NewSilos < world.Scenario.Silos;
+
+    private bool IsInRegister => _registers.Peek(Key) is LockShardRecord { Role: RecordRole.Live };
+
+    public SimulatedStore StoreOf(RecordHome home) => home == RecordHome.Row ? world.Store : _registers;
+
+    public SiloRecords Of(SimulatedNode silo) => new(silo, world, isNew: world.Silos.Take(world.Scenario.NewSilos).Contains(silo));
+
+    /// <summary>Where a new silo believes that the record belongs. During trouble it may believe anything of other silos.</summary>
+    public RecordHome Wanted() => IsMixed && (_isOver || Random.Chance(0.5)) ? RecordHome.Row : RecordHome.Register;
+
+    public void Count(string what) => _summary = _summary.With(what, 1);
+
+    public void BeginTrouble()
+    {
+        if (world.Scenario.NewSilos == 0)
+            return;
+        _registers.Faults = world.Store.Faults;
+        if (world.Scenario.Faults != LockFaults.None)
+            Next();
+    }
+
+    public void EndTrouble()
+    {
+        _isOver = true;
+        _registers.Faults = new StoreFaults();
+        if (_staysAway)
+            world.Store.Faults = new StoreFaults { Failures = 1 };
+    }
+
+    /// <summary>A silo that takes a move for a loss costs holders their locks, and epochs.</summary>
+    public SeedSummary Check()
+    {
+        var mayJump = _hasLost && world.Scenario.Loses == RecordHome.Register;
+        if (!mayJump && world.Activations.Find(shard => shard.Epoch > LockShardRecord.LossMargin) is { } jumped)
+            throw new SimulationFailedException($"No record was lost, but an activation began as if it was: {jumped}");
+        return _summary;
+    }
+
+    private void Next() => world.World.Schedule(Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(2)), () =>
+    {
+        if (_isOver)
+            return;
+        _dumps.Add(world.Store.Peek(Key));
+        if (world.Scenario.DatabaseStaysAway && IsInRegister)
+        {
+            _staysAway = true;
+            BeAway();
+            return;
+        }
+
+        if (Random.Chance(0.2))
+            Lose();
+        if (Random.Chance(0.3))
+            BeAway();
+        else
+            world.Store.Faults = _registers.Faults;
+        Next();
+    });
+
+    private void BeAway()
+    {
+        world.World.Trace($"the database is away");
+        Count("outages");
+        world.Store.Faults = new StoreFaults { Failures = 1 };
+    }
+
+    /// <summary>The database is dropped or goes back to a dump, or the register is gone.</summary>
+    private void Lose()
+    {
+        if (_hasLost || world.Scenario.Loses is not { } home || !IsInRegister)
+            return;
+        world.World.Trace($"the {home} is lost");
+        _hasLost = true;
+        Count("losses");
+        StoreOf(home).Replace(Key, home == RecordHome.Row ? Random.Pick(_dumps) : null);
+    }
+}
