@@ -5,9 +5,9 @@ metadata:
 spec:
   serviceName: silo
   replicas: 3
-  # All start at once: after a power cut no silo settles before a majority is back. Updates still go one by one.
+  # All start at once: after a power cut no silo settles before a majority is back. one-at-a-time/ paces updates.
   podManagementPolicy: Parallel
-  updateStrategy: { type: RollingUpdate }
+  updateStrategy: { type: RollingUpdate, rollingUpdate: { partition: 0 } } # a deleted pod comes back in the new version
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   selector: { matchLabels: { app.kubernetes.io/name: silo } }
   template:
@@ -44,6 +44,10 @@ spec:
             # Jobs, queries, streams and trainings use no other folders. Mount a volume that all silos share at /files.
             - { name: Cluster__Files__Folders__0, value: /files }
             - { name: Cluster__Files__WritableFolders__0, value: /files/out }
+            # Queries fit into /tmp: Queries * (4 * SpillBytes + CopyBytes) is 18 GiB. Kubernetes evicts a pod that exceeds sizeLimit.
+            - { name: Cluster__Sql__Queries, value: "2" }
+            - { name: Cluster__Sql__SpillBytes, value: "2147483648" }
+            - { name: Cluster__Sql__CopyBytes, value: "1073741824" }
             - { name: ConnectionStrings__redis, valueFrom: { secretKeyRef: { name: cluster-stores, key: redis } } }
             - { name: ConnectionStrings__grains, valueFrom: { secretKeyRef: { name: cluster-stores, key: grains } } }
           ports:
@@ -67,7 +71,7 @@ spec:
             - { name: temporary, mountPath: /tmp }
             - { name: tls, mountPath: /tls, readOnly: true }
       volumes:
-        - { name: temporary, emptyDir: { sizeLimit: 10Gi } }
+        - { name: temporary, emptyDir: { sizeLimit: 20Gi } }
         - { name: tls, secret: { secretName: silo-tls, defaultMode: 0440 } }
   volumeClaimTemplates:
     - metadata: { name: data }

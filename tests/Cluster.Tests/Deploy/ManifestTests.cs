@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using Cluster.Tests.Architecture;
 using k8s;
 using k8s.Models;
@@ -53,6 +54,19 @@ public sealed class ManifestTests
             Assert.Contains($"--from-literal={secret.Key}=", docs, StringComparison.Ordinal);
         });
         Assert.Equal(["/settled", "/health", "/alive"], new[] { silo.Containers[0].StartupProbe, silo.Containers[0].ReadinessProbe, silo.Containers[0].LivenessProbe }.Select(probe => probe.HttpGet.Path));
+    }
+
+    /// <summary>A query has four kinds of temporary files: spilled data, converted files, its slice of a file, exchanged rows.</summary>
+    [Fact]
+    public void Silo_WithAllItsQueriesAtTheirLimits_StaysWithinItsTemporaryVolume()
+    {
+        var silo = Load(File.ReadAllText(Path.Combine(Folder, "silo.yaml"))).OfType<V1StatefulSet>().Single().Spec.Template.Spec;
+        long Setting(string name) =>
+            long.Parse(silo.Containers[0].Env.Single(set => set.Name == $"Cluster__Sql__{name}").Value, CultureInfo.InvariantCulture);
+
+        var most = Setting("Queries") * ((4 * Setting("SpillBytes")) + Setting("CopyBytes"));
+
+        Assert.InRange(most, 1, silo.Volumes.Single(volume => volume.Name == "temporary").EmptyDir.SizeLimit.ToInt64());
     }
 
     [Fact]
