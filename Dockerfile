@@ -24,6 +24,8 @@ WORKDIR /app
 # The program's user may write to /data and /files only. A volume takes the owner of the folder that it is mounted on.
 RUN install -d -o $APP_UID -g $APP_UID -m 0750 /data /tls /tls/silo /tls/dashboard /files /files/out
 ENV CLUSTER_DATA=/data
+# The base image has no Kerberos library, and Npgsql's search for it prints an error. A connection string can override this.
+ENV PGGSSENCMODE=disable
 VOLUME /data
 USER $APP_UID
 

@@ -77,7 +77,7 @@ services:
     image: ${REDIS_IMAGE:-redis:7}
     command: [redis-server, --requirepass, "${REDIS_PASSWORD}", --appendonly, "yes", --maxmemory-policy, noeviction]
     environment: { REDISCLI_AUTH: "${REDIS_PASSWORD}" }
-    healthcheck: { test: [CMD, redis-cli, ping], interval: 2s }
+    healthcheck: { test: [CMD, redis-cli, -e, ping], interval: 2s }
     restart: unless-stopped
     volumes: ["redis:/data"]
 
@@ -85,7 +85,8 @@ services:
     image: ${POSTGRES_IMAGE:-postgres:17}
     command: [postgres, -c, max_prepared_transactions=300, -c, max_connections=300]
     environment: { POSTGRES_USER: cluster, POSTGRES_DB: cluster, POSTGRES_PASSWORD: "${POSTGRES_PASSWORD}" }
-    healthcheck: { test: [CMD, pg_isready, -U, cluster], interval: 2s }
+    # Over TCP: while the image creates the database, a temporary server answers on the Unix socket.
+    healthcheck: { test: [CMD, pg_isready, -h, 127.0.0.1, -U, cluster], interval: 2s }
     restart: unless-stopped
     volumes: ["postgres:/var/lib/postgresql/data"]
 
