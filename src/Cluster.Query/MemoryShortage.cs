@@ -1,9 +1,20 @@
+using System.Runtime.InteropServices;
+using Cluster.Sql.Protocol;
+
 namespace Cluster.Query;
 
-/// <summary>What happens when the machine itself runs out of memory.</summary>
-internal static class MemoryShortage
+/// <summary>
+/// What happens when the machine or the container runs out of memory. DuckDB's limit does not prevent that: it leaves out the values
+/// that functions such as <c>repeat</c> and <c>list</c> build.
+/// </summary>
+internal static partial class MemoryShortage
 {
     private const string Score = "/proc/self/oom_score_adj";
+
+    /// <summary>A thread fills about 10 MB of new memory in this time.</summary>
+    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(5);
+
+    private static readonly ManualResetEventSlim QueryRuns = new();
 
     /// <summary>Lets Linux end this process before others, since the silo beside it holds locks and registers. Other systems have no such choice.</summary>
     public static void EndThisProcessFirst()
@@ -22,4 +33,46 @@ internal static class MemoryShortage
             // A container may forbid it. DuckDB's own limit holds all the same.
         }
     }
+
+    /// <summary>
+    /// Ends this process during a query before its container is full. Under cgroup v2, Kubernetes has Linux kill all processes of a
+    /// full container, the silo included.
+    /// </summary>
+    public static void WatchContainer()
+    {
+        if (ContainerMemory.Find() is { } container)
+        {
+            new Thread(() => Watch(container)) { IsBackground = true, Name = "memory" }.Start();
+        }
+    }
+
+    /// <summary>Runs a query under the watch.</summary>
+    public static T Watched<T>(Func<T> query)
+    {
+        QueryRuns.Set();
+        var answer = query();
+        QueryRuns.Reset();
+        return answer;
+    }
+
+    private static void Watch(ContainerMemory container)
+    {
+        while (true)
+        {
+            QueryRuns.Wait();
+            var free = container.Free();
+
+            // A large worker ends first, which saves the small queries beside it.
+            if (free < container.Limit / 16 || (free < container.Limit / 8 && Environment.WorkingSet > container.Limit / 4))
+            {
+                Exit(WorkerExit.ContainerFull);
+            }
+
+            Thread.Sleep(Pace);
+        }
+    }
+
+    /// <summary>Unlike <see cref="Environment.Exit"/>, it stops DuckDB's threads at once.</summary>
+    [LibraryImport("libc", EntryPoint = "_exit")]
+    private static partial void Exit(int code);
 }

@@ -17,6 +17,7 @@ using var requests = new BlockingCollection<WorkerFrame>();
 // Standard output belongs to the frames.
 Console.SetOut(Console.Error);
 MemoryShortage.EndThisProcessFirst();
+MemoryShortage.WatchContainer();
 
 // A fault of this program ends the process: the silo sees that at once.
 new Thread(AnswerRequests) { IsBackground = true, Name = "query" }.Start();
@@ -48,4 +49,8 @@ void AnswerRequests()
 }
 
 // By itself, so that an idle worker does not hold its last result.
-void AnswerNext() => QueryRun.Answer(WorkerRequest.Read(requests.Take().Content), spillFolder).Write(output);
+void AnswerNext()
+{
+    var request = WorkerRequest.Read(requests.Take().Content);
+    MemoryShortage.Watched(() => QueryRun.Answer(request, spillFolder)).Write(output);
+}

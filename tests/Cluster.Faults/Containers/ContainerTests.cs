@@ -1,3 +1,4 @@
+using Cluster.Sql;
 using Cluster.Tests.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -62,6 +63,15 @@ public sealed class ContainerTests
         var cluster = host.Services.GetRequiredService<ClusterClient>();
         await using var load = new ContainerLoad(cluster);
         await WorkAsync("three silos");
+
+        // DuckDB's own limit does not count these values. The worker must end before the kernel ends it, and with it the silo.
+        load.Step = "greedy query";
+        var greedy = SqlQuery.FromText("SELECT max(length(repeat('x', 900000000 + range) || 'y')) FROM range(4)");
+        var stopped = await Assert.ThrowsAsync<SqlFailedException>(
+            () => cluster.Sql.QueryAsync(greedy, TestContext.Current.CancellationToken));
+        Assert.Contains("the silo's container was running out of memory", stopped.Message, StringComparison.Ordinal);
+        Assert.Equal([42], await cluster.Sql.QueryAsync<int>($"SELECT 42", TestContext.Current.CancellationToken));
+        Assert.DoesNotContain("gssapi", await podman.LogAsync("silo-1"), StringComparison.Ordinal);
 
         await StartSilosAsync(first, 4, 5);
         await WorkAsync("five silos");

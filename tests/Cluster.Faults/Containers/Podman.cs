@@ -5,6 +5,9 @@ namespace Cluster.Faults.Containers;
 /// <summary>The containers of one test, on a network of their own. All that it made is gone when it ends, but for images.</summary>
 internal sealed class Podman : IAsyncDisposable
 {
+    /// <summary>By default podman raises these limits to a million, which fails where the host's own are lower.</summary>
+    private static readonly string[] Limits = ["--ulimit", "nofile=4096:4096", "--ulimit", "nproc=4096:4096"];
+
     private readonly List<string> _containers = [];
     private readonly List<string> _volumes = [];
     private readonly string _network;
@@ -49,14 +52,15 @@ internal sealed class Podman : IAsyncDisposable
             _containers.Add(name);
         await RunAsync(
             [
-                "run", "--detach", "--name", NameOf(name), "--hostname", name, "--network", _network,
+                "run", "--detach", "--name", NameOf(name), "--hostname", name, "--network", _network, .. Limits,
                 .. environment.SelectMany(variable => new[] { "--env", $"{variable.Key.Replace(":", "__", StringComparison.Ordinal)}={variable.Value}" }),
                 .. options, image, .. command,
             ]);
     }
 
     /// <summary>Runs a container to its end and gives what it printed.</summary>
-    public static Task<string> RunToEndAsync(string image, string[] options, params string[] command) => RunAsync(["run", "--rm", .. options, image, .. command]);
+    public static Task<string> RunToEndAsync(string image, string[] options, params string[] command) =>
+        RunAsync(["run", "--rm", .. Limits, .. options, image, .. command]);
 
     /// <summary>The name of a volume of this test, for the option --volume.</summary>
     public string Volume(string name)

@@ -72,6 +72,14 @@ internal sealed class QueryWorker : IDisposable
         {
             cancellationToken.ThrowIfCancellationRequested();
             await _process.WaitForExitAsync(cancellationToken).ConfigureAwait(false);
+            if (_process.ExitCode == WorkerExit.ContainerFull)
+            {
+                throw new WorkerFailedException(
+                    "The query was stopped because the silo's container was running out of memory. Build smaller values, run fewer "
+                    + $"queries at once ({ClusterSqlOptions.SectionName}:{nameof(ClusterSqlOptions.Queries)}), or raise the memory limit.",
+                    e);
+            }
+
             throw new WorkerFailedException(
                 $"The query ended its worker process (exit code {_process.ExitCode}), most likely for lack of memory on the silo's machine. Other queries and the silo go on.", e);
         }
