@@ -1,0 +1,90 @@
+using Cluster.Faults.Locks;
+using Cluster.Faults.Registers;
+using Cluster.Registers;
+using Cluster.Simulation.Histories;
+using Cluster.Simulation.Registers;
+using Cluster.Tests.Hosting;
+
+namespace Cluster.Faults.Silos;
+
+/// <summary>Three silos of a release are replaced one by one while clients use registers and locks.</summary>
+public sealed class RollingUpgradeTests(ITestOutputHelper output)
+{
+    private static readonly string[] Names = ["silo-1", "silo-2", "silo-3"];
+
+    /// <summary>The first silo by name manages the register map, so the order decides which version does that while both run.</summary>
+    [Theory]
+    [InlineData("CLUSTER_FIRST_RELEASE", false)]
+    [InlineData("CLUSTER_SECOND_RELEASE", false)]
+    [InlineData("CLUSTER_SECOND_RELEASE", true)]
+    public async Task SilosOfARelease_ReplacedAndKilledUnderLoad_WorkBesideNewOnes(string variable, bool isLastFirst)
+    {
+        var release = Environment.GetEnvironmentVariable(variable);
+        Assert.SkipWhen(release is null, $"It needs a build of the release in {variable}, as .ci/full makes it.");
+        var old = Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll");
+        string[] order = isLastFirst ? [.. Enumerable.Reverse(Names)] : Names;
+        await using var cluster = NodeCluster.Embedded().Running(old);
+        await cluster.StartAsync(Names[0]);
+        await Task.WhenAll(Names[1..].Select(cluster.StartAsync));
+        await SettleAsync();
+
+        var client = await cluster.ConnectAsync();
+        await client.Registers.Get<string>("untouched").WriteAsync("kept", cancellationToken: TestContext.Current.CancellationToken);
+        await using var registers = new RegisterLoad([client.Registers], "upgraded", 12, 8, RegisterDurability.Durable, 30);
+        using var resource = new FencedResourceServer();
+        using var folder = new TemporaryFolder();
+        using var locks = new LockFaultRun(cluster, resource, folder, 8, 2);
+        locks.StartClient(0);
+        locks.StartClient(1);
+        await WorkAsync("three old silos");
+
+        await ReplaceAsync(order[0]);
+        await KillAsync(order[2], old);
+        await KillAsync(order[0], NodeProcess.NodeAssembly());
+        await ReplaceAsync(order[1]);
+        await ReplaceAsync(order[2]);
+        await KillAsync(order[1], NodeProcess.NodeAssembly());
+
+        await registers.StopAsync();
+        var history = locks.Stop();
+        output.WriteLine($"{registers.Answered} operations answered, {registers.Failed} failed or unknown; {locks.Describe(history)}");
+        Assert.Null(LinearizabilityChecker.Check(registers.Events));
+        Assert.Empty(LockHistoryChecker.Check(history.Entries));
+        var untouched = await client.Registers.Get<string>("untouched").ReadAsync(cancellationToken: TestContext.Current.CancellationToken);
+        Assert.Equal("kept", untouched.Value);
+
+        async Task ReplaceAsync(string name)
+        {
+            await cluster.Node(name).StopAsync();
+            await cluster.Running(NodeProcess.NodeAssembly()).StartAsync(name);
+            await SettleAsync();
+            await WorkAsync($"the upgrade of {name}");
+        }
+
+        async Task KillAsync(string name, string program)
+        {
+            cluster.Node(name).Kill();
+            await WorkAsync($"the death of {name}");
+            await cluster.Running(program).StartAsync(name);
+            await SettleAsync();
+        }
+
+        async Task WorkAsync(string after)
+        {
+            var since = RegisterLoad.Now();
+            await Eventually.TrueAsync(() => registers.ResumedAfter(since) is not null, $"every register works after {after}");
+            await Eventually.TrueAsync(() => locks.AreAllGrantedSince(since), $"every lock is granted after {after}");
+        }
+
+        async Task SettleAsync()
+        {
+            foreach (var node in cluster.Nodes)
+            {
+                (string Status, string Reasons)? health = null;
+                await Eventually.TrueAsync(
+                    async () => (health = await node.ReadHealthAsync()) is { Status: "Healthy" },
+                    () => $"{node.Name} has settled; its health is {health}");
+            }
+        }
+    }
+}
