@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Cluster.Sagas;
@@ -147,6 +148,52 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
 
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start" }).ClickAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "History" })).ToBeVisibleAsync();
+    }
+
+    [LongFact]
+    public async Task Page_OfASagaThatWaits_SendsASignal_AndTerminatesIt()
+    {
+        await cluster.HealthyAsync();
+        var id = $"Bergen-{Guid.NewGuid().ToString("N")[..6]}";
+        await StartAsync(id, $"{id}-first", budget: 1000, stock: 5);
+        var state = new { traveller = "Ada", destination = id, coolingOff = "14.00:00:00" };
+        Assert.Equal(HttpStatusCode.Accepted, await PostAsync("api/sagas", new { kind = "TripWithApprovalSaga", id, state }));
+        Assert.Equal(HttpStatusCode.BadRequest, await PostAsync($"api/sagas/{id}/signal", new { name = "approval" }));
+
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync($"/sagas/{id}");
+        await Expect(tab.Page.Locator(".flow")).ToContainTextAsync("times out in 2 d 23 h");
+        await chromium.ShootAllAsync(cluster.Url, $"/sagas/{id}", "saga-waiting", StylesAreLoadedAsync);
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Send signal" }).ClickAsync();
+        var dialog = tab.Page.GetByRole(AriaRole.Dialog);
+        await dialog.GetByLabel("Payload").FillAsync("{}");
+        await dialog.GetByRole(AriaRole.Button, new() { Name = "Send" }).ClickAsync();
+        await Expect(dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("does not fit");
+        await tab.ShootAsync("saga-signal", fullPage: false);
+        await dialog.GetByLabel("Payload").FillAsync("""{"approved":true,"name":"<b>Grace</b>"}""");
+        await dialog.GetByRole(AriaRole.Button, new() { Name = "Send" }).ClickAsync();
+        await Expect(tab.Page.Locator(".flow")).ToContainTextAsync("<b>Grace</b>");
+        await Expect(tab.Page.Locator(".flow")).ToContainTextAsync("ends in 13 d 23 h");
+        await Expect(dialog).ToHaveCountAsync(0);
+
+        await AnswerAsync(tab, tab.Page.GetByRole(AriaRole.Button, new() { Name = "Terminate" }), "Terminate", "given up");
+        await chromium.ShootAllAsync(cluster.Url, $"/sagas/{id}", "saga-terminated", async other =>
+        {
+            await Expect(other.Page.Locator(".notice")).ToContainTextAsync("given up. Steps that stay done: flight.");
+            await StylesAreLoadedAsync(other);
+        });
+        var (same, another) = (new { approved = true, name = "<b>Grace</b>" }, new { approved = false, name = "Bob" });
+        Assert.Equal(HttpStatusCode.NoContent, await PostAsync($"api/sagas/{id}/signal", new { name = "approval", payload = same }));
+        Assert.Equal(HttpStatusCode.Conflict, await PostAsync($"api/sagas/{id}/signal", new { name = "approval", payload = another }));
+        Assert.Equal(HttpStatusCode.Conflict, await PostAsync($"api/sagas/{id}/terminate", new { reason = "again" }));
+        Assert.Equal(HttpStatusCode.Accepted, await PostAsync("api/sagas", new { kind = "TripWithApprovalSaga", id = $"{id}-2", state }));
+        Assert.Equal(HttpStatusCode.OK, await PostAsync($"api/sagas/{id}-2/terminate", new { reason = "by mistake" }));
+
+        async Task<HttpStatusCode> PostAsync(string path, object body)
+        {
+            using var answer = await cluster.Http.PostAsJsonAsync(path, body, Cancel);
+            return answer.StatusCode;
+        }
     }
 
     /// <summary>Books a trip, of which there is stock, and waits for the end.</summary>

@@ -70,6 +70,7 @@ internal sealed partial class CliJson : JsonSerializerContext
             new JsonStringEnumConverter<RegisterType>(),
             new JsonStringEnumConverter<SagaOperation>(),
             new JsonStringEnumConverter<SagaState>(),
+            new JsonStringEnumConverter<SagaStepKind>(),
             new JsonStringEnumConverter<SagaStepState>(),
             new JsonStringEnumConverter<StreamState>(),
             new JsonStringEnumConverter<TransactionAbortCause>(),

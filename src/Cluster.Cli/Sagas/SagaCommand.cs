@@ -13,8 +13,10 @@ internal sealed class SagaCommand : Command
         Add(new SagaKindsCommand());
         Add(new SagaStartCommand());
         Add(new SagaWatchCommand());
+        Add(new SagaSignalCommand());
         Add(SagaInterveneCommand.Retry());
         Add(SagaInterveneCommand.Skip());
         Add(SagaInterveneCommand.Cancel());
+        Add(SagaInterveneCommand.Terminate());
     }
 }

@@ -1,10 +1,9 @@
 using System.CommandLine;
-using Cluster.Cli.Json;
 using Cluster.Sagas;
 
 namespace Cluster.Cli.Sagas;
 
-/// <summary><c>cluster saga retry</c>, <c>skip</c> and <c>cancel</c>.</summary>
+/// <summary><c>cluster saga retry</c>, <c>skip</c>, <c>cancel</c> and <c>terminate</c>.</summary>
 internal sealed class SagaInterveneCommand : CliCommand
 {
     private readonly SagaIdArgument _id = new();
@@ -26,6 +25,7 @@ internal sealed class SagaInterveneCommand : CliCommand
     {
         "retry" => ["cluster saga retry trip-42 --reason 'the hotel answers again'"],
         "skip" => ["cluster saga skip trip-42 hotel --reason 'cancelled by phone, case 881'"],
+        "terminate" => ["cluster saga terminate trip-42 --reason 'its code is gone; refunded by hand, case 882'"],
         _ => ["cluster saga cancel trip-42 --reason 'the customer called'"],
     };
 
@@ -38,22 +38,19 @@ internal sealed class SagaInterveneCommand : CliCommand
     public static SagaInterveneCommand Cancel() => new(
         "cancel", "Turns a saga back: what may have happened is compensated.", ArgumentArity.Zero, (saga, reason, _, token) => saga.CancelAsync(reason, cancellationToken: token));
 
+    public static SagaInterveneCommand Terminate() => new(
+        "terminate",
+        "Ends a saga without compensation, also one whose code is gone, and says which steps stay done.",
+        ArgumentArity.Zero,
+        (saga, reason, _, token) => saga.TerminateAsync(reason, cancellationToken: token));
+
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         var step = _step.Arity.MaximumNumberOfValues > 0 ? context.Arguments.GetValue(_step) : null;
         await using var connection = await context.ConnectAsync(cancellationToken);
         var saga = connection.Client.Sagas.Get(context.Arguments.GetRequiredValue(_id));
         await _do(saga, context.Arguments.GetRequiredValue(_reason), step, cancellationToken);
-        var status = await saga.GetStatusAsync(cancellationToken);
-        if (context.Json)
-        {
-            context.WriteDocument(status, CliJson.Documents.SagaStatus);
-        }
-        else
-        {
-            SagaShowCommand.Write(context, status);
-        }
-
+        SagaShowCommand.Write(context, await saga.GetStatusAsync(cancellationToken));
         return ExitCode.Ok;
     }
 }

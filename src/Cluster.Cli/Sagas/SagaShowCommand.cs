@@ -17,27 +17,26 @@ internal sealed class SagaShowCommand : CliCommand
     {
         await using var connection = await context.ConnectAsync(cancellationToken);
         var saga = await connection.Client.Sagas.Get(context.Arguments.GetRequiredValue(_id)).GetStatusAsync(cancellationToken);
-        if (context.Json)
-        {
-            context.WriteDocument(saga, CliJson.Documents.SagaStatus);
-        }
-        else
-        {
-            Write(context, saga);
-        }
-
+        Write(context, saga);
         return ExitCode.Ok;
     }
 
     internal static void Write(CommandContext context, SagaStatus saga)
     {
+        if (context.Json)
+        {
+            context.WriteDocument(saga, CliJson.Documents.SagaStatus);
+            return;
+        }
+
         var now = context.Terminal.Time.GetUtcNow();
         context.WriteLine($"{saga.Id}: {saga.Kind} {saga.Version}, {saga.State.ToString().ToLowerInvariant()} {(saga.IsFinal ? "after" : "for")} {Duration.Format((saga.EndedAt ?? now) - saga.StartedAt)}{(saga.Silo is { } silo ? $", on {silo}" : "")}");
-        foreach (var line in new[] { saga.Failure is { } failure ? $"Turned back: {failure}" : null, saga.Problem is { } problem ? $"Problem: {problem}" : null, saga.Data is { } data ? $"State: {data}" : null })
-        {
-            if (line is not null)
-                context.WriteLine(line);
-        }
+        if (saga.Failure is { } failure)
+            context.WriteLine(saga.State == SagaState.Terminated ? failure : $"Turned back: {failure}");
+        if (saga.Problem is { } problem)
+            context.WriteLine($"Problem: {problem}");
+        if (saga.Data is { } data)
+            context.WriteLine($"State: {data}");
 
         context.WriteLine();
         var table = PlainTable.Create("STAGE", "STEP", "STATE", "ATTEMPTS", "ERROR");
@@ -45,14 +44,23 @@ internal sealed class SagaShowCommand : CliCommand
         {
             table.AddTexts(
                 $"{step.Stage + 1}",
-                step.IsPivot ? $"{step.Name} (pivot)" : step.Name,
+                step.IsPivot ? $"{step.Name} (pivot)" : SagaText.Name(step),
                 step.IsStuck ? $"{step.State} (stuck)" : step.State.ToString(),
                 step.Attempts == 0 ? "" : $"{step.Attempts}",
                 SagaText.Cell(step.Error ?? "", 80));
         }
 
         context.Terminal.OutputConsole().Write(table);
+        foreach (var step in saga.Steps)
+        {
+            if (SagaText.Wait(step) is { } wait)
+                context.WriteLine($"{step.Name}: {wait}");
+        }
+
         foreach (var done in saga.Interventions)
-            context.WriteLine($"{done.At.UtcDateTime:yyyy-MM-dd HH:mm:ss}  {done.Action} {done.Step} by {done.By}: {done.Reason}");
+        {
+            var what = done.Step is null ? done.Action : $"{done.Action} {done.Step}";
+            context.WriteLine($"{done.At.UtcDateTime:yyyy-MM-dd HH:mm:ss}  {what} by {done.By}: {done.Reason}");
+        }
     }
 }

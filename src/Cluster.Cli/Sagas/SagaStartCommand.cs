@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Cluster.Cli.Json;
 using Cluster.Sagas;
 
 namespace Cluster.Cli.Sagas;
@@ -10,7 +9,7 @@ internal sealed class SagaStartCommand : CliCommand
     private readonly Argument<string> _kind = new("KIND") { Description = "The saga's name, see 'cluster saga kinds'." };
     private readonly SagaIdArgument _id = new();
     private readonly Option<string> _state = new("--state") { Description = "Its first state as JSON, or @FILE.", HelpName = "JSON", DefaultValueFactory = _ => "{}" };
-    private readonly Option<bool> _wait = new("--wait") { Description = "Wait for the end; exit code 1 when it was compensated." };
+    private readonly Option<bool> _wait = new("--wait") { Description = "Wait for the end; exit code 1 unless it completed." };
 
     public SagaStartCommand() : base("start", "Starts a saga. Under an id that there is, nothing is started.")
     {
@@ -29,16 +28,11 @@ internal sealed class SagaStartCommand : CliCommand
         var saga = await connection.Client.Sagas.StartFromJsonAsync(
             context.Arguments.GetRequiredValue(_kind), context.Arguments.GetRequiredValue(_id), state, cancellationToken);
         context.WriteNote(saga.IsNew ? null : $"There is a saga {saga.Id}: nothing was started.");
-        var status = context.Arguments.GetValue(_wait) ? await saga.WaitAsync(cancellationToken) : await saga.GetStatusAsync(cancellationToken);
-        if (context.Json)
-        {
-            context.WriteDocument(status, CliJson.Documents.SagaStatus);
-        }
-        else
-        {
-            SagaShowCommand.Write(context, status);
-        }
-
-        return status.State == SagaState.Compensated && context.Arguments.GetValue(_wait) ? ExitCode.Failed : ExitCode.Ok;
+        var waits = context.Arguments.GetValue(_wait);
+        var status = waits
+            ? await saga.WatchAsync(cancellationToken).LastAsync(cancellationToken)
+            : await saga.GetStatusAsync(cancellationToken);
+        SagaShowCommand.Write(context, status);
+        return waits && status.State != SagaState.Completed ? ExitCode.Failed : ExitCode.Ok;
     }
 }

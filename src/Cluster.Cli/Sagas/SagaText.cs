@@ -14,6 +14,27 @@ internal static class SagaText
         if (saga.Problem is { } problem)
             return $"! {problem}";
         var steps = saga.Steps.Where(step => step.State is SagaStepState.Running or SagaStepState.Compensating).ToList();
-        return steps.Count == 0 ? saga.Failure ?? "" : string.Join(", ", steps.Select(step => step.IsStuck ? $"! {step.Name}: {step.Error}" : step.Name));
+        return steps.Count == 0
+            ? saga.Failure ?? ""
+            : string.Join(", ", steps.Select(step => step.IsStuck ? $"! {step.Name}: {step.Error}" : Name(step)));
     }
+
+    public static string Name(SagaStepStatus step) =>
+        step.Kind == SagaStepKind.Action ? step.Name : $"{step.Name} ({step.Kind.ToString().ToLowerInvariant()})";
+
+    /// <summary>What a step waits for, or what ended its wait for a signal; null for other steps.</summary>
+    public static string? Wait(SagaStepStatus step) => step switch
+    {
+        { Signal: { Payload: "null" } signal } => $"signal from {signal.By} at {Time(signal.At)}",
+        { Signal: { } signal } => $"signal from {signal.By} at {Time(signal.At)}: {signal.Payload}",
+        { HasTimedOut: true, DueAt: { } due } => $"timed out at {Time(due)}",
+        { State: not SagaStepState.Running } or { IsStuck: true } => null,
+        { Kind: SagaStepKind.Delay, DueAt: { } due } => $"waits until {Time(due)}",
+        { Kind: SagaStepKind.Signal } => "waits for its signal"
+            + (step.DueAt is { } timeout ? $" until {Time(timeout)}" : "")
+            + (step.PayloadExample is { } example ? $", with a payload like {example}" : ""),
+        _ => null,
+    };
+
+    private static string Time(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC";
 }

@@ -8,7 +8,7 @@ internal sealed class SagaWatchCommand : CliCommand
 {
     private readonly SagaIdArgument _id = new();
 
-    public SagaWatchCommand() : base("watch", "Tells each change of a saga to its end; exit code 1 when it was compensated.") => Add(_id);
+    public SagaWatchCommand() : base("watch", "Tells each change of a saga to its end; exit code 1 unless it completed.") => Add(_id);
 
     public override IReadOnlyList<string> Examples => ["cluster saga watch trip-42", "cluster saga watch trip-42 --json | jq .state"];
 
@@ -29,7 +29,8 @@ internal sealed class SagaWatchCommand : CliCommand
             foreach (var step in saga.Steps.Where(step => told.GetValueOrDefault(step.Name) != step.State))
             {
                 told[step.Name] = step.State;
-                context.WriteLine($"{step.Name}: {step.State.ToString().ToLowerInvariant()}{(step.Error is { } error ? $" ({error})" : "")}");
+                var detail = step.Error ?? SagaText.Wait(step);
+                context.WriteLine($"{step.Name}: {step.State.ToString().ToLowerInvariant()}{(detail is null ? "" : $" ({detail})")}");
             }
 
             if (saga.IsFinal)

@@ -8,9 +8,10 @@ internal static class ApiRoles
     private static readonly HashSet<string> OfOperators =
     [
         "StartResource", "StopResource", "RestartResource", "ScaleGroup", "BreakLock", "ResolveTransaction", "RetrySaga", "SkipSagaStep", "CancelSaga", "StartRegisterDrill",
+        "TerminateSaga",
     ];
 
-    private static readonly HashSet<string> OfBoth = ["CancelJob", "StopStream"];
+    private static readonly HashSet<string> OfBoth = ["CancelJob", "StopStream", "SignalSaga"];
 
     /// <summary>Has each call that changes something ask for a role, calls that are added later among them: those of nobody else are for developers.</summary>
     public static void RequireRoles(this IEndpointConventionBuilder api) => api.Finally(endpoint =>

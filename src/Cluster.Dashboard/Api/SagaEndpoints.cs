@@ -34,6 +34,11 @@ internal static class SagaEndpoints
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
         saga.MapPost("/cancel", CancelAsync).WithName("CancelSaga").WithSummary("Turn a saga back: what may have happened is compensated")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
+        saga.MapPost("/signal", SignalAsync).WithName("SignalSaga").WithSummary("Send a saga a signal; a repetition changes nothing")
+            .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
+        saga.MapPost("/terminate", TerminateAsync).WithName("TerminateSaga")
+            .WithSummary("End a saga without compensation; the answer says which steps stay done")
+            .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
     }
 
     private static async Task<Ok<IReadOnlyList<SagaStatus>>> ListAsync(
@@ -100,6 +105,36 @@ internal static class SagaEndpoints
         var step = request.Step ?? throw new ArgumentException("step is missing: it names the step to skip.");
         await cluster.Client.Sagas.Get(id).SkipAsync(step, request.Reason, AccessUsers.NameOf(context.User, request.By, Nobody), cancellationToken);
         return TypedResults.NoContent();
+    }
+
+    private static async Task<NoContent> SignalAsync(
+        [Description("The saga.")] string id,
+        SignalSaga request,
+        HttpContext context,
+        ClusterConnection cluster,
+        CancellationToken cancellationToken)
+    {
+        var payload = request.Payload.ValueKind == JsonValueKind.Undefined ? "null" : request.Payload.GetRawText();
+        var by = AccessUsers.NameOf(context.User, request.By, Nobody);
+        await cluster.Client.Sagas.Get(id).SignalFromJsonAsync(request.Name, payload, by, cancellationToken);
+        return TypedResults.NoContent();
+    }
+
+    private static async Task<Ok<SagaStatus>> TerminateAsync(
+        [Description("The saga.")] string id,
+        MendSaga request,
+        HttpContext context,
+        ClusterConnection cluster,
+        CancellationToken cancellationToken)
+    {
+        if (request.Step is not null)
+        {
+            throw new ArgumentException("terminate ends the whole saga and takes no step. To end one step, skip it.");
+        }
+
+        var saga = cluster.Client.Sagas.Get(id);
+        await saga.TerminateAsync(request.Reason, AccessUsers.NameOf(context.User, request.By, Nobody), cancellationToken);
+        return TypedResults.Ok(await saga.GetStatusAsync(cancellationToken));
     }
 
     private static async Task<NoContent> CancelAsync(

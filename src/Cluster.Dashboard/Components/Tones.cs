@@ -37,7 +37,7 @@ internal static class Tones
         { NeedsAttention: true } => Tone.Bad,
         { State: SagaState.Running } => Tone.Busy,
         { State: SagaState.Completed } => Tone.Good,
-        { State: SagaState.Compensating } => Tone.Warn,
+        { State: SagaState.Compensating or SagaState.Terminated } => Tone.Warn,
         _ => Tone.Idle,
     };
 

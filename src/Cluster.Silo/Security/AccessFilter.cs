@@ -52,6 +52,10 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         {
             context.Request.SetArgument(0, order with { By = NameOf(program, order.By) });
         }
+        else if (program is not null && context.Request.GetArgument(0) is SagaSignal signal)
+        {
+            context.Request.SetArgument(0, signal with { By = NameOf(program, signal.By) });
+        }
 
         await context.Invoke().ConfigureAwait(true);
     }

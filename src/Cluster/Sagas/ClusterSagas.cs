@@ -94,7 +94,9 @@ public sealed class ClusterSagas
 
     /// <summary>The order of lists: what was searched by its whole identity, what has not ended, and the newest first.</summary>
     internal static IEnumerable<SagaEntry> InOrder(IEnumerable<SagaEntry> entries, string? id) => entries
-        .OrderByDescending(entry => entry.Id == id).ThenBy(entry => entry.State is SagaState.Completed or SagaState.Compensated).ThenByDescending(entry => entry.StartedAt);
+        .OrderByDescending(entry => entry.Id == id)
+        .ThenBy(entry => entry.State is not (SagaState.Running or SagaState.Compensating))
+        .ThenByDescending(entry => entry.StartedAt);
 
     private static void CheckLimit(int limit)
     {

@@ -19,4 +19,16 @@ internal sealed record DefinedStep
     public StepBody? CompensateAsync { get; init; }
 
     public bool IsPivot { get; init; }
+
+    /// <summary>What it waits for; null for an action.</summary>
+    public DefinedWait? Wait { get; init; }
+
+    public SagaStepKind Kind => Wait?.Kind ?? SagaStepKind.Action;
+
+    /// <summary>The step with the body for a signal. Each attempt reads the payload, so one that does not fit fails the attempt.</summary>
+    public DefinedStep Receiving(string payload) => this with
+    {
+        RunAsync = (identity, attempt, services, serializer, data, cancellationToken) =>
+            Wait!.Receive!(payload)(identity, attempt, services, serializer, data, cancellationToken),
+    };
 }

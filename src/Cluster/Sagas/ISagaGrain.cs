@@ -23,7 +23,21 @@ internal interface ISagaGrain : IGrainWithStringKey
     [Alias("Intervene")]
     Task InterveneAsync(SagaOrder order, CancellationToken cancellationToken);
 
+    /// <summary>Gives the saga a signal; returns when that is durable.</summary>
+    /// <exception cref="ArgumentException">The saga has no such signal, or the payload has the wrong shape.</exception>
+    /// <exception cref="SagaNotFoundException">There is no such saga.</exception>
+    /// <exception cref="SagaInterventionException">The saga does not take the signal any more.</exception>
+    [Alias("Signal"), Idempotent]
+    Task SignalAsync(SagaSignal signal, CancellationToken cancellationToken);
+
+    /// <summary>Ends the saga without compensation, whether or not the silo has its code; returns when that is durable.</summary>
+    /// <exception cref="SagaNotFoundException">There is no such saga.</exception>
+    /// <exception cref="SagaInterventionException">The saga has ended.</exception>
+    [Alias("Terminate")]
+    Task TerminateAsync(SagaOrder order, CancellationToken cancellationToken);
+
     /// <summary>Sees to it that the saga is driven. Does nothing else, and nothing if there is none.</summary>
+    /// <returns>Until when it sleeps and needs no other call, or null. Earlier silos return nothing, which Orleans reads as null.</returns>
     [Alias("Resume"), Idempotent, ResponseTimeout("00:00:05")]
-    Task ResumeAsync(CancellationToken cancellationToken);
+    Task<DateTimeOffset?> ResumeAsync(CancellationToken cancellationToken);
 }

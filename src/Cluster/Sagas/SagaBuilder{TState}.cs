@@ -5,7 +5,7 @@ namespace Cluster.Sagas;
 
 /// <summary>Says what the steps of a saga are, in their order.</summary>
 /// <typeparam name="TState">The type of the saga's state.</typeparam>
-public sealed class SagaBuilder<TState>
+public sealed partial class SagaBuilder<TState>
     where TState : class
 {
     /// <summary>The most steps of a saga, confirmations included.</summary>

@@ -29,7 +29,7 @@ public sealed record SagaFilter
     public DateTimeOffset? To { get; init; }
 
     /// <summary>Whether it takes sagas that have ended.</summary>
-    internal bool MayHaveEnded => !NeedsAttention && State is null or SagaState.Completed or SagaState.Compensated;
+    internal bool MayHaveEnded => !NeedsAttention && State is not (SagaState.Running or SagaState.Compensating);
 
     internal bool Takes(SagaStatus saga) => Takes(saga.Id, saga.Kind, saga.StartedAt) && Takes(saga.State, saga.NeedsAttention);
 

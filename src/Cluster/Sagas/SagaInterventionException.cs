@@ -1,6 +1,6 @@
 namespace Cluster.Sagas;
 
-/// <summary>What an operator asked for cannot be done to the saga as it stands. Nothing was changed.</summary>
+/// <summary>An operator's request, or a signal, does not fit the saga's state. Nothing was changed.</summary>
 [GenerateSerializer, Alias("Cluster.Sagas.SagaInterventionException")]
 public sealed class SagaInterventionException : ClusterException
 {

@@ -24,4 +24,28 @@ public sealed class SagaStage<TState>
         _saga.AddBranch(_stage, name, attempt, confirm, cancel, configure);
         return this;
     }
+
+    /// <summary>Waits for a signal beside the stage's other steps, with the parameters of the builder's <c>WaitForSignal</c>.</summary>
+    public SagaStage<TState> WaitForSignal<TPayload>(
+        string name, TimeSpan timeout, Func<TState, TPayload, TState> received, Func<TState, TState>? timedOut = null)
+    {
+        _saga.AddSignal(_stage, name, _saga.FixedTimeout(name, timeout), received, timedOut);
+        return this;
+    }
+
+    /// <summary>Waits for a signal beside the stage's other steps, with a time-out that is computed from the state.</summary>
+    public SagaStage<TState> WaitForSignal<TPayload>(
+        string name, Func<TState, TimeSpan> timeout, Func<TState, TPayload, TState> received, Func<TState, TState>? timedOut = null)
+    {
+        ArgumentNullException.ThrowIfNull(timeout);
+        _saga.AddSignal(_stage, name, timeout, received, timedOut);
+        return this;
+    }
+
+    /// <summary>Waits for a signal without a payload beside the stage's other steps.</summary>
+    public SagaStage<TState> WaitForSignal(string name, TimeSpan timeout, Func<TState, TState>? timedOut = null)
+    {
+        _saga.AddSignal(_stage, name, _saga.FixedTimeout(name, timeout), timedOut);
+        return this;
+    }
 }

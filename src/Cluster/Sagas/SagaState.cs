@@ -1,6 +1,6 @@
 namespace Cluster.Sagas;
 
-/// <summary>Where a saga stands. The last two are final.</summary>
+/// <summary>Where a saga stands. The last three are final.</summary>
 public enum SagaState
 {
     /// <summary>Accepted and durable; its steps are carried out.</summary>
@@ -14,4 +14,7 @@ public enum SagaState
 
     /// <summary>Whatever may have happened is undone, or was left to an operator who skipped its compensation.</summary>
     Compensated,
+
+    /// <summary>An operator ended it without compensation. <see cref="SagaStatus.Failure"/> says which steps stay done.</summary>
+    Terminated,
 }

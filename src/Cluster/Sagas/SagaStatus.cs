@@ -5,7 +5,7 @@ namespace Cluster.Sagas;
 /// <param name="Kind">The name of its class.</param>
 /// <param name="Version">The version of the steps it runs under.</param>
 /// <param name="State">Where it stands.</param>
-/// <param name="Failure">Why it turned back, or null.</param>
+/// <param name="Failure">Why it turned back or was terminated, or null.</param>
 /// <param name="Problem">Why it does not go on though it has not ended, or null: the silo does not know its kind and version.</param>
 /// <param name="StartedAt">When it was accepted (UTC).</param>
 /// <param name="EndedAt">When it reached a final state (UTC), or null.</param>
@@ -31,7 +31,7 @@ public sealed record SagaStatus(
     [property: Id(12)] string? Silo)
 {
     /// <summary>True in a state that nothing will change any more. Messages may still be on their way.</summary>
-    public bool IsFinal => State is SagaState.Completed or SagaState.Compensated;
+    public bool IsFinal => State is SagaState.Completed or SagaState.Compensated or SagaState.Terminated;
 
     /// <summary>Whether an operator should look: something that cannot be given up keeps failing, or the saga cannot go on.</summary>
     public bool NeedsAttention => Problem is not null || Steps.Any(step => step.IsStuck);

@@ -15,7 +15,7 @@ public enum SagaStepState
     /// <summary>It was refused, and surely nothing of it happened.</summary>
     Refused,
 
-    /// <summary>It was given up with an outcome that nobody knows, so it is compensated as if it had happened.</summary>
+    /// <summary>It was given up with an unknown outcome. It is compensated as if it had happened, unless the saga is terminated.</summary>
     Failed,
 
     /// <summary>It is being undone, again and again until that succeeds.</summary>

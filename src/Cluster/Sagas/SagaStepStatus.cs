@@ -24,4 +24,25 @@ public sealed record SagaStepStatus(
     [property: Id(7)] DateTimeOffset? NextAttemptAt,
     [property: Id(8)] bool IsStuck,
     [property: Id(9)] bool CanCompensate,
-    [property: Id(10)] bool IsPivot);
+    [property: Id(10)] bool IsPivot)
+{
+    /// <summary>Whether it runs code, waits for a time, or waits for a signal.</summary>
+    [Id(11)]
+    public SagaStepKind Kind { get; init; }
+
+    /// <summary>When a delay ends, or a wait for a signal times out (UTC). Null before it begins, and without a time-out.</summary>
+    [Id(12)]
+    public DateTimeOffset? DueAt { get; init; }
+
+    /// <summary>The signal that was accepted for it, also before its turn; or null.</summary>
+    [Id(13)]
+    public SagaSignal? Signal { get; init; }
+
+    /// <summary>Whether the time-out came before the signal.</summary>
+    [Id(14)]
+    public bool HasTimedOut { get; init; }
+
+    /// <summary>A payload for its signal as JSON, to be filled in. Null when it takes none, or the silo lacks the saga's code.</summary>
+    [Id(15)]
+    public string? PayloadExample { get; init; }
+}

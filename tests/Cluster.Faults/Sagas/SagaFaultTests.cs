@@ -11,7 +11,7 @@ namespace Cluster.Faults.Sagas;
 /// CLUSTER_SAGA_FAULTS_SECONDS (60 for the full size) says how long silos are killed.
 /// </summary>
 [Collection(ThreeSilos.Name)]
-public sealed class SagaFaultTests(ThreeSilos silos, ITestOutputHelper output) : IAsyncDisposable
+public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper output) : IAsyncDisposable
 {
     private const int Destinations = 16;
     private const int Callers = 8;

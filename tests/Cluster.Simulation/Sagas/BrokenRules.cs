@@ -13,4 +13,14 @@ internal sealed class BrokenRules(SagaFault fault) : SagaRules
     public override bool CompensatesInReverse => fault != SagaFault.CompensatesInOrder;
 
     public override bool CompensatesUnknown => fault != SagaFault.TakesUnknownAsUndone;
+
+    public override bool KeepsDueTimes => fault != SagaFault.RestartsWaitsAtTakeover;
+
+    public override bool KeepsEarlySignals => fault != SagaFault.DropsEarlySignals;
+
+    public override bool KeepsFirstSignal => fault != SagaFault.ReplacesSignals;
+
+    public override bool RefusesLateSignals => fault != SagaFault.AcceptsLateSignals;
+
+    public override bool DoubtsInterruptedSteps => fault != SagaFault.TerminationHidesAttempts;
 }

@@ -1,4 +1,5 @@
 using Cluster.Sagas;
+using Cluster.Silo.Sagas.Protocol;
 using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Sagas;
@@ -13,6 +14,10 @@ internal sealed class Effects(SagaWorld world)
     public bool IsInEffect(int saga, int step) => _inEffect.GetValueOrDefault((saga, step)) > 0;
 
     public int Received(int saga, int step) => _received.Where(message => message.Key == SagaWorld.MessageKey(saga, step)).Sum(message => message.Value);
+
+    /// <summary>A driver cannot tell whether the steps that run in the record it has read were attempted.</summary>
+    public void TakingOver(int saga, SagaRecord? record) => _asked.UnionWith(
+        (record?.Steps ?? []).Index().Where(step => step.Item.State == SagaStepState.Running).Select(step => (saga, step.Index)));
 
     /// <summary>A driver is about to send a request.</summary>
     public void Asking(StepRequest request)
@@ -35,7 +40,10 @@ internal sealed class Effects(SagaWorld world)
         for (var other = 0; other < saga.Plan.Steps.Count; other++)
         {
             var planned = saga.Plan.Steps[other];
-            if (change > 0 && planned.Stage < stage && !IsInEffect(request.Saga, other) && !saga.Skipped.Contains(other))
+            var isDone = saga.KindOf(other) == SagaStepKind.Action
+                ? IsInEffect(request.Saga, other)
+                : world.Stored(saga)!.Steps[other].State == SagaStepState.Done;
+            if (change > 0 && planned.Stage < stage && !isDone && !saga.Skipped.Contains(other))
                 throw new SimulationFailedException($"step {request.Step} of saga {request.Saga} took effect before step {other} of an earlier stage");
             if (change < 0 && planned.Stage > stage && planned.CanCompensate && IsInEffect(request.Saga, other) && !saga.Skipped.Contains(other))
                 throw new SimulationFailedException($"step {request.Step} of saga {request.Saga} was undone before step {other} of a later stage");

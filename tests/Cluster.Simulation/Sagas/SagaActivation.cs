@@ -5,7 +5,7 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Sagas;
 
 /// <summary>One activation of a saga: carries out what its driver wants.</summary>
-internal sealed class SagaActivation(SagaWorld world, SimulatedNode node, SimulatedSaga saga)
+internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node, SimulatedSaga saga)
 {
     private const int MostAttempts = 3;
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromMilliseconds(40);
@@ -23,7 +23,15 @@ internal sealed class SagaActivation(SagaWorld world, SimulatedNode node, Simula
     public void Begin() => world.Store.Read(node, Key, (value, eTag) =>
     {
         _eTag = eTag;
-        var record = (SagaRecord?)value;
+        var record = ((SagaRecord?)value)?.Unsealed();
+        world.Effects.TakingOver(saga.Number, record);
+        _wasSettled = record is { IsSettled: true };
+        if (record is not null && world.IsTroubled && world.World.Random.Chance(0.02))
+        {
+            TerminateWithoutCode(record);
+            return;
+        }
+
         _driver = new SagaDriver(world.World.Random.NextGuid(), saga.Plan, record ?? Fresh(), record is null, world.Rules);
         Step();
     }, () => node.After(TimeSpan.FromMilliseconds(5), Begin));
@@ -75,7 +83,7 @@ internal sealed class SagaActivation(SagaWorld world, SimulatedNode node, Simula
         Kind = "simulated",
         Version = 1,
         Incarnation = "1",
-        Steps = [.. saga.Plan.Steps.Select(_ => new StepRecord())],
+        Steps = [.. saga.Plan.Steps.Select((step, index) => new StepRecord { Name = step.Name, Kind = saga.KindOf(index) })],
         Data = [],
         StartedAt = Now,
     };
@@ -89,7 +97,10 @@ internal sealed class SagaActivation(SagaWorld world, SimulatedNode node, Simula
             switch (effect)
             {
                 case SagaEffect.Save save:
-                    Save(save.Record, wasUnknown: false);
+                    Save(world.Fault == SagaFault.NoSeal ? save.Record : save.Record.Sealed(), wasUnknown: false);
+                    break;
+                case SagaEffect.Run run when saga.KindOf(run.Step) == SagaStepKind.Signal:
+                    ApplySignal(run.Step);
                     break;
                 case SagaEffect.Run run:
                     Start(run.Step, SagaOperation.Run);
@@ -113,6 +124,8 @@ internal sealed class SagaActivation(SagaWorld world, SimulatedNode node, Simula
                     break;
             }
         }
+
+        SetAlarm();
     }
 
     private void Save(SagaRecord record, bool wasUnknown) => world.Store.Write(node, Key, record, world.Fault == SagaFault.NoFencing ? world.ETagOf(Key) : _eTag, eTag =>
@@ -138,6 +151,7 @@ internal sealed class SagaActivation(SagaWorld world, SimulatedNode node, Simula
     private void Saved()
     {
         _driver!.Saved();
+        AnswerCallers();
         Step();
     }
 
@@ -172,7 +186,7 @@ internal sealed class SagaActivation(SagaWorld world, SimulatedNode node, Simula
         if (answer == StepAnswer.Done)
         {
             _runs.Remove(step);
-            _driver!.Succeeded(step, data => [.. data, (byte)step], Messages(step, run), Now);
+            _driver!.Succeeded(step, data => data, Messages(step, run), Now);
         }
         else if (run.Operation == SagaOperation.Compensate)
         {
@@ -201,7 +215,9 @@ internal sealed class SagaActivation(SagaWorld world, SimulatedNode node, Simula
     }
 
     private IReadOnlyList<OutboxMessage> Messages(int step, StepRun run) =>
-        run.Operation == SagaOperation.Run && SimulatedSaga.Sends(step) ? [new OutboxMessage(SagaWorld.MessageKey(saga.Number, step), [(byte)step])] : [];
+        run.Operation == SagaOperation.Run && saga.Sends(step)
+            ? [new OutboxMessage(SagaWorld.MessageKey(saga.Number, step), [(byte)step])]
+            : [];
 
     private void Pause(int step, StepRun run, string error)
     {

@@ -31,4 +31,25 @@ public enum SagaFault
 
     /// <summary>Messages leave before the end of the step that sends them is durable, under a key of the attempt.</summary>
     MessagesWithoutKey,
+
+    /// <summary>A wait begins again when another driver takes over.</summary>
+    RestartsWaitsAtTakeover,
+
+    /// <summary>A signal that comes before its wait is acknowledged and dropped.</summary>
+    DropsEarlySignals,
+
+    /// <summary>A second signal replaces the first.</summary>
+    ReplacesSignals,
+
+    /// <summary>A signal is accepted after its wait has timed out.</summary>
+    AcceptsLateSignals,
+
+    /// <summary>Signals and terminations are answered before the record is durable.</summary>
+    AnswersBeforeDurable,
+
+    /// <summary>A termination reports the steps that it interrupts as not having happened.</summary>
+    TerminationHidesAttempts,
+
+    /// <summary>Records are stored so that a silo of an earlier version drives them.</summary>
+    NoSeal,
 }

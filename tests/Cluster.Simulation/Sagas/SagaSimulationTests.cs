@@ -9,9 +9,15 @@ public sealed class SagaSimulationTests
     public void Sagas_UnderFaults_EndCompletedOrCompensatedWithEachEffectOnce()
     {
         var summary = Seeds.Run(3000, world => SagaWorld.Run(world));
+        TestContext.Current.TestOutputHelper?.WriteLine(summary.ToString());
 
         // What the test is about happened.
-        foreach (var what in new[] { "crashes", "lost", "doubled", "Completed", "Compensated", "refused", "compensations", "skips" })
+        string[] expected =
+        [
+            "crashes", "lost", "doubled", "Completed", "Compensated", "Terminated", "refused", "compensations", "skips",
+            "delays", "signals", "early signals", "repeated signals", "late signals", "time-outs", "interrupted waits",
+        ];
+        foreach (var what in expected)
             Assert.True(summary[what] > 0 || Seeds.Chosen(3000).Length < 500, $"{what}: {summary}");
     }
 

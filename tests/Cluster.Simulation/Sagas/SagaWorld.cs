@@ -23,6 +23,7 @@ internal sealed class SagaWorld
         Rules = fault == SagaFault.None ? SagaRules.Standard : new BrokenRules(fault);
         Store = new SimulatedStore(world) { Faults = new StoreFaults { Failures = 0.03, LostAnswers = 0.05 } };
         Effects = new Effects(this);
+        Callers = new Callers(this);
         ErrorRate = world.Random.Chance(0.5) ? 0.1 : 0.02;
         RefusalRate = world.Random.Chance(0.5) ? 0.15 : 0.03;
         world.Network.Faults = new NetworkFaults
@@ -45,13 +46,15 @@ internal sealed class SagaWorld
 
     public Effects Effects { get; }
 
+    public Callers Callers { get; }
+
     public IReadOnlyList<SimulatedSaga> Sagas { get; }
 
     public double ErrorRate { get; private set; }
 
     public double RefusalRate { get; private set; }
 
-    private bool IsTroubled => World.Now < Trouble;
+    public bool IsTroubled => World.Now < Trouble;
 
     /// <summary>A number that no other attempt has.</summary>
     public long NextAttempt() => ++_attempts;
@@ -62,6 +65,9 @@ internal sealed class SagaWorld
 
     /// <summary>The ETag that is there: what a driver without fencing writes over.</summary>
     public long ETagOf(string key) => Store.ETag(key);
+
+    /// <summary>What is durable of a saga at this moment.</summary>
+    public SagaRecord? Stored(SimulatedSaga saga) => ((SagaRecord?)Store.Peek($"saga/{saga.Number}"))?.Unsealed();
 
     public static SeedSummary Run(World world, SagaFault fault = SagaFault.None) => new SagaWorld(world, fault).Run();
 
@@ -103,6 +109,10 @@ internal sealed class SagaWorld
         // Activations that nobody asked for: a second one beside the first, now and then.
         Repeat(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(400), () => Activate(World.Random.Pick(_silos), World.Random.Next(Sagas.Count)));
         Repeat(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(400), () => Operate(World.Random.Pick(_silos), World.Random.Next(Sagas.Count)));
+        Repeat(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(150), () => Callers.Call(World.Random.Pick(_silos)));
+        var oldSilo = World.AddNode("old-silo");
+        oldSilo.Start(node => new OldSiloProcess(this, node));
+        Repeat(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(900), ((OldSiloProcess)oldSilo.Process!).TakeOver);
         World.Schedule(TimeSpan.FromMilliseconds(100), Look);
         World.RunUntil(End);
         return Check(summary);
@@ -160,9 +170,10 @@ internal sealed class SagaWorld
     {
         foreach (var saga in Sagas)
         {
-            if (Store.Peek($"saga/{saga.Number}") is not SagaRecord { IsSettled: true } record)
+            if (Stored(saga) is not { IsSettled: true } record)
                 throw new SimulationFailedException($"saga {saga.Number} has not ended");
-            for (var step = 0; step < saga.Plan.Steps.Count; step++)
+            summary = Callers.Check(saga, record, summary);
+            foreach (var step in Enumerable.Range(0, saga.Plan.Steps.Count).Where(step => saga.KindOf(step) == SagaStepKind.Action))
             {
                 var (state, inEffect) = (record.Steps[step].State, Effects.IsInEffect(saga.Number, step));
                 var expected = state switch
@@ -170,6 +181,7 @@ internal sealed class SagaWorld
                     SagaStepState.Done => true,
                     SagaStepState.Waiting or SagaStepState.Refused or SagaStepState.Compensated => false,
                     SagaStepState.CompensationSkipped => inEffect,
+                    SagaStepState.Failed when record.State == SagaState.Terminated => inEffect,
                     _ => throw new SimulationFailedException($"step {step} of saga {saga.Number}, which is {record.State}, is {state}"),
                 };
                 if (inEffect != expected)
@@ -194,7 +206,8 @@ internal sealed class SagaWorld
     private void CheckMessages(SimulatedSaga saga, int step, SagaRecord record)
     {
         var received = Effects.Received(saga.Number, step);
-        if (record.Steps[step].State == SagaStepState.Done && SimulatedSaga.Sends(step) && received != 1)
+        var mayBeDropped = record.Interventions.Any(done => done.Action == "terminate");
+        if (record.Steps[step].State == SagaStepState.Done && saga.Sends(step) && received != 1 && !mayBeDropped)
             throw new SimulationFailedException($"step {step} of saga {saga.Number} is done and its message took effect {received} times");
         if (record.Steps[step].State is SagaStepState.Waiting or SagaStepState.Refused && received != 0)
             throw new SimulationFailedException($"step {step} of saga {saga.Number} is {record.Steps[step].State} and its message took effect");

@@ -23,6 +23,13 @@ internal sealed class SiloProcess(SagaWorld world, SimulatedNode node) : ISimula
 
     public void Operate(int saga) => _sagas.GetValueOrDefault(saga)?.Operate();
 
+    /// <summary>The activation that takes calls for a saga. The call makes one if there is none.</summary>
+    public SagaActivation Call(int saga)
+    {
+        Activate(saga);
+        return _sagas[saga];
+    }
+
     public void Receive(SimulatedNode from, object message)
     {
         foreach (var activation in _sagas.Values.Concat(_former).ToArray())

@@ -1,3 +1,4 @@
+using Cluster.Sagas;
 using Cluster.Silo.Sagas.Protocol;
 using Cluster.Simulation.Engine;
 
@@ -7,6 +8,7 @@ namespace Cluster.Simulation.Sagas;
 internal sealed class SimulatedSaga
 {
     private readonly HashSet<int> _cannotUndo = [];
+    private readonly Dictionary<int, (SagaStepKind Kind, TimeSpan Length)> _waits = [];
 
     public SimulatedSaga(int number, SeededRandom random)
     {
@@ -28,7 +30,11 @@ internal sealed class SimulatedSaga
                 break;
             var width = random.Chance(0.4) ? 2 + random.Next(2) : 1;
             for (var parallel = 0; parallel < width; parallel++)
-                steps.Add(new PlannedStep($"s{steps.Count}", stage, CanCompensate: stage < pointOfNoReturn));
+            {
+                var step = new PlannedStep($"s{steps.Count}", stage, CanCompensate: stage < pointOfNoReturn);
+                steps.Add(random.Chance(0.25) ? Waiting(step, steps.Count, random) : step);
+            }
+
             stage++;
         }
 
@@ -50,5 +56,18 @@ internal sealed class SimulatedSaga
     public bool CannotUndo(int step) => _cannotUndo.Contains(step);
 
     /// <summary>Every third step sends a message.</summary>
-    public static bool Sends(int step) => step % 3 == 0;
+    public bool Sends(int step) => step % 3 == 0 && KindOf(step) == SagaStepKind.Action;
+
+    public SagaStepKind KindOf(int step) => _waits.GetValueOrDefault(step).Kind;
+
+    /// <summary>The length of a delay, or a signal's time-out.</summary>
+    public TimeSpan LengthOf(int step) => _waits[step].Length;
+
+    private PlannedStep Waiting(PlannedStep step, int index, SeededRandom random)
+    {
+        var length = random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(800));
+        _waits[index] = (random.Chance(0.35) ? SagaStepKind.Delay : SagaStepKind.Signal, length);
+        var handlesTimeout = !step.CanCompensate || random.Chance(0.5);
+        return step with { CanCompensate = false, DueAt = (_, now) => now + length, HandlesTimeout = handlesTimeout };
+    }
 }

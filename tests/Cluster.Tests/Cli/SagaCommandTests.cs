@@ -110,6 +110,29 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
     }
 
     [Fact]
+    public async Task SagaThatWaits_ShowsWhatFor_TakesASignal_AndIsTerminated()
+    {
+        var waiting = RunAsync("saga", "start", "waiting", "cli-waits", "--wait");
+        await Eventually.GivesAsync(
+            async () => (await RunAsync("saga", "show", "cli-waits")).Output,
+            shown => shown.Contains("""with a payload like {"agrees":false,"note":""}""", StringComparison.Ordinal));
+
+        var wrong = await RunAsync("saga", "signal", "cli-waits", "verdict", "--payload", "{}");
+        var signal = await RunAsync("saga", "signal", "cli-waits", "verdict", "--payload", """{"agrees":true,"note":"ok"}""", "--json");
+        var terminate = await RunAsync("saga", "terminate", "cli-waits", "--reason", "given up");
+        var late = await RunAsync("saga", "signal", "cli-waits", "go");
+
+        Assert.Equal(
+            [ExitCode.Usage, ExitCode.Ok, ExitCode.Ok, ExitCode.Failed, ExitCode.Failed],
+            new[] { wrong, signal, terminate, late, await waiting }.Select(run => run.ExitCode));
+        var step = signal.Document.GetProperty("steps")[2];
+        Assert.Equal("Signal", step.GetProperty("kind").GetString());
+        Assert.Equal("verdict", step.GetProperty("signal").GetProperty("name").GetString());
+        Assert.Contains("given up. Steps that stay done: one.", terminate.Output, StringComparison.Ordinal);
+        Assert.Contains("it is terminated", late.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task WhatIsWrong_IsSaid()
     {
         var unknown = await RunAsync("saga", "show", "cli-nobody");

@@ -60,6 +60,8 @@ internal static class CommandNames
         ["saga retry"] = typeof(SagaStatus),
         ["saga skip"] = typeof(SagaStatus),
         ["saga cancel"] = typeof(SagaStatus),
+        ["saga signal"] = typeof(SagaStatus),
+        ["saga terminate"] = typeof(SagaStatus),
         ["tx list"] = typeof(IReadOnlyList<TransactionDocument>),
         ["tx show"] = typeof(TransactionDocument),
         ["tx resolve"] = typeof(TransactionDocument),

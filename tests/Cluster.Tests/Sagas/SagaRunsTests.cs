@@ -34,6 +34,35 @@ public sealed class SagaRunsTests
     }
 
     [Fact]
+    public void Record_WithTheLongestTextsAndSignals_CanStillBeTerminated()
+    {
+        var (who, why) = (new string('世', 100), new string('界', 500));
+        var full = Full(32 << 10, 0);
+        var record = full with
+        {
+            Steps =
+            [
+                .. full.Steps.Select((step, index) => step with
+                {
+                    Name = step.Name.PadRight(64, 'x'),
+                    Error = new string('世', 500),
+                    Kind = index == 0 ? SagaStepKind.Signal : SagaStepKind.Action,
+                    Signal = index == 0 ? new SagaSignal("signal", new string('1', SagaPayload.MaxBytes - 10), "ada", Now) : null,
+                }),
+            ],
+            Failure = why,
+            Interventions = [.. full.Interventions.Select(done => done with { By = who, Reason = why })],
+        };
+        var driver = new SagaDriver(Guid.NewGuid(), new SagaPlan([], 0), record, isNew: false);
+
+        Assert.Null(driver.Terminate(who, why, Now));
+
+        var saved = Assert.IsType<SagaEffect.Save>(Assert.Single(driver.Advance(Now))).Record;
+        Assert.InRange(TypedValue.Write(Serializer, saved.Sealed()).Length, 1, ClusterRegisters.MaxValueBytes);
+        Assert.Equal(("terminate", why), (saved.Interventions[^1].Action, saved.Interventions[^1].Reason));
+    }
+
+    [Fact]
     public void Runs_ThatFit_AreLeftAlone_AndOfMoreTheLongestTextGoesFirst()
     {
         var record = End(End(Full(100, 10), 0, SagaStepState.Done, "short", null), 1, SagaStepState.Done, "short", null);

@@ -33,6 +33,12 @@ public sealed class SagaTakeOverTests
 
         await Eventually.TrueAsync(async () => (await forgotten.GetStatusAsync(Token)).Problem is not null, "the saga that nobody knows says so");
         Assert.Contains("No saga 'forgotten' is registered", (await forgotten.GetStatusAsync(Token)).Problem, StringComparison.Ordinal);
+
+        await forgotten.TerminateAsync("its code is gone", "ada", Token);
+        var end = await forgotten.GetStatusAsync(Token);
+        Assert.Equal((SagaState.Terminated, false, 0), (end.State, end.NeedsAttention, Script.Of(other).Count("undo one")));
+        Assert.Equal("Terminated by ada: its code is gone. Steps that stay done: none. Steps that may be in effect: one.", end.Failure);
+        Assert.Equal(1, (await client.Sagas.FindAsync(new SagaFilter { State = SagaState.Terminated }, cancellationToken: Token)).Total);
     }
 
     private static async Task<bool> IsHeldByTwoAsync(ClusterClient client)

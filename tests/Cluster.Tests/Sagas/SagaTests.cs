@@ -5,7 +5,7 @@ using Cluster.Tests.Hosting;
 namespace Cluster.Tests.Sagas;
 
 /// <summary>Sagas as a program uses them, over three silos.</summary>
-public sealed class SagaTests(SagaCluster cluster) : IClassFixture<SagaCluster>
+public sealed partial class SagaTests(SagaCluster cluster) : IClassFixture<SagaCluster>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

@@ -84,6 +84,8 @@ public sealed class TicketTests : IAsyncDisposable
         Assert.Equal(1, (await own.ReadAsync(cancellationToken: Cancelled)).Value);
         await billing.Transactions.RunAsync(async tx => tx.Write(own, (await tx.ReadAsync(other)).Value), cancellationToken: Cancelled);
         await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Sagas.StartFromJsonAsync("order", "1", "{}", Cancelled));
+        await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Sagas.Get("1").SignalAsync("go", cancellationToken: Cancelled));
+        await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Sagas.Get("1").TerminateAsync("why", cancellationToken: Cancelled));
 
         await using var held = await billing.Locks.AcquireAsync("billing/1", Cancelled);
         var refused = await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Locks.BreakAsync("billing/1", "mine", cancellationToken: Cancelled));

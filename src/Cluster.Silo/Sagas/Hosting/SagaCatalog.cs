@@ -1,6 +1,7 @@
 using Cluster.Sagas;
 using Cluster.Silo.Sagas.Protocol;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Serialization;
 
 namespace Cluster.Silo.Sagas.Hosting;
 
@@ -44,14 +45,21 @@ internal sealed class SagaCatalog
                 + "Register the class of that version as well, until its last saga has ended.");
         }
 
-        return record.Steps.Select(step => step.Name).SequenceEqual(definition.Steps.Select(step => step.Name), StringComparer.Ordinal)
+        return record.Steps.Select(step => (step.Name, step.Kind)).SequenceEqual(definition.Steps.Select(step => (step.Name, step.Kind)))
             ? (definition, null)
             : (null, $"The steps of version {record.Version} of '{record.Kind}' are not those that the saga was started with ({string.Join(", ", record.Steps.Select(step => step.Name))}). "
                 + "Give changed steps a new Version, and register the class of the old one as well.");
     }
 
-    public static SagaPlan PlanOf(SagaDefinition definition) => new(
-        [.. definition.Steps.Select(step => new PlannedStep(step.Name, step.Stage, step.CompensateAsync is not null, step.IsPivot))], definition.PointOfNoReturn);
+    public static SagaPlan PlanOf(SagaDefinition definition, Serializer serializer) => new(
+        [
+            .. definition.Steps.Select(step => new PlannedStep(step.Name, step.Stage, step.CompensateAsync is not null, step.IsPivot)
+            {
+                DueAt = step.Wait is { } wait ? (data, now) => wait.DueAt(data, serializer, now) : null,
+                HandlesTimeout = step.Wait is { HandlesTimeout: true },
+            }),
+        ],
+        definition.PointOfNoReturn);
 
     private static SagaKind KindOf(SortedDictionary<int, SagaDefinition> versions)
     {

@@ -47,6 +47,7 @@ internal sealed partial class SagaGrain
             }
         }
 
+        SetAlarm();
         Changed();
     }
 
@@ -71,7 +72,10 @@ internal sealed partial class SagaGrain
 
     private async Task SaveAsync(SagaDriver driver, SagaRecord record)
     {
-        if (!await WriteAsync(record))
+        var isWritten = await WriteAsync(driver, record);
+        if (driver != _driver)
+            return;
+        if (!isWritten)
         {
             driver.Fenced();
             logger.Fenced(Id);
@@ -80,10 +84,11 @@ internal sealed partial class SagaGrain
         }
 
         // From here on the saga is durable, but nothing of it may happen, nor anybody be told, before the index lists it: else nobody would take it up.
-        if (!_isListed)
+        // The same holds when it wakes up: its shard has stopped calling it.
+        if (!_isListed || driver.Durable is { IsIdle: true })
             await RecordInIndexAsync(record);
         _isListed = true;
-        var hadEnded = driver.Durable is null or { IsFinal: true };
+        var hadEnded = Known is null or { IsFinal: true };
         driver.Saved();
         if (record.IsFinal && !hadEnded)
         {
@@ -96,14 +101,16 @@ internal sealed partial class SagaGrain
     }
 
     /// <summary>Writes the record, again and again while the outcome is not known; false when another driver has written.</summary>
-    private async Task<bool> WriteAsync(SagaRecord record)
+    private async Task<bool> WriteAsync(SagaDriver driver, SagaRecord record)
     {
-        for (var pause = FirstPause; ; pause = Longer(pause))
+        // The version belongs to the driver: once this activation has read the record anew, an earlier driver must not use or set it.
+        for (var pause = FirstPause; driver == _driver; pause = Longer(pause))
         {
             try
             {
-                var result = await Register.CompareAndSetAsync(_version, record, record.IsSettled ? services.KeepFor : null, _stopping.Token);
-                if (!result.Succeeded && result.Current.Value?.Stamp != record.Stamp)
+                TimeSpan? timeToLive = record.IsSettled ? services.KeepFor : null;
+                var result = await Register.CompareAndSetAsync(_version, record.Sealed(), timeToLive, _stopping.Token);
+                if (driver != _driver || (!result.Succeeded && result.Current.Value?.Stamp != record.Stamp))
                     return false;
                 _version = result.Current.Version;
                 return true;
@@ -116,6 +123,8 @@ internal sealed partial class SagaGrain
 
             await Task.Delay(pause, services.Time, _stopping.Token);
         }
+
+        return false;
     }
 
     private async Task RecordInIndexAsync(SagaRecord record)
@@ -141,7 +150,7 @@ internal sealed partial class SagaGrain
     private void Settled(SagaRecord record)
     {
         StopDriving();
-        _loaded = record;
+        (_loaded, _problem) = (record, null);
         _ = ObserveAsync(SettleAsync(record));
     }
 
@@ -175,7 +184,8 @@ internal sealed partial class SagaGrain
     {
         if (_driver is null)
             return;
-        _driver = null;
+        _alarm?.Dispose();
+        (_driver, _alarm) = (null, null);
         services.Telemetry.Driving(-1);
         foreach (var run in _runs.Values)
             run.Withdraw();

@@ -22,6 +22,8 @@ internal sealed partial class SagaGrain
     private async Task RunAsync(SagaDriver driver, int step, bool isCompensation)
     {
         var defined = _definition!.Steps[step];
+        if (driver.Wanted.Steps[step].Signal is { } signal)
+            defined = defined.Receiving(signal.Payload);
         var mustSucceed = isCompensation || defined.IsPivot || defined.Stage >= _definition.PointOfNoReturn;
         var operation = isCompensation ? SagaOperation.Compensate : defined.Operation;
         var record = driver.Wanted;
@@ -194,7 +196,9 @@ internal sealed partial class SagaGrain
                 Delay = FirstPause,
                 MaxDelay = TimeSpan.FromSeconds(30),
             },
-            (run, cancellationToken) => HandOverAsync(message, cancellationToken),
+            (run, cancellationToken) => driver == _driver // a saga that was terminated has dropped its messages
+                ? HandOverAsync(message, cancellationToken)
+                : Task.FromResult(AttemptResult.Withdrawn),
             static () => { },
             services.Time,
             _stopping.Token);

@@ -21,6 +21,8 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
     /// <summary>The largest state, as Orleans' serializer writes it.</summary>
     public const int MostBytes = 32 << 10;
 
+    private const string TerminatedRevision = "terminated";
+
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
 
     /// <summary>What the index takes a saga for that has not settled, unless it is told otherwise.</summary>
@@ -45,7 +47,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
 
     private Register<SagaRecord> Register => services.Registers.GetReserved<SagaRecord>(ReservedNames.Sagas + Id);
 
-    private string Revision => $"{_activation}.{_changes}";
+    private string Revision => Known is { State: SagaState.Terminated } ? TerminatedRevision : $"{_activation}.{_changes}";
 
     /// <summary>What is known to be durable.</summary>
     private SagaRecord? Known => _driver?.Durable ?? _loaded;
@@ -63,7 +65,11 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
     }
 
     /// <summary>Work that is under way looks at the token for a while yet, so its source is cancelled here and left to the collector.</summary>
-    public void Dispose() => _stopping.Cancel();
+    public void Dispose()
+    {
+        _stopping.Cancel();
+        _alarm?.Dispose();
+    }
 
     public async Task<bool> StartAsync(SagaStart start, CancellationToken cancellationToken)
     {
@@ -94,6 +100,9 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             return null;
         }
 
+        // Only a client of an earlier version asks on: it does not know that this state is final, and would wait for ever.
+        if (known == TerminatedRevision && record.State == SagaState.Terminated)
+            throw new ClusterException($"The saga {Id} has no result. {record.Failure}");
         if (known == Revision && !record.IsFinal && wait > TimeSpan.Zero)
         {
             await Task.WhenAny(_changed.Task, Task.Delay(wait < LongestWait ? wait : LongestWait, services.Time, cancellationToken));
@@ -141,13 +150,15 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             throw new OutcomeUnknownException($"Another silo took over the saga {Id} meanwhile. Whether it was done is to be seen from its interventions.");
     }
 
-    public async Task ResumeAsync(CancellationToken cancellationToken)
+    public async Task<DateTimeOffset?> ResumeAsync(CancellationToken cancellationToken)
     {
+        await RefreshAsync(cancellationToken);
         await LoadAsync(cancellationToken);
 
         // The shard that checks may not have heard of it: it keeps what it is told in memory.
         _noted = AsListed;
         Note();
+        return SleepsUntil;
     }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -156,6 +167,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
     /// <exception cref="QuorumUnreachableException">It cannot be read now.</exception>
     private async Task LoadAsync(CancellationToken cancellationToken)
     {
+        _wasCalled = true;
         if (_isLoaded)
             return;
         await _loading.WaitAsync(cancellationToken);
@@ -164,13 +176,13 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             if (_isLoaded)
                 return;
             var found = await Register.ReadAsync(cancellationToken: cancellationToken);
-            (_loaded, _version) = (found.Value, found.Exists ? found.Version : RegisterVersion.None);
+            (_loaded, _version) = (found.Value?.Unsealed(), found.Exists ? found.Version : RegisterVersion.None);
             _isLoaded = true;
             if (_loaded is { IsSettled: false } record)
                 TakeOver(record);
             else if (_loaded is not null)
             {
-                _definition = services.Catalog.Find(_loaded).Definition;
+                (_definition, _problem) = (services.Catalog.Find(_loaded).Definition, null);
                 _ = ObserveAsync(SettleAsync(_loaded)); // the index may have missed the end, when the silo died between the two writes
             }
         }
@@ -189,7 +201,11 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             Kind = definition.Name,
             Version = definition.Version,
             Incarnation = start.Request,
-            Steps = [.. definition.Steps.Select(step => new StepRecord { Name = step.Name, Stage = step.Stage, IsPivot = step.IsPivot })],
+            Steps =
+            [
+                .. definition.Steps.Select(step =>
+                    new StepRecord { Name = step.Name, Stage = step.Stage, IsPivot = step.IsPivot, Kind = step.Kind }),
+            ],
             Data = data,
             StartedAt = Now,
             TraceParent = services.Telemetry.Started(definition.Name),
@@ -230,18 +246,27 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             return;
         }
 
-        logger.TakenOver(Id, record.Kind, record.State.ToString());
-        services.Telemetry.TakenOver();
+        if (!record.IsIdle)
+        {
+            logger.TakenOver(Id, record.Kind, record.State.ToString());
+            services.Telemetry.TakenOver();
+        }
+
         Drive(_definition, record, isNew: false);
     }
 
     private void Drive(SagaDefinition definition, SagaRecord record, bool isNew)
     {
         _definition = definition;
-        _driver = new SagaDriver(Guid.NewGuid(), SagaCatalog.PlanOf(definition), record, isNew, traceOf: TraceOf);
+        CreateDriver(SagaCatalog.PlanOf(definition, services.Serializer), record, isNew);
+        Pump();
+    }
+
+    private void CreateDriver(SagaPlan plan, SagaRecord record, bool isNew)
+    {
+        _driver = new SagaDriver(Guid.NewGuid(), plan, record, isNew, traceOf: TraceOf);
         services.Telemetry.Driving(1);
         DelayDeactivation(Timeout.InfiniteTimeSpan);
-        Pump();
     }
 
     private StepTrace? TraceOf(int step) => _runs.GetValueOrDefault(step)?.Trace;
@@ -276,7 +301,14 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
                 run?.NextAttemptAt,
                 step.IsStuck,
                 defined?.CompensateAsync is not null,
-                defined?.IsPivot ?? step.IsPivot);
+                defined?.IsPivot ?? step.IsPivot)
+            {
+                Kind = step.Kind,
+                DueAt = step.DueAt == DefinedWait.Never ? null : step.DueAt,
+                Signal = step.Signal,
+                HasTimedOut = step.HasTimedOut,
+                PayloadExample = defined?.Wait?.PayloadExample,
+            };
         });
         return new SagaStatus(
             Id,
@@ -284,7 +316,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             record.Version,
             record.State,
             record.Failure,
-            _problem ?? _messageProblem,
+            record.IsSettled ? null : _problem ?? _messageProblem,
             record.StartedAt,
             record.EndedAt,
             Json(record),

@@ -12,7 +12,8 @@ namespace Cluster.Silo.Sagas.Hosting;
 /// </summary>
 [Reentrant]
 [GrainType("sagashard")]
-internal sealed class SagaShardGrain(SagaServices services, ILogger<SagaGrain> logger) : Grain, ISagaShardGrain, IDisposable
+internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipService membership, ILogger<SagaGrain> logger)
+    : Grain, ISagaShardGrain, IDisposable
 {
     private const int ResumedAtOnce = 32;
     private const int Tries = 5;
@@ -24,12 +25,15 @@ internal sealed class SagaShardGrain(SagaServices services, ILogger<SagaGrain> l
 
     /// <summary>How sagas stand that have not settled, when it is not as the index has it.</summary>
     private readonly Dictionary<string, (SagaState State, bool NeedsAttention)> _notes = new(StringComparer.Ordinal);
+    private readonly SagaSleepers _sleepers = new(services.Time);
     private SagaIndex? _index;
     private List<(SagaEntry Entry, TaskCompletionSource Done)> _waiting = [];
     private Task _checking = Task.CompletedTask;
     private bool _checkAgain;
 
     private int Shard => (int)this.GetPrimaryKeyLong();
+
+    private long MembershipVersion => membership.CurrentSnapshot.Version.Value;
 
     public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken) => await _stopping.CancelAsync();
 
@@ -38,6 +42,7 @@ internal sealed class SagaShardGrain(SagaServices services, ILogger<SagaGrain> l
 
     public async Task RecordAsync(SagaEntry entry, CancellationToken cancellationToken)
     {
+        _sleepers.Wake(entry.Id);
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _waiting.Add((entry, done));
         if (_waiting.Count == 1)
@@ -159,7 +164,9 @@ internal sealed class SagaShardGrain(SagaServices services, ILogger<SagaGrain> l
         return _index = index;
     }
 
-    /// <summary>Calls every saga that has not settled; one whose driver was lost is activated by the call and goes on. Does not throw.</summary>
+    /// <summary>
+    /// Calls every saga that has not settled and does not sleep; the call activates one that lost its driver. Does not throw.
+    /// </summary>
     private async Task ResumeAllAsync()
     {
         while (_checkAgain && !_stopping.IsCancellationRequested)
@@ -170,9 +177,21 @@ internal sealed class SagaShardGrain(SagaServices services, ILogger<SagaGrain> l
                 // As it stands in the registers now: another activation may have written.
                 if (_writing.CurrentCount > 0)
                     _index = null;
-                var entries = (await LoadAsync(_stopping.Token)).Unsettled.ToArray();
-                foreach (var some in entries.Chunk(ResumedAtOnce))
-                    _checkAgain |= (await Task.WhenAll(some.Select(entry => ResumeAsync(entry.Id)))).Contains(false);
+                var unsettled = (await LoadAsync(_stopping.Token)).Unsettled.Select(entry => entry.Id);
+                var version = MembershipVersion;
+                foreach (var some in _sleepers.ToResume(unsettled, version).Chunk(ResumedAtOnce))
+                {
+                    // Not "|=": that would overwrite a check that is asked for during the calls.
+                    if ((await Task.WhenAll(some.Select(id => ResumeAsync(id, version)))).Contains(false))
+                        _checkAgain = true;
+
+                    // After another crash, the sagas that have work must not wait for the rest of the sleepers.
+                    if (version != MembershipVersion)
+                    {
+                        _checkAgain = true;
+                        break;
+                    }
+                }
             }
             catch (Exception e) when (!_stopping.IsCancellationRequested)
             {
@@ -186,11 +205,11 @@ internal sealed class SagaShardGrain(SagaServices services, ILogger<SagaGrain> l
         }
     }
 
-    private async Task<bool> ResumeAsync(string sagaId)
+    private async Task<bool> ResumeAsync(string sagaId, long version)
     {
         try
         {
-            await GrainFactory.GetGrain<ISagaGrain>(sagaId).ResumeAsync(_stopping.Token);
+            await _sleepers.ResumeAsync(sagaId, version, () => GrainFactory.GetGrain<ISagaGrain>(sagaId).ResumeAsync(_stopping.Token));
             return true;
         }
         catch (Exception e) when (!_stopping.IsCancellationRequested)

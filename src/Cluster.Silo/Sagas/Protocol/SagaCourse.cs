@@ -19,12 +19,13 @@ internal static class SagaCourse
         if (record.State == SagaState.Running && Failed(record) is { } failed)
             record = record with { State = SagaState.Compensating, Failure = record.Failure ?? $"{plan.Steps[failed].Name}: {record.Steps[failed].Error}" };
 
-        return record.State switch
-        {
-            SagaState.Running => Forward(plan, record, now),
-            SagaState.Compensating => Backward(plan, record, attempts, now, rules),
-            _ => record,
-        };
+        if (record.State != SagaState.Running)
+            return record.State == SagaState.Compensating ? Backward(plan, record, attempts, now, rules) : record;
+
+        // A wait that ends lets the next stage begin, or turns the saga back.
+        record = Forward(plan, record, now);
+        var waited = SagaWaits.Advance(plan, record, now);
+        return ReferenceEquals(waited, record) ? record : Advance(plan, waited, attempts, now, rules);
     }
 
     private static int? Failed(SagaRecord record)
@@ -52,6 +53,12 @@ internal static class SagaCourse
 
     private static SagaRecord Backward(SagaPlan plan, SagaRecord record, IAttempts attempts, DateTimeOffset now, SagaRules rules)
     {
+        for (var step = 0; step < record.Steps.Count; step++)
+        {
+            if (record.Steps[step].IsAsleep)
+                record = record.EndWait(step, SagaStepState.Refused, "The saga turned back while this step waited.", now);
+        }
+
         var running = Where(record, state => state == SagaStepState.Running);
         if (rules.AwaitsAttempts && running.Any(attempts.IsUnderWay))
             return record;

@@ -14,6 +14,8 @@ internal sealed partial class SagaDriver
         var steps = _underWay.Keys.Where(step => name is null || _plan.Steps[step].Name == name).ToList();
         if (name is not null && Find(name, out var missing) is null)
             return missing;
+        if (steps.Count == 0 && _wanted.Steps.FirstOrDefault(step => step.IsAsleep && (name is null || step.Name == name)) is { } asleep)
+            return $"The step '{asleep.Name}' waits, so there is nothing to retry. Skip it to end the wait.";
         if (steps.Count == 0)
             return name is null ? "No step is under way: there is nothing to retry." : $"The step '{name}' is {Words(name)}: only one that is running or being compensated can be retried.";
         Note("retry", name, by, reason, now);
@@ -58,6 +60,13 @@ internal sealed partial class SagaDriver
         _wanted = _wanted with { State = SagaState.Compensating, Failure = $"Cancelled by {by}: {reason}" };
         Note("cancel", null, by, reason, now);
         return null;
+    }
+
+    /// <summary>Takes a signal for a step. Neither answer may be given before <see cref="NextWrite"/> is durable.</summary>
+    public string? Signal(int step, SagaSignal signal)
+    {
+        (_wanted, var refusal) = SagaWaits.Accept(_wanted, step, signal, _rules);
+        return refusal;
     }
 
     private void Note(string action, string? step, string by, string reason, DateTimeOffset now) =>

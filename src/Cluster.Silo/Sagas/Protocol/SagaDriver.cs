@@ -38,12 +38,17 @@ internal sealed partial class SagaDriver : IAttempts
     public SagaDriver(Guid id, SagaPlan plan, SagaRecord record, bool isNew, SagaRules? rules = null, Func<int, StepTrace?>? traceOf = null)
     {
         (_id, _plan, _rules, _wanted, _traceOf) = (id, plan, rules ?? SagaRules.Standard, record, traceOf);
-        Durable = isNew || _rules.ClaimsFirst ? null : record;
-        _inherited.UnionWith(Enumerable.Range(0, record.Steps.Count).Where(step => record.Steps[step].State == SagaStepState.Running));
+
+        // An idle saga needs no claim: whatever this driver does next begins with a write.
+        Durable = isNew || (_rules.ClaimsFirst && !record.IsIdle) ? null : record;
+        _inherited.UnionWith(Enumerable.Range(0, record.Steps.Count)
+            .Where(step => record.Steps[step] is { State: SagaStepState.Running, Kind: SagaStepKind.Action }));
+        if (!_rules.KeepsDueTimes)
+            _wanted = record with { Steps = [.. record.Steps.Select(step => step.IsAsleep ? step with { DueAt = null } : step)] };
         _isSettled = !isNew && record.IsSettled;
     }
 
-    /// <summary>What this driver knows to be durable: null until its first write is.</summary>
+    /// <summary>What this driver knows to be durable: null until its first write is, unless it took over an idle saga.</summary>
     public SagaRecord? Durable { get; private set; }
 
     /// <summary>What is to become durable.</summary>
@@ -57,6 +62,9 @@ internal sealed partial class SagaDriver : IAttempts
 
     /// <summary>Another driver has written: this one does nothing more.</summary>
     public bool IsFenced => _isFenced;
+
+    /// <summary>The saga only waits, and that is durable: this driver can be dropped and another made later.</summary>
+    public bool IsIdle => _saving is null && _underWay.Count == 0 && Durable is { IsIdle: true } && !NeedsSaving;
 
     private bool NeedsSaving => (_saving ?? Durable) is not { } written || !SameButStamp(written, _wanted);
 
@@ -109,7 +117,7 @@ internal sealed partial class SagaDriver : IAttempts
         for (var step = 0; step < _wanted.Steps.Count; step++)
         {
             var state = _wanted.Steps[step].State;
-            if (_underWay.ContainsKey(step) || allowed.Steps[step].State != state)
+            if (_underWay.ContainsKey(step) || allowed.Steps[step].State != state || allowed.Steps[step].IsAsleep)
                 continue;
             if (state == SagaStepState.Running && _wanted.State == SagaState.Running)
             {

@@ -26,7 +26,7 @@ internal sealed record SagaRecord
     [Id(5)]
     public required byte[] Data { get; init; }
 
-    /// <summary>Why it turned back.</summary>
+    /// <summary>Why it turned back or was terminated.</summary>
     [Id(6)]
     public string? Failure { get; init; }
 
@@ -52,10 +52,20 @@ internal sealed record SagaRecord
     [Id(13)]
     public IReadOnlyList<StepRunRecord> Runs { get; init; } = [];
 
-    public bool IsFinal => State is SagaState.Completed or SagaState.Compensated;
+    public bool IsFinal => State is SagaState.Completed or SagaState.Compensated or SagaState.Terminated;
 
     /// <summary>Nothing is left to do, messages included.</summary>
     public bool IsSettled => IsFinal && Outbox.Count == 0;
+
+    /// <summary>The earliest due time of the steps that wait, or null.</summary>
+    public DateTimeOffset? DueAt => State == SagaState.Running ? Steps.Where(step => step.IsAsleep).Min(step => step.DueAt) : null;
+
+    /// <summary>Nothing is to be done before a due time or a signal.</summary>
+    public bool IsIdle => DueAt is not null && Outbox.Count == 0
+        && Steps.All(step => step.State != SagaStepState.Running || step is { IsAsleep: true, DueAt: not null });
+
+    /// <summary>The refusal for a request that comes after the end.</summary>
+    public string EndedText => $"The saga has ended: it is {State.ToString().ToLowerInvariant()}.";
 
     public SagaRecord With(int step, Func<StepRecord, StepRecord> change)
     {

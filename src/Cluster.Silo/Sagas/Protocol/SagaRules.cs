@@ -24,5 +24,20 @@ internal abstract class SagaRules
     /// <summary>Whether a saga turns back only once its running attempts have ended.</summary>
     public virtual bool AwaitsAttempts => true;
 
+    /// <summary>Whether a driver that takes over keeps the due times of waits.</summary>
+    public virtual bool KeepsDueTimes => true;
+
+    /// <summary>Whether a signal that comes before its wait is stored.</summary>
+    public virtual bool KeepsEarlySignals => true;
+
+    /// <summary>Whether a wait that has a signal takes no other.</summary>
+    public virtual bool KeepsFirstSignal => true;
+
+    /// <summary>Whether a wait that has timed out takes no signal.</summary>
+    public virtual bool RefusesLateSignals => true;
+
+    /// <summary>Whether a step that a termination interrupts counts as possibly in effect.</summary>
+    public virtual bool DoubtsInterruptedSteps => true;
+
     private sealed class StandardRules : SagaRules;
 }

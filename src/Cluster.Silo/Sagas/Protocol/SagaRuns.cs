@@ -57,6 +57,8 @@ internal static class SagaRuns
     /// <summary>The record with as much of its runs as there is room for. The longest texts go first, then the oldest runs, and the last stays for its number.</summary>
     public static SagaRecord Fitted(this SagaRecord record)
     {
+        if (BytesWithoutRuns(record) > MostRecordBytes)
+            record = WithShorterTexts(record);
         var room = Math.Min(MostBytes, MostRecordBytes - BytesWithoutRuns(record));
         var bytes = record.Runs.Sum(Bytes);
         if (bytes <= room || record.Runs.Count == 0)
@@ -79,9 +81,20 @@ internal static class SagaRuns
         return record with { Runs = runs };
     }
 
+    /// <summary>A record that is too large even without runs could not be written, not even to terminate the saga.</summary>
+    private static SagaRecord WithShorterTexts(SagaRecord record)
+    {
+        for (var step = 0; step < record.Steps.Count && BytesWithoutRuns(record) > MostRecordBytes; step++)
+            record = record.With(step, old => old.Error is { Length: > 30 } error ? old with { Error = $"{error[..27]}..." } : old);
+        while (record.Interventions.Count > 1 && BytesWithoutRuns(record) > MostRecordBytes)
+            record = record with { Interventions = [.. record.Interventions.Skip(1)] };
+        return record;
+    }
+
     private static int BytesWithoutRuns(SagaRecord record) =>
         (8 * PartBytes) + Bytes(record.Kind) + Bytes(record.Incarnation) + Bytes(record.Failure) + Bytes(record.TraceParent) + record.Data.Length
         + record.Steps.Sum(step => PartBytes + Bytes(step.Name) + Bytes(step.Error))
+        + record.Steps.Sum(step => step.Kind == SagaStepKind.Action ? 0 : PartBytes + SagaWaits.Bytes(step.Signal))
         + record.Outbox.Sum(message => PartBytes + Bytes(message.Key) + message.Content.Length)
         + record.Interventions.Sum(done => PartBytes + Bytes(done.Action) + Bytes(done.Step) + Bytes(done.By) + Bytes(done.Reason));
 

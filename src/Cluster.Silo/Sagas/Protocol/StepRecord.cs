@@ -34,4 +34,20 @@ internal sealed record StepRecord
 
     [Id(7)]
     public bool IsPivot { get; init; }
+
+    [Id(8)]
+    public SagaStepKind Kind { get; init; }
+
+    /// <summary>When its wait ends; <see cref="DefinedWait.Never"/> without a time-out. Set once, by the write that begins it.</summary>
+    [Id(9)]
+    public DateTimeOffset? DueAt { get; init; }
+
+    [Id(10)]
+    public SagaSignal? Signal { get; init; }
+
+    [Id(11)]
+    public bool HasTimedOut { get; init; }
+
+    /// <summary>It has begun, and waits for its due time or its signal.</summary>
+    public bool IsAsleep => State == SagaStepState.Running && Kind != SagaStepKind.Action && Signal is null && !HasTimedOut;
 }

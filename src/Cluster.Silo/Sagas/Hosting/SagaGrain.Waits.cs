@@ -1,0 +1,155 @@
+using System.Text.Json;
+using Cluster.Sagas;
+using Cluster.Silo.Sagas.Protocol;
+
+namespace Cluster.Silo.Sagas.Hosting;
+
+/// <summary>Due times, sleep, signals and termination.</summary>
+internal sealed partial class SagaGrain
+{
+    /// <summary>A saga is active this long before it is due, which is several of its shard's checks. Its own timer then wakes it.</summary>
+    private static readonly TimeSpan WakeAhead = TimeSpan.FromMinutes(2);
+
+    /// <summary>A sleeping saga that nobody has called for a whole tick is deactivated.</summary>
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(3);
+
+    private ITimer? _alarm;
+    private bool _wasCalled;
+
+    /// <summary>Until when the saga needs no activation; null when it needs one now.</summary>
+    private DateTimeOffset? SleepsUntil =>
+        _driver is { IsIdle: true, Wanted.DueAt: { } due } && due > Now + WakeAhead ? due - WakeAhead : null;
+
+    public Task SignalAsync(SagaSignal signal, CancellationToken cancellationToken) => DecideAsync(
+        record =>
+        {
+            var step = StepFor(record, signal);
+            var accepted = signal with { At = Now };
+            if (_driver is { } driver)
+                return driver.Signal(step, accepted);
+
+            // Without a driver only a repetition succeeds.
+            var (changed, refusal) = SagaWaits.Accept(record, step, accepted, SagaRules.Standard);
+            return ReferenceEquals(changed, record) ? refusal : $"The saga {Id} takes no signal now: {_problem}";
+        },
+        cancellationToken);
+
+    public async Task TerminateAsync(SagaOrder order, CancellationToken cancellationToken)
+    {
+        await DecideAsync(
+            record =>
+            {
+                // The saga's code is gone. This driver has no plan, and needs none because it is terminated before it first advances.
+                if (_driver is null && !record.IsSettled)
+                    CreateDriver(new SagaPlan([], 0), record, isNew: false);
+                return _driver is { } driver ? driver.Terminate(order.By, order.Reason, Now) : record.EndedText;
+            },
+            cancellationToken);
+        logger.Intervened(Id, nameof(SagaAction.Terminate), null, order.By, order.Reason);
+    }
+
+    /// <summary>
+    /// Applies a request, and answers once the record that the answer rests on is durable. This holds for refusals, too: a time-out that
+    /// is not stored yet may still lose against a signal at another activation. If another activation has written, it decides again.
+    /// </summary>
+    /// <param name="decide">Tells the driver; returns why the request is refused, or null.</param>
+    /// <param name="cancellationToken">Stops the waiting.</param>
+    private async Task DecideAsync(Func<SagaRecord, string?> decide, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            await LoadAsync(cancellationToken);
+            if (_stopping.IsCancellationRequested)
+                throw new OutcomeUnknownException($"The silo of the saga {Id} is stopping. The request may have taken effect; repeat it.");
+            Pump();
+            if ((_driver?.Wanted ?? Known) is not { } record)
+            {
+                DeactivateOnIdle();
+                throw new SagaNotFoundException($"The cluster knows no saga {Id}.");
+            }
+
+            var refusal = decide(record);
+            if (_driver is { } driver)
+            {
+                var write = driver.NextWrite;
+                Pump();
+                if (!await DurableAsync(driver, write, cancellationToken))
+                    continue;
+            }
+
+            if (refusal is null)
+                return;
+            throw new SagaInterventionException(refusal);
+        }
+    }
+
+    /// <summary>The step that waits for a signal.</summary>
+    /// <exception cref="ArgumentException">There is none, or the payload has the wrong shape.</exception>
+    private int StepFor(SagaRecord record, SagaSignal signal)
+    {
+        var waits = record.Steps.Index().Where(step => step.Item.Kind == SagaStepKind.Signal).ToList();
+        if (waits.Find(step => step.Item.Name == signal.Name) is not (var index, not null))
+        {
+            var names = waits.Count == 0 ? "none" : string.Join(", ", waits.Select(step => $"'{step.Item.Name}'"));
+            throw new ArgumentException($"The saga {Id} has no signal '{signal.Name}'. It takes {names}.");
+        }
+
+        var wait = _definition?.Steps[index].Wait;
+        try
+        {
+            _ = wait?.Receive!(signal.Payload);
+            return index;
+        }
+        catch (Exception e)
+        {
+            // The constructor of the user's payload may throw anything.
+            var cause = e is JsonException ? e.Message : Text(e);
+            var example = wait!.PayloadExample is { } json ? $" An example: {json}" : "";
+            throw new ArgumentException($"The payload does not fit the signal '{signal.Name}': {Short(cause)}{example}");
+        }
+    }
+
+    /// <summary>An idle driver has written nothing, so it would not notice that a second activation has moved the saga on.</summary>
+    private async Task RefreshAsync(CancellationToken cancellationToken)
+    {
+        if (_driver is not { IsIdle: true, Durable: { } known } driver)
+            return;
+        var found = await Register.ReadAsync(cancellationToken: cancellationToken);
+        if (driver == _driver && driver.IsIdle && ReferenceEquals(driver.Durable, known) && found.Value?.Stamp != known.Stamp)
+        {
+            StopDriving();
+            (_isLoaded, _loaded) = (false, null);
+        }
+    }
+
+    /// <summary>The timer never runs longer than a tick, so it follows a clock that is set.</summary>
+    private void SetAlarm()
+    {
+        if (_driver?.Wanted.DueAt is not { } due)
+            return;
+        var never = Timeout.InfiniteTimeSpan;
+        _alarm ??= services.Time.CreateTimer(_ => Post(Ring), null, never, never);
+        _alarm.Change(TimeSpan.FromMilliseconds(Math.Clamp(Math.Ceiling((due - Now).TotalMilliseconds), 1, Tick.TotalMilliseconds)), never);
+    }
+
+    private void Ring()
+    {
+        if (_driver is null || _stopping.IsCancellationRequested)
+            return;
+        if (_driver.Wanted.DueAt <= Now)
+        {
+            Pump();
+        }
+        else if (SleepsUntil is not null && !_wasCalled)
+        {
+            DelayDeactivation(TimeSpan.Zero);
+            DeactivateOnIdle();
+        }
+        else
+        {
+            _wasCalled = false;
+            SetAlarm();
+        }
+    }
+}

@@ -1,0 +1,58 @@
+using Cluster.Sagas;
+
+namespace Cluster.Silo.Sagas.Protocol;
+
+/// <summary>Ending a saga without compensation.</summary>
+internal sealed partial class SagaDriver
+{
+    /// <summary>
+    /// Ends the saga as it is and drops its messages. It uses nothing of the plan, so it works for a saga whose code is gone. A saga
+    /// that has ended, but whose messages nobody takes, keeps its outcome and only loses those messages.
+    /// </summary>
+    /// <returns>Why that is not possible, or null.</returns>
+    public string? Terminate(string by, string reason, DateTimeOffset now)
+    {
+        if (_wanted.IsSettled)
+            return _wanted.EndedText;
+        var dropped = _wanted.Outbox.Count == 0 ? "" : $" Messages dropped before a handler confirmed them: {_wanted.Outbox.Count}.";
+        Note("terminate", null, by, _wanted.IsFinal ? Sentence(reason) + dropped : reason, now);
+        _wanted = _wanted with { Outbox = [] };
+        if (!_wanted.IsFinal)
+        {
+            var order = $"Terminated by {by}: {Sentence(reason)}";
+            Interrupt(order, now);
+            var cause = _wanted.Failure is { } failure ? $" It was turning back: {failure}" : "";
+            _wanted = _wanted with { State = SagaState.Terminated, EndedAt = now, Failure = $"{order} {Remains()}{dropped}{cause}" };
+        }
+
+        // Nobody waits for these attempts: a step that hangs is a reason to terminate.
+        _effects.AddRange(_underWay.Keys.Select(step => new SagaEffect.Withdraw(step)));
+        _underWay.Clear();
+        return null;
+    }
+
+    private static string Sentence(string text) => text is [.., '.' or '!' or '?'] ? text : $"{text}.";
+
+    private void Interrupt(string error, DateTimeOffset now)
+    {
+        for (var step = 0; step < _wanted.Steps.Count; step++)
+        {
+            var state = _wanted.Steps[step].State;
+            if (state is not (SagaStepState.Running or SagaStepState.Compensating))
+                continue;
+            var mayBeInEffect = state == SagaStepState.Compensating || ((IAttempts)this).MayHaveBegun(step);
+            var end = mayBeInEffect && _rules.DoubtsInterruptedSteps ? SagaStepState.Failed : SagaStepState.Refused;
+            _wanted = _wanted.End(step, old => old with { State = end, Error = error, IsStuck = false }, now, TraceOf(step, now));
+        }
+    }
+
+    private string Remains()
+    {
+        var (done, unknown) = (Names(SagaStepState.Done), Names(SagaStepState.Failed));
+        return $"Steps that stay done: {(done.Length == 0 ? "none" : done)}."
+            + (unknown.Length == 0 ? "" : $" Steps that may be in effect: {unknown}.");
+
+        string Names(SagaStepState state) => string.Join(
+            ", ", _wanted.Steps.Where(step => step.State == state && step.Kind == SagaStepKind.Action).Select(step => step.Name));
+    }
+}

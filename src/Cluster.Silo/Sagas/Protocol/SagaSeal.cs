@@ -1,0 +1,23 @@
+using Cluster.Sagas;
+
+namespace Cluster.Silo.Sagas.Protocol;
+
+/// <summary>
+/// Keeps silos of earlier versions from driving a record that they would damage. They would drop due times and signals, and take a
+/// terminated saga for one that has not ended. They leave a saga alone whose step names differ from their code's, and print those names.
+/// So such a record is stored with one more step, whose name no code can have.
+/// </summary>
+internal static class SagaSeal
+{
+    private static readonly StepRecord Seal = new() { Name = "[only a later version of Cluster can read this saga: upgrade this silo]" };
+
+    /// <summary>The record as it is stored.</summary>
+    public static SagaRecord Sealed(this SagaRecord record) =>
+        record.State == SagaState.Terminated || record.Steps.Any(step => step.Kind != SagaStepKind.Action)
+            ? record with { Steps = [.. record.Steps, Seal] }
+            : record;
+
+    /// <summary>The record as drivers see it.</summary>
+    public static SagaRecord Unsealed(this SagaRecord stored) =>
+        stored.Steps[^1].Name == Seal.Name ? stored with { Steps = [.. stored.Steps.SkipLast(1)] } : stored;
+}

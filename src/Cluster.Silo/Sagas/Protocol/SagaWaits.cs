@@ -1,0 +1,86 @@
+using System.Globalization;
+using System.Text;
+using Cluster.Sagas;
+
+namespace Cluster.Silo.Sagas.Protocol;
+
+/// <summary>
+/// Delays and signals, as pure functions of the record. A signal and its time-out both change the same step of the same record, so the
+/// one that is written first wins.
+/// </summary>
+internal static class SagaWaits
+{
+    /// <summary>Gives new waits their due time, and ends those that are due. Returns the same object when nothing changes.</summary>
+    public static SagaRecord Advance(SagaPlan plan, SagaRecord record, DateTimeOffset now)
+    {
+        for (var step = 0; step < record.Steps.Count; step++)
+        {
+            if (record.Steps[step] is { IsAsleep: true, DueAt: null })
+                record = SetDueTime(plan, record, step, now);
+            if (record.Steps[step] is { IsAsleep: true, DueAt: { } due } && due <= now)
+                record = Expire(plan, record, step, now);
+        }
+
+        return record;
+    }
+
+    /// <summary>Stores a signal at its step. A repetition changes nothing and is no error, even after the saga's end.</summary>
+    /// <returns>The new record; or the old one, and why the signal is refused.</returns>
+    public static (SagaRecord Record, string? Refusal) Accept(SagaRecord record, int step, SagaSignal signal, SagaRules rules)
+    {
+        var waiting = record.Steps[step];
+        if (waiting.Signal is { } first && rules.KeepsFirstSignal)
+        {
+            return (record, SagaPayload.AreEqual(first.Payload, signal.Payload)
+                ? null
+                : $"The saga already has the signal '{signal.Name}' with another payload, from {first.By}. A wait takes one signal.");
+        }
+
+        if (waiting.HasTimedOut && rules.RefusesLateSignals)
+            return (record, $"The signal '{signal.Name}' comes too late: its wait timed out at {Text(waiting.DueAt!.Value)}.");
+        if (record.State != SagaState.Running)
+            return (record, record.IsFinal ? record.EndedText : $"The saga is turning back and takes no more signals. {record.Failure}");
+        if (waiting.State == SagaStepState.Skipped)
+            return (record, $"The saga does not wait for '{signal.Name}' any more: an operator skipped that step.");
+        if (record.Steps.Sum(other => Bytes(other.Signal)) + Bytes(signal) is > SagaPayload.MaxBytes and var bytes)
+            return (record, $"The signals of a saga have at most {SagaPayload.MaxBytes:N0} bytes together; this one makes it {bytes:N0}.");
+        var isKept = rules.KeepsEarlySignals || waiting.State != SagaStepState.Waiting;
+        return (isKept ? record.With(step, old => old with { Signal = signal }) : record, null);
+    }
+
+    /// <summary>Ends a wait that ran none of the user's code.</summary>
+    public static SagaRecord EndWait(this SagaRecord record, int step, SagaStepState state, string? error, DateTimeOffset now) =>
+        record.End(step, old => old with { State = state, Error = error, IsStuck = false }, now, new StepTrace(0, [], record.LastRun()));
+
+    public static int Bytes(SagaSignal? signal) =>
+        signal is null ? 0 : signal.Name.Length + Encoding.UTF8.GetByteCount(signal.Payload) + Encoding.UTF8.GetByteCount(signal.By);
+
+    private static SagaRecord SetDueTime(SagaPlan plan, SagaRecord record, int step, DateTimeOffset now)
+    {
+        try
+        {
+            var due = plan.Steps[step].DueAt!(record.Data, now);
+            return record.With(step, old => old with { DueAt = due, IsStuck = false, Error = null });
+        }
+        catch (Exception e)
+        {
+            // The user's function may throw anything. It is the step's error; after the pivot an operator has to skip the step.
+            var error = $"Its time cannot be computed: {e.GetType().Name}: {e.Message[..Math.Min(e.Message.Length, 400)]}";
+            if (!plan.MustSucceed(step))
+                return record.EndWait(step, SagaStepState.Refused, error, now);
+            return record.Steps[step].IsStuck ? record : record.With(step, old => old with { IsStuck = true, Error = error });
+        }
+    }
+
+    private static SagaRecord Expire(SagaPlan plan, SagaRecord record, int step, DateTimeOffset now)
+    {
+        if (record.Steps[step].Kind == SagaStepKind.Delay)
+            return record.EndWait(step, SagaStepState.Done, null, now);
+        record = record.With(step, old => old with { HasTimedOut = true });
+        return plan.Steps[step].HandlesTimeout
+            ? record
+            : record.EndWait(step, SagaStepState.Refused, $"Timed out: no signal came by {Text(record.Steps[step].DueAt!.Value)}.", now);
+    }
+
+    private static string Text(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,157 @@
+using System.Text.Json;
+using Cluster.Registers.Typing;
+
+namespace Cluster.Sagas;
+
+// Delays, and waits for signals.
+public sealed partial class SagaBuilder<TState>
+{
+    /// <summary>
+    /// A step that waits for a time. Its due time is stored when it begins, so it survives restarts and does not begin again. A
+    /// waiting saga holds no activation. Cancelling the saga ends the wait; skipping the step lets the saga go on at once.
+    /// </summary>
+    /// <param name="name">Its name, which no other step has: 1 to 64 letters, digits, <c>-</c> or <c>_</c>.</param>
+    /// <param name="duration">How long, by the silos' clocks; up to 100 years.</param>
+    /// <exception cref="ArgumentException">The name is taken or unfit, or the duration is negative or too long.</exception>
+    public SagaBuilder<TState> Delay(string name, TimeSpan duration)
+    {
+        CheckDuration(name, duration);
+        return Delay(name, _ => duration);
+    }
+
+    /// <summary>A step that waits for a time that depends on the state.</summary>
+    /// <param name="name">Its name, which no other step has.</param>
+    /// <param name="duration">
+    /// Computes the duration when the step begins; it must not block. The step fails if this throws, or returns a negative duration or
+    /// more than 100 years.
+    /// </param>
+    /// <exception cref="ArgumentException">The name is taken or unfit.</exception>
+    public SagaBuilder<TState> Delay(string name, Func<TState, TimeSpan> duration)
+    {
+        ArgumentNullException.ThrowIfNull(duration);
+        AddWait(_stages++, name, NewWait(SagaStepKind.Delay, (state, now) => now + CheckDuration(name, duration(state))), null);
+        return this;
+    }
+
+    /// <summary>A step that waits until a time that the state names. A time in the past does not wait.</summary>
+    /// <param name="name">Its name, which no other step has.</param>
+    /// <param name="time">Computes the time when the step begins; it must not block. The step fails if this throws.</param>
+    /// <exception cref="ArgumentException">The name is taken or unfit.</exception>
+    public SagaBuilder<TState> DelayUntil(string name, Func<TState, DateTimeOffset> time)
+    {
+        ArgumentNullException.ThrowIfNull(time);
+        AddWait(_stages++, name, NewWait(SagaStepKind.Delay, (state, _) => time(state).ToUniversalTime()), null);
+        return this;
+    }
+
+    /// <summary>
+    /// A step that waits for the signal of its name, see <see cref="SagaHandle.SignalAsync"/>. A signal that comes early is kept.
+    /// Either the signal or the time-out ends the wait, never both.
+    /// </summary>
+    /// <typeparam name="TPayload">The signal's payload, as System.Text.Json reads it.</typeparam>
+    /// <param name="name">The name of the step and of its signal, which no other step has.</param>
+    /// <param name="timeout">How long to wait once the step has begun: up to 100 years, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
+    /// <param name="received">
+    /// Returns the new state for the signal, or throws <see cref="SagaStepRefusedException"/> to turn the saga back. It may be called
+    /// more than once and must have no effects: put those into the next step.
+    /// </param>
+    /// <param name="timedOut">
+    /// Returns the new state at the time-out, and the saga goes on. Null turns the saga back, which is not possible after the pivot.
+    /// </param>
+    /// <exception cref="ArgumentException">
+    /// The name is taken or unfit, the time-out is out of its range, or a time-out after the pivot has no <paramref name="timedOut"/>.
+    /// </exception>
+    public SagaBuilder<TState> WaitForSignal<TPayload>(
+        string name, TimeSpan timeout, Func<TState, TPayload, TState> received, Func<TState, TState>? timedOut = null)
+    {
+        AddSignal(_stages++, name, FixedTimeout(name, timeout), received, timedOut);
+        return this;
+    }
+
+    /// <summary>A step that waits for the signal of its name, with a time-out that is computed from the state when it begins.</summary>
+    /// <inheritdoc cref="WaitForSignal{TPayload}(string, TimeSpan, Func{TState, TPayload, TState}, Func{TState, TState})"/>
+    public SagaBuilder<TState> WaitForSignal<TPayload>(
+        string name, Func<TState, TimeSpan> timeout, Func<TState, TPayload, TState> received, Func<TState, TState>? timedOut = null)
+    {
+        ArgumentNullException.ThrowIfNull(timeout);
+        AddSignal(_stages++, name, timeout, received, timedOut);
+        return this;
+    }
+
+    /// <summary>A step that waits for the signal of its name, which has no payload.</summary>
+    /// <inheritdoc cref="WaitForSignal{TPayload}(string, TimeSpan, Func{TState, TPayload, TState}, Func{TState, TState})"/>
+    public SagaBuilder<TState> WaitForSignal(string name, TimeSpan timeout, Func<TState, TState>? timedOut = null)
+    {
+        AddSignal(_stages++, name, FixedTimeout(name, timeout), timedOut);
+        return this;
+    }
+
+    /// <summary>Checks a time-out; null when there is none.</summary>
+    internal Func<TState, TimeSpan>? FixedTimeout(string name, TimeSpan timeout)
+    {
+        if (timeout == Timeout.InfiniteTimeSpan)
+            return null;
+        CheckDuration(name, timeout);
+        return _ => timeout;
+    }
+
+    internal void AddSignal<TPayload>(
+        int stage, string name, Func<TState, TimeSpan>? timeout, Func<TState, TPayload, TState> received, Func<TState, TState>? timedOut)
+    {
+        ArgumentNullException.ThrowIfNull(received);
+        AddWait(stage, name, SignalWait(name, timeout, timedOut) with
+        {
+            Receive = json =>
+            {
+                var payload = SagaPayload.Read<TPayload>(json);
+                return Body(Updating(state => received(state, payload)));
+            },
+            PayloadExample = SagaStateForm.Of(typeof(TPayload)).Example ?? "{}",
+        }, timedOut);
+    }
+
+    internal void AddSignal(int stage, string name, Func<TState, TimeSpan>? timeout, Func<TState, TState>? timedOut) =>
+        AddWait(stage, name, SignalWait(name, timeout, timedOut) with
+        {
+            Receive = static json => json == SagaPayload.None ? Body(Updating(null)) : throw new JsonException("It takes no payload."),
+        }, timedOut);
+
+    private static DefinedWait NewWait(SagaStepKind kind, Func<TState, DateTimeOffset, DateTimeOffset> dueAt) =>
+        new() { Kind = kind, DueAt = (data, serializer, now) => dueAt(TypedValue.Read<TState>(serializer, data), now) };
+
+    private static SagaStepBody<TState> Updating(Func<TState, TState>? change) => (step, _) =>
+    {
+        try
+        {
+            if (change is not null)
+                step.Update(state => change(state) ?? throw new InvalidOperationException("The function returned null as the state."));
+            return Task.CompletedTask;
+        }
+        catch (SagaStepRefusedException refusal)
+        {
+            // The function has no effects, so no earlier attempt can have had one.
+            throw new SagaStepRefusedException(refusal.Message, refusal, isClosed: true);
+        }
+    };
+
+    private DefinedWait SignalWait(string name, Func<TState, TimeSpan>? timeout, Func<TState, TState>? timedOut)
+    {
+        if (_pivot is not null && timeout is not null && timedOut is null)
+        {
+            throw new ArgumentException(
+                $"Saga '{_name}': '{name}' stands after the pivot, where a time-out cannot turn the saga back. Give it timedOut.",
+                nameof(timedOut));
+        }
+
+        var wait = NewWait(SagaStepKind.Signal, (state, now) =>
+            timeout?.Invoke(state) is { } time && time != Timeout.InfiniteTimeSpan ? now + CheckDuration(name, time) : DefinedWait.Never);
+        return wait with { HandlesTimeout = timedOut is not null };
+    }
+
+    private void AddWait(int stage, string name, DefinedWait wait, Func<TState, TState>? timedOut) =>
+        _steps.Add(Defined(stage, name, name, SagaOperation.Run, Updating(timedOut), null, null) with { Wait = wait });
+
+    private TimeSpan CheckDuration(string name, TimeSpan duration) => duration >= TimeSpan.Zero && duration.TotalDays <= 36_525
+        ? duration
+        : throw new ArgumentException($"Saga '{_name}': '{name}' cannot wait for {duration}. A wait is between zero and 100 years.");
+}
