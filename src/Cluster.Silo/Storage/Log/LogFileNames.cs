@@ -17,7 +17,7 @@ internal static class LogFileNames
 
     public static long? SnapshotThrough(string name) => Parse(name, SnapshotSuffix);
 
-    private static long? Parse(string name, string suffix) =>
+    public static long? Parse(string name, string suffix) =>
         name.Length == 16 + suffix.Length
             && name.EndsWith(suffix, StringComparison.Ordinal)
             && long.TryParse(name.AsSpan(0, 16), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var sequence)

@@ -12,7 +12,7 @@ namespace Cluster.Silo.Storage.Log;
 /// and syncs it before it lets anybody act on it (Rebello et al., Can Applications Recover from fsync Failures?, ATC 2020).
 /// Damage to the very last batch cannot be told from a torn write by one copy alone (Alagappan et al., Protocol-Aware Recovery, FAST 2018).
 /// </remarks>
-internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay)
+internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, bool notesStart = false)
 {
     private readonly List<long> _segments = [];
     private ulong? _identity;
@@ -124,6 +124,8 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay)
             if (_last < _snapshot)
                 throw Missing(_last + 1);
 
+            // Before the cut, which leaves no other trace.
+            LogStart? start = notesStart ? new LogStart(_last, IsCut: end > reader.Offset).Note(directory) : null;
             file.SetLength(reader.Offset);
             Rewrite(file, reader.LastBatch ?? 0, reader.Offset);
             file.Sync();
@@ -137,6 +139,7 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay)
                 Segment = file,
                 SegmentLength = reader.Offset,
                 CutBytes = end - reader.Offset,
+                Start = start,
             };
         }
         catch

@@ -25,4 +25,7 @@ internal sealed record RecoveredLog
 
     /// <summary>How many bytes of a batch that a crash had interrupted were cut off.</summary>
     public long CutBytes { get; init; }
+
+    /// <summary>This start and the earlier ones that were not forgotten; null for a new log, and if starts are not noted.</summary>
+    public LogStart? Start { get; init; }
 }

@@ -24,7 +24,11 @@ internal sealed partial class WriteAheadLog
     internal void FlushPending()
     {
         while (TakeBatch(wait: false) is { } batch)
+        {
             Flush(batch);
+            if (_kept is not null)
+                return;
+        }
     }
 
     private void FlushUntilStopped()
@@ -47,6 +51,8 @@ internal sealed partial class WriteAheadLog
     {
         lock (_gate)
         {
+            if (_kept is { } kept)
+                return TakeKept(kept, wait);
             var hasWaited = false;
             while (true)
             {
@@ -78,6 +84,18 @@ internal sealed partial class WriteAheadLog
     private void Flush(LogBatch batch)
     {
         var refusal = Attempt(batch, Write);
+        if (refusal is LogFullException full && _options.WaitsForRoom)
+        {
+            if (TryKeep(batch, full))
+                return;
+
+            // No later batch may follow one that is missing.
+            refusal = Poison(full);
+        }
+
+        if (_full is not null)
+            EndWaitForRoom(hasRoom: refusal is null);
+
         // A batch that is durable stays so, even if the segment for the snapshot's boundary can't be made.
         var boundaryRefusal = batch.Boundary is null ? null : refusal ?? Attempt(batch, _ => BeginSegment());
         var (durable, boundary, waiters) = (batch.Durable, batch.Boundary, batch.Waiters);
@@ -116,7 +134,8 @@ internal sealed partial class WriteAheadLog
         }
         catch (LogFullException full)
         {
-            LogFull(_logger, _directory.Path, batch.Count, full);
+            if (!_options.WaitsForRoom && RepeatedErrors.Of(_logger).IsDue(full))
+                LogFull(_logger, _directory.Path, batch.Count, full);
             return full;
         }
         catch (Exception exception)
@@ -140,6 +159,7 @@ internal sealed partial class WriteAheadLog
         LogMetrics.Synced(batch.Count, bytes.Length, Stopwatch.GetElapsedTime(started));
         _segmentLength += bytes.Length;
         Interlocked.Add(ref _last, batch.Count);
+        Advanced?.Invoke();
     }
 
     private void WriteOrCutBack(ReadOnlySpan<byte> bytes)

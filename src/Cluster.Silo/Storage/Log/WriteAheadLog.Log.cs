@@ -16,6 +16,12 @@ internal sealed partial class WriteAheadLog
     [LoggerMessage(Level = LogLevel.Error, Message = "Log {Path}: no room for {Records} records; they were refused")]
     private static partial void LogFull(ILogger logger, string path, int records, Exception exception);
 
+    [LoggerMessage(Level = LogLevel.Error, Message = "Log {Path}: the disk is full; writing goes on when there is room. {Error}")]
+    private static partial void LogWaitsForRoom(ILogger logger, string path, string error);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Log {Path} has room again")]
+    private static partial void LogHasRoom(ILogger logger, string path);
+
     [LoggerMessage(Level = LogLevel.Debug, Message = "Log {Path}: snapshot through record {Through} saved, {Segments} segments dropped")]
     private static partial void LogSnapshotSaved(ILogger logger, string path, long through, int segments);
 }

@@ -61,7 +61,7 @@ internal sealed partial class WriteAheadLog
     {
         try
         {
-            var through = await boundary;
+            var through = await boundary.WaitAsync(cancellationToken);
             if (through == _snapshotThrough)
                 return;
             await Task.Run(() => WriteSnapshot(through, records, cancellationToken), cancellationToken);
@@ -76,7 +76,8 @@ internal sealed partial class WriteAheadLog
             }
 
             // A record refused for want of room never counted as appended, so only the log's own failure matters here.
-            await written.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await written.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
             lock (_gate)
                 ThrowIfClosed();
             await Task.Run(() => InstallSnapshot(through), CancellationToken.None);

@@ -56,6 +56,9 @@ internal sealed partial class WriteAheadLog : IAsyncDisposable
     /// <summary>Every record up to this sequence is durable.</summary>
     public long DurableSequence => Interlocked.Read(ref _last);
 
+    /// <summary>Called on the log's thread after each batch that became durable; must return at once.</summary>
+    public Action? Advanced { get; set; }
+
     /// <summary>Why the log takes no more records; null while it does.</summary>
     public LogFailedException? Failure
     {
@@ -81,7 +84,7 @@ internal sealed partial class WriteAheadLog : IAsyncDisposable
         Validator.ValidateObject(options, new ValidationContext(options), validateAllProperties: true);
         try
         {
-            var recovered = new LogRecovery(directory, replay).Run();
+            var recovered = new LogRecovery(directory, replay, options.NotesStart).Run();
             if (recovered.CutBytes > 0)
                 LogTailCut(logger, directory.Path, recovered.CutBytes, recovered.LastSequence);
             LogOpened(logger, directory.Path, recovered.LastSequence, recovered.SnapshotThrough, recovered.Created);
@@ -93,6 +96,9 @@ internal sealed partial class WriteAheadLog : IAsyncDisposable
             throw;
         }
     }
+
+    /// <summary>The owner has drawn its conclusions from <see cref="RecoveredLog.Start"/>: the next start stands for itself.</summary>
+    public void ForgetStart() => LogStart.Forget(_directory);
 
     /// <summary>Writes and syncs what was appended so far, then closes the files; a snapshot that is being saved is given up or finished first.</summary>
     public async ValueTask DisposeAsync()

@@ -21,4 +21,13 @@ internal sealed class WriteAheadLogOptions
     /// </summary>
     [Range(4096, 1 << 30)]
     public int MaxPendingBytes { get; set; } = 32 << 20;
+
+    /// <summary>
+    /// Whether a batch that finds the disk full is kept and written as soon as there is room, instead of being refused. For an owner
+    /// that changes its memory before the append. It has to stop appending while <see cref="WriteAheadLog.Full"/> is set.
+    /// </summary>
+    public bool WaitsForRoom { get; set; }
+
+    /// <summary>Whether opening an existing log records a <see cref="LogStart"/>.</summary>
+    public bool NotesStart { get; set; }
 }
