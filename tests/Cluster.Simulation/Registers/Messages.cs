@@ -14,6 +14,9 @@ internal sealed record JoinMessage(ReplicaConfiguration Configuration);
 /// <summary>Tells that a member has caught up under a configuration, durably.</summary>
 internal sealed record JoinedMessage(string Replica, long Epoch);
 
+/// <summary>Tells that a member was restarted and needs a configuration after this epoch.</summary>
+internal sealed record OutdatedMessage(long Epoch);
+
 internal sealed record FetchMessage(FetchRequest Request);
 
 internal sealed record FetchAnswerMessage(string Replica, FetchRequest Request, FetchResponse Response);

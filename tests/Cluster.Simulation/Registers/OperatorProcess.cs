@@ -15,6 +15,7 @@ internal sealed class OperatorProcess : ISimulatedProcess
     private readonly HashSet<string> _joined = [];
     private readonly Dictionary<string, StandingMessage> _standings = [];
     private long _question;
+    private long _outdated;
     private ReplicaConfiguration? _configuration;
     private long _eTag;
     private TimeSpan _since;
@@ -31,6 +32,8 @@ internal sealed class OperatorProcess : ISimulatedProcess
     {
         if (message is StandingMessage standing && standing.Question == _question)
             _standings[from.Name] = standing;
+        if (message is OutdatedMessage outdated)
+            _outdated = Math.Max(_outdated, outdated.Epoch);
         if (message is not JoinedMessage joined || _configuration is not { IsActive: false } configuration || joined.Epoch != configuration.Epoch)
             return;
         _joined.Add(joined.Replica);
@@ -101,6 +104,8 @@ internal sealed class OperatorProcess : ISimulatedProcess
         var wantsChange = _configuration.IsActive && (_registers.HasStrangers(_configuration) || World.Random.Chance(_registers.Reconfigurations));
         if ((isStuck && _configuration.SourceEpoch > 0 && World.Random.Chance(0.3)) || wantsChange)
             Write(_configuration.Next(_registers.ChooseMembers(World.Random.Chance(0.3) ? 5 : 3)));
+        else if (_configuration.IsActive && _outdated >= _configuration.Epoch)
+            Write(_configuration.Next(_configuration.Members));
     }
 
     private void Write(ReplicaConfiguration configuration) =>

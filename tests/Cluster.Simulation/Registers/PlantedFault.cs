@@ -25,4 +25,13 @@ internal enum PlantedFault
 
     /// <summary>Whoever finds no record of configurations begins anew when those silos that have answered hold nothing.</summary>
     FoundsWithWhoAnswers,
+
+    /// <summary>A replica that is restarted votes at once with whatever its disk holds.</summary>
+    TrustsItsDisk,
+
+    /// <summary>A replica that is restarted does not compare its log with the position in the store.</summary>
+    IgnoresMark,
+
+    /// <summary>A replica that is restarted takes a cut tail for no sign of a loss.</summary>
+    IgnoresCutTail,
 }

@@ -30,6 +30,30 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
         Assert.True(summary["lost maps"] > 0, "No map was ever lost.");
     }
 
+    [Fact]
+    public void StrongRegisters_OnDisksThatAreRolledBackOrDamaged_AreLinearizable()
+    {
+        var summary = Seeds.Run(200, world => RegisterWorld.Run(world, forgets: true));
+        output.WriteLine(summary.ToString());
+        Assert.True(summary["rollbacks"] > summary["copies newer than the mark"], "No copy was older than its mark.");
+        Assert.True(summary["copies newer than the mark"] > 0 && summary["flipped bits"] > 0, "A kind of loss never happened.");
+    }
+
+    [LongTheory]
+    [InlineData(PlantedFault.TrustsItsDisk, 1)]
+    [InlineData(PlantedFault.IgnoresMark, 1)]
+    [InlineData(PlantedFault.IgnoresCutTail, 1)]
+    internal void PlantedFault_OnDisksThatForget_IsFound(PlantedFault fault, int near)
+    {
+        var found = Seeds.FindFailure(
+            3000,
+            world => RegisterWorld.Run(world, fault, forgets: true),
+            failure => failure.Message.Contains("not linearizable", StringComparison.Ordinal),
+            near);
+        output.WriteLine($"{fault}: seed {found?.Seed}");
+        Assert.NotNull(found);
+    }
+
     [LongTheory]
     [InlineData(PlantedFault.IgnoresVersionBound, "missed", 1019)]
     [InlineData(PlantedFault.VotesWhileEmpty, "not linearizable", 976)]

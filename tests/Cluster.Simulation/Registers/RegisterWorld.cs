@@ -4,7 +4,7 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Registers;
 
 /// <summary>Five silos, two operators, clients, and everything that goes wrong; at the end all is mended and the history is checked.</summary>
-internal sealed class RegisterWorld
+internal sealed partial class RegisterWorld
 {
     public const string ConfigurationKey = "configuration";
     private const int SiloCount = 5;
@@ -12,6 +12,7 @@ internal sealed class RegisterWorld
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(1.5);
     private readonly Dictionary<string, SimulatedNode> _silos = [];
     private readonly Dictionary<string, SimulatedJournal<JournalEntry>> _journals = [];
+    private readonly Dictionary<string, ReplicaDisk> _disks = [];
     private readonly Dictionary<string, ReplicaConfiguration> _kept = [];
     private readonly List<RegisterClient> _clients = [];
     private SimulatedNode? _observer;
@@ -54,8 +55,9 @@ internal sealed class RegisterWorld
 
     /// <summary>Runs the world of a seed and checks its history. Silos that keep registers in memory lose all with each crash, no majority at once.</summary>
     /// <exception cref="SimulationFailedException">A guarantee does not hold.</exception>
-    public static SeedSummary Run(World world, PlantedFault fault = PlantedFault.None, bool isInMemory = false, bool losesMap = false) =>
-        new RegisterWorld(world, fault, isInMemory, losesMap).Run();
+    public static SeedSummary Run(
+        World world, PlantedFault fault = PlantedFault.None, bool isInMemory = false, bool losesMap = false, bool forgets = false) =>
+        new RegisterWorld(world, fault, isInMemory, losesMap).Run(forgets);
 
     public SimulatedNode Silo(string name) => _silos[name];
 
@@ -96,7 +98,7 @@ internal sealed class RegisterWorld
 
     private static EpochEntry EpochOf(SimulatedJournal<JournalEntry> journal) => journal.Durable.OfType<EpochEntry>().LastOrDefault() ?? new EpochEntry(0, 0);
 
-    private SeedSummary Run()
+    private SeedSummary Run(bool forgets)
     {
         Build();
         var random = World.Random;
@@ -109,6 +111,8 @@ internal sealed class RegisterWorld
         };
         Store.Faults = new StoreFaults { Failures = 0.05, LostAnswers = 0.05 };
         MakeTrouble();
+        if (forgets)
+            Forget();
         if (LosesMap)
             World.Schedule(random.Between(TimeSpan.FromMilliseconds(200), Trouble), LoseMap);
         World.RunUntil(Trouble);
@@ -127,9 +131,9 @@ internal sealed class RegisterWorld
         for (var index = 1; index <= SiloCount; index++)
         {
             var node = World.AddNode($"silo-{index}");
-            var journal = new SimulatedJournal<JournalEntry>(World);
-            (_silos[node.Name], _journals[node.Name]) = (node, journal);
-            node.Start(started => new SiloProcess(this, started, journal));
+            var disk = new ReplicaDisk(World);
+            (_silos[node.Name], _disks[node.Name], _journals[node.Name]) = (node, disk, disk.Journal);
+            node.Start(started => new SiloProcess(this, started, disk));
         }
 
         for (var index = 1; index <= 2; index++)
@@ -183,7 +187,7 @@ internal sealed class RegisterWorld
             return;
         _crashes++;
         silo.Crash();
-        _journals[silo.Name].Crash();
+        _disks[silo.Name].Crash();
         World.Schedule(World.Random.Between(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(250)), () =>
         {
             if (!silo.IsUp)
@@ -191,23 +195,17 @@ internal sealed class RegisterWorld
         });
     }
 
-    /// <summary>Of what a quorum holds, only one copy may be lost at a time: the next only after the first was replaced.</summary>
     private void LoseDisk() => Store.Read(_observer!, ConfigurationKey, (value, _) =>
     {
-        if (value is not ReplicaConfiguration { IsActive: true } configuration
-            || _journals.Values.Any(journal => EpochOf(journal).Epoch > configuration.Epoch)
-            || configuration.Members.Any(member => _journals[member.Name].Incarnation != member.Incarnation
-                || EpochOf(_journals[member.Name]).Complete < configuration.Epoch))
-        {
+        if (value is not ReplicaConfiguration configuration || !MayLoseOne(configuration))
             return;
-        }
 
         var silo = _silos[World.Random.Pick(configuration.Members).Name];
         if (!_isTroubled || !silo.IsUp)
             return;
         _lostDisks++;
         Crash(silo);
-        _journals[silo.Name].LoseDisk();
+        _disks[silo.Name].Lose();
         _kept.Remove(silo.Name);
         if (Fault == PlantedFault.VotesWhileEmpty)
             _journals[silo.Name].Append([new EpochEntry(configuration.Epoch, configuration.Epoch)]);
@@ -264,6 +262,9 @@ internal sealed class RegisterWorld
             .With("unknown", History.Count(e => e.End is null))
             .With("crashes", _crashes)
             .With("lost disks", _lostDisks)
+            .With("rollbacks", _rollbacks)
+            .With("copies newer than the mark", _recentCopies)
+            .With("flipped bits", _flippedBits)
             .With("partitions", _partitions)
             .With("lost maps", _lostMaps)
             .With("overtaken and found", _found)

@@ -6,6 +6,8 @@ namespace Cluster.Simulation.Registers;
 /// <summary>A silo with one replica and with proposers for the operations of its clients: the shell that a real silo is, in virtual time.</summary>
 internal sealed class SiloProcess : ISimulatedProcess
 {
+    private static readonly TimeSpan WaitsForSilent = TimeSpan.FromMilliseconds(40);
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
     private readonly RegisterWorld _registers;
     private readonly SimulatedNode _node;
     private readonly SimulatedJournal<JournalEntry> _journal;
@@ -15,14 +17,19 @@ internal sealed class SiloProcess : ISimulatedProcess
     private readonly Dictionary<long, RegisterProposer> _proposersById = [];
     private readonly HashSet<long> _readers = [];
     private StateTransfer? _transfer;
+    private TimeSpan _transferBegan;
     private SimulatedNode? _joinRequester;
     private ReplicaConfiguration? _configuration;
 
-    public SiloProcess(RegisterWorld registers, SimulatedNode node, SimulatedJournal<JournalEntry> journal)
+    public SiloProcess(RegisterWorld registers, SimulatedNode node, ReplicaDisk disk)
     {
+        var journal = disk.Journal;
         (_registers, _node, _journal) = (registers, node, journal);
         _replica = new RegisterReplica(journal.Incarnation, journal.Durable);
         journal.Synced = ReleaseHeld;
+        disk.Open();
+        if (registers.Doubts)
+            new SimulatedMarkKeeper(registers, node, disk, _replica).Begin();
         ReadConfiguration();
         Tick();
     }
@@ -48,7 +55,7 @@ internal sealed class SiloProcess : ISimulatedProcess
                 break;
             case AskStandingMessage ask:
                 var standing = _replica.Stand();
-                var found = new FoundReplica(new ReplicaMember(_node.Name, _replica.Incarnation), standing.Response.Epoch, standing.Response.Complete);
+                var found = new FoundReplica(new ReplicaMember(_node.Name, _replica.Incarnation), _replica.Epoch, _replica.CompleteEpoch);
                 Hold(standing, () => World.Network.Send(_node, from, new StandingMessage(ask.Question, found, _registers.Kept(_node.Name))));
                 break;
             case FetchMessage fetch:
@@ -105,20 +112,24 @@ internal sealed class SiloProcess : ISimulatedProcess
         Hold(joining, () => { });
         if (joining.Response is { } transfer)
         {
-            if (_transfer?.Configuration.Epoch != configuration.Epoch)
+            if (_transfer?.Configuration.Epoch != configuration.Epoch || (_registers.Doubts && World.Now - _transferBegan > Patience))
             {
-                _transfer = transfer;
+                (_transfer, _transferBegan) = (transfer, World.Now);
                 ContinueTransfer();
             }
         }
 
         ReportJoined(configuration.Epoch);
+        if (_replica.Stand().Response.Outdated is var outdated && outdated >= configuration.Epoch)
+            World.Network.Send(_node, from, new OutdatedMessage(outdated));
     }
 
     private void ContinueTransfer(string? only = null)
     {
         if (_transfer is null)
             return;
+        if (World.Now - _transferBegan > WaitsForSilent && _registers.MayStopWaiting(_transfer.Configuration))
+            _transfer.Tally.StopWaiting(givenUp: []);
         if (_transfer.IsComplete || _registers.Fault == PlantedFault.VotesBeforeCaughtUp)
         {
             var transfer = _transfer.IsComplete ? _transfer : new StateTransfer(_transfer.Configuration with { SourceEpoch = 0, Sources = [] });

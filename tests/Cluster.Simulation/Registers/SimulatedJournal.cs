@@ -22,6 +22,9 @@ internal sealed class SimulatedJournal<TEntry>(World world)
 
     public int DurableCount { get; private set; }
 
+    /// <summary>How many entries were durable before the last batch.</summary>
+    public int BeforeLastBatch { get; private set; }
+
     /// <summary>Called when more entries have become durable.</summary>
     public Action? Synced { get; set; }
 
@@ -36,6 +39,8 @@ internal sealed class SimulatedJournal<TEntry>(World world)
         var survivors = DurableCount + world.Random.Next(_entries.Count - DurableCount + 1);
         // Entries that reached the disk just before the crash count as durable for the next life only.
         _entries.RemoveRange(survivors, _entries.Count - survivors);
+        if (survivors > DurableCount)
+            BeforeLastBatch = DurableCount;
         DurableCount = survivors;
         _life++;
         _isSyncing = false;
@@ -46,8 +51,16 @@ internal sealed class SimulatedJournal<TEntry>(World world)
     {
         Crash();
         _entries.Clear();
-        DurableCount = 0;
+        DurableCount = BeforeLastBatch = 0;
         Incarnation = world.Random.NextUInt64();
+    }
+
+    /// <summary>After a crash: the disk holds these entries in place of its own.</summary>
+    public void Restore(IReadOnlyList<TEntry> entries)
+    {
+        _entries.Clear();
+        _entries.AddRange(entries);
+        DurableCount = BeforeLastBatch = entries.Count;
     }
 
     private void Sync()
@@ -61,7 +74,7 @@ internal sealed class SimulatedJournal<TEntry>(World world)
             if (life != _life)
                 return;
             _isSyncing = false;
-            DurableCount = count;
+            (BeforeLastBatch, DurableCount) = (DurableCount, count);
             Synced?.Invoke();
             Sync();
         });

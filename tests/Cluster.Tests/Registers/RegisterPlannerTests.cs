@@ -52,6 +52,21 @@ public sealed class RegisterPlannerTests
         }
     }
 
+    [Fact]
+    public void Shard_WithRestartedMembers_IsOutdated_AndHaltedWhenTooFewOthersVote()
+    {
+        long[] five = [.. Enumerable.Repeat(5L, RegisterShards.Count)];
+        var silos = Enumerable.Range(1, 3).Select(number => Silo(number, 1) with { Epochs = five, Complete = five }).ToArray();
+        var configuration = ReplicaConfiguration.First(Planner(silos).Plan(OnDisk, [])!).Activate() with { Epoch = 5 };
+        var restarted = silos[0] with { Outdated = five };
+
+        Assert.False(Planner(silos).IsOutdated(OnDisk, configuration));
+        Assert.True(Planner(restarted, silos[1], silos[2]).IsOutdated(OnDisk, configuration));
+        Assert.False(Planner(restarted, silos[1], silos[2]).IsOutdated(OnDisk, configuration with { Epoch = 6 }));
+        Assert.False(Planner(restarted, silos[1], silos[2]).IsHalted(OnDisk, configuration));
+        Assert.True(Planner(restarted, silos[1]).IsHalted(OnDisk, configuration));
+    }
+
     private static RegisterPlanner Planner(params ReplicaHostStatus[] present) => new(3, present, new HashSet<string>(), NoZones);
 
     private static ReplicaHostStatus Silo(int number, ulong memory, string? zone = null) =>

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using Cluster.Silo.Registers.Hosting;
+using Cluster.Silo.Storage.Log;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Registers.Configuration;
@@ -10,6 +12,7 @@ internal sealed class RegisterConfigurations(RegisterMapStorage storage, Replica
 {
     private static readonly TimeSpan ReadAtMostEvery = TimeSpan.FromMilliseconds(100);
     private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<int, (long Epoch, RegisterProblem Problem)> _stalled = new();
     private Task _reading = Task.CompletedTask;
     private volatile TaskCompletionSource _serving = NotYet();
     private volatile RegisterProblem? _problem;
@@ -24,16 +27,21 @@ internal sealed class RegisterConfigurations(RegisterMapStorage storage, Replica
     public Task Serving => _serving.Task;
 
     /// <summary>Why registers are not served here, where that is known.</summary>
-    public RegisterProblem? Problem => _problem;
+    public RegisterProblem? Problem => _problem ?? (_stalled.IsEmpty ? null : Stalled.FirstOrDefault());
 
     /// <summary>Whether this silo surely holds no register of any kind. Set by whoever looks after them.</summary>
     public Func<bool> IsVacant { get; set; } = () => false;
+
+    private IEnumerable<RegisterProblem> Stalled =>
+        _stalled.Where(shard => Latest?.Shards[shard.Key].Epoch == shard.Value.Epoch).Select(shard => shard.Value.Problem);
 
     /// <summary>Takes a map over if it is newer, and keeps it before anybody acts on it.</summary>
     public void Take(RegisterMap map)
     {
         lock (_gate)
         {
+            if (Latest is { } taken && replicas.Map.Latest?.Revision < taken.Revision)
+                Keep(taken);
             if (map.Revision <= (Latest?.Revision ?? 0) || map.Revision == _refused)
                 return;
             if (Refuse(map) is { } problem)
@@ -43,7 +51,7 @@ internal sealed class RegisterConfigurations(RegisterMapStorage storage, Replica
                 return;
             }
 
-            replicas.Map.Keep(map);
+            Keep(map);
             Latest = map;
             if (map.IsDisputed)
             {
@@ -69,6 +77,27 @@ internal sealed class RegisterConfigurations(RegisterMapStorage storage, Replica
         }
     }
 
+    /// <summary>Takes note of why a shard's replica cannot catch up with an epoch; null when nothing keeps it any more.</summary>
+    public void Stall(int shard, long epoch, string? reason)
+    {
+        lock (_gate)
+        {
+            if (reason is null)
+            {
+                if (_stalled.TryGetValue(shard, out var known) && known.Epoch <= epoch)
+                    _stalled.TryRemove(shard, out _);
+                return;
+            }
+
+            if (Latest?.Shards[shard].Epoch != epoch)
+                return;
+            var problem = new RegisterProblem(reason, IsLasting: false);
+            if (!Stalled.Contains(problem))
+                logger.NotServed(LogLevel.Error, reason);
+            _stalled[shard] = (epoch, problem);
+        }
+    }
+
     /// <summary>Reads the record soon, if that is not under way.</summary>
     public void Refresh()
     {
@@ -80,6 +109,19 @@ internal sealed class RegisterConfigurations(RegisterMapStorage storage, Replica
     }
 
     private static TaskCompletionSource NotYet() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>On a full disk the proposers and the master go on with a later state of the kept map. Replicas wait for the copy.</summary>
+    private void Keep(RegisterMap map)
+    {
+        try
+        {
+            replicas.Map.Keep(map);
+        }
+        catch (IOException full) when (LogFullException.Describes(full) && replicas.Map.Latest is { } kept && kept.Identity == map.Identity)
+        {
+            logger.MapNotKept(full);
+        }
+    }
 
     private RegisterProblem? Refuse(RegisterMap map)
     {

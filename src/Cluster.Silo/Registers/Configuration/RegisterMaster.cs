@@ -19,6 +19,7 @@ internal sealed partial class RegisterMaster(
     SiloWatch silos,
     IClusterMembershipService membership,
     RegisterMapStorage storage,
+    ReplicaStorage replicas,
     RegisterConfigurations configurations,
     IOptions<ClusterRegistersOptions> options,
     TimeProvider time,
@@ -87,7 +88,7 @@ internal sealed partial class RegisterMaster(
             var names = hosts.Names;
             if (!names.Contains(hosts.Local))
                 return true;
-            if (names[0] != hosts.Local)
+            if (names[0] != hosts.Local && !await StandsInForAsync(names[0]))
             {
                 configurations.Refresh();
                 return false;
@@ -136,7 +137,7 @@ internal sealed partial class RegisterMaster(
         }
 
         await JoinAsync(map, planner);
-        return changes.Count > 0 || map.Shards.Any(configuration => !configuration.IsActive);
+        return changes.Count > 0 || (map.Shards.Any(configuration => !configuration.IsActive) && configurations.Problem is null);
     }
 
     private async Task<MapVerdict> SettleAsync(RegisterMap? map, IReadOnlyList<ReplicaHostStatus> present)
@@ -145,7 +146,7 @@ internal sealed partial class RegisterMaster(
         var kept = (await Task.WhenAll(newest.Select(name => AskAsync(name, host => host.ReadKeptMapAsync())))).OfType<string>().Select(RegisterMap.Parse).ToList();
         if (kept.Count < newest.Count)
             return MapVerdict.Wait($"One of the silos {string.Join(", ", newest)} does not tell which map of registers it has kept.", isLasting: false);
-        var givenUp = options.Value.GivenUp?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
+        var givenUp = GivenUp(options.Value);
         return new MapSettlement(map, present, kept, FindMissing(present, givenUp), givenUp).Settle();
     }
 
@@ -228,9 +229,13 @@ internal sealed partial class RegisterMaster(
             else if (configuration.IsActive)
             {
                 _inactiveSince.Remove(shard);
-                if (changing < ShardsAtOnce && planner.HasQuorum(shard, configuration.Members) && planner.Plan(shard, configuration.Members) is { } members)
+                var isItsTurn = changing < ShardsAtOnce || planner.IsHalted(shard, configuration);
+                if (!isItsTurn || !planner.HasQuorum(shard, configuration.Members))
+                    continue;
+                var members = planner.Plan(shard, configuration.Members);
+                if (members is not null || planner.IsOutdated(shard, configuration))
                 {
-                    changes.Add(shard, configuration.Next(members));
+                    changes.Add(shard, configuration.Next(members ?? configuration.Members));
                     changing++;
                 }
             }

@@ -60,6 +60,15 @@ internal sealed record RegisterPlanner(
     public bool HasQuorum(int shard, IReadOnlyList<ReplicaMember> members) =>
         members.Count(member => IsThere(member, shard)) >= ReplicaConfiguration.QuorumOf(members.Count);
 
+    /// <summary>Whether a member that is there needs a later configuration, be it with the same members.</summary>
+    public bool IsOutdated(int shard, ReplicaConfiguration configuration) =>
+        configuration.Members.Any(member => IsOutdated(member, shard, configuration.Epoch));
+
+    /// <summary>Whether too few members vote because some are outdated. A later configuration then holds nobody up.</summary>
+    public bool IsHalted(int shard, ReplicaConfiguration configuration) =>
+        IsOutdated(shard, configuration)
+        && configuration.Members.Count(member => Votes(member, shard, configuration.Epoch)) < configuration.Quorum;
+
     /// <summary>Whether so many members are there anew, and what they were kept in is gone, that no majority of them will ever be there again.</summary>
     public bool IsLost(int shard, IReadOnlyList<ReplicaMember> members) =>
         members.Count > 0 && members.Count(member => _present.ContainsKey(member.Name) && !IsThere(member, shard)) > members.Count - ReplicaConfiguration.QuorumOf(members.Count);
@@ -70,6 +79,12 @@ internal sealed record RegisterPlanner(
 
     public bool HasCaughtUp(ReplicaMember member, int shard, long epoch) =>
         IsThere(member, shard) && _present[member.Name].Complete[shard] == epoch;
+
+    private bool Votes(ReplicaMember member, int shard, long epoch) =>
+        HasCaughtUp(member, shard, epoch) && !IsOutdated(member, shard, epoch);
+
+    private bool IsOutdated(ReplicaMember member, int shard, long epoch) =>
+        IsThere(member, shard) && _present[member.Name].Outdated?[shard] >= epoch;
 
     private bool IsThere(ReplicaMember member, int shard) =>
         _present.TryGetValue(member.Name, out var host) && host.IncarnationOf(shard) == member.Incarnation;

@@ -13,9 +13,10 @@ namespace Cluster.Silo.Registers.Durability;
 /// </summary>
 /// <remarks>
 /// When an append fails, memory is ahead of the disk and nothing that the replicas would say can be trusted: from then on everything fails, and the
-/// log has to be opened again. Shards that are kept in memory are in no log: their disk is the process, and is lost with it. Safe for use by many threads; each shard handles one message at a time.
+/// log has to be opened again. A full disk is no such failure if the log waits for room.
+/// Shards that are kept in memory are in no log: their disk is the process, and is lost with it. Safe for use by many threads; each shard handles one message at a time.
 /// </remarks>
-internal sealed class DurableReplicas : IAsyncDisposable
+internal sealed partial class DurableReplicas : IAsyncDisposable
 {
     /// <summary>The records of register replicas in the silo's log.</summary>
     public const byte Stream = 1;
@@ -91,11 +92,14 @@ internal sealed class DurableReplicas : IAsyncDisposable
         for (var index = 0; index < responses.Length; index++)
         {
             var (number, request) = calls[index];
+            var hasRoom = HasRoom(number);
+            if (!hasRoom && request is not ReadRequest)
+                continue;
             try
             {
                 var shard = Shard(number);
                 (responses[index], var durable) = shard.Handle(request);
-                if (request is CommitRequest)
+                if (request is CommitRequest || (!hasRoom && durable is not null))
                     responses[index] = null;
                 else if (durable is not null)
                     (unsynced ??= new(responses.Length - index)).Add((index, shard, durable));
@@ -157,7 +161,8 @@ internal sealed class DurableReplicas : IAsyncDisposable
 
     /// <summary>Which configuration a shard's replica serves.</summary>
     /// <inheritdoc cref="HandleAsync" path="/exception"/>
-    public Task<ReplicaStanding> StandAsync(int shard) => Shard(shard).RunAsync(replica => replica.Stand());
+    public Task<ReplicaStanding> StandAsync(int shard) =>
+        _log.Full is { } full ? StandWhileFullAsync(shard, full) : Shard(shard).RunAsync(replica => replica.Stand());
 
     /// <summary>Told of each decided value as a replica learns of it, under the gate of its shard and before it is durable.</summary>
     public Action<int, string, Versioned>? Decided { get; set; }

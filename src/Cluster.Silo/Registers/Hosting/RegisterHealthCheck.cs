@@ -19,6 +19,8 @@ internal sealed class RegisterHealthCheck(
             return HealthCheckResult.Degraded("Nobody has told yet which registers this silo holds.");
         if (!storage.IsOpen)
             return HealthCheckResult.Degraded("The log of registers is not open.");
+        if (storage.Replicas.IsFull || storage.Map.Latest?.Revision < map.Revision)
+            return HealthCheckResult.Degraded($"The disk of {storage.Folder} is full. Its replicas take writes again when there is room.");
 
         var wanted = Math.Min(options.Value.Replicas, hosts.Names.Count);
         var thin = map.Shards.Count(configuration => configuration.Members.Count < wanted);

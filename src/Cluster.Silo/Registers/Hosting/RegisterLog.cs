@@ -5,13 +5,13 @@ namespace Cluster.Silo.Registers.Hosting;
 internal static partial class RegisterLog
 {
     [LoggerMessage(1, LogLevel.Warning, "No snapshot of the registers could be saved; the log grows until one can.")]
-    public static partial void SnapshotFailed(this ILogger logger, Exception exception);
+    private static partial void LogSnapshotFailed(ILogger logger, Exception exception);
 
     [LoggerMessage(2, LogLevel.Debug, "{Calls} requests to the replicas of {Silo} got no answer.")]
     public static partial void CallsLost(this ILogger logger, Exception exception, int calls, string silo);
 
     [LoggerMessage(3, LogLevel.Error, "The replica of register shard {Shard} cannot answer.")]
-    public static partial void ReplicaFailed(this ILogger logger, Exception exception, int shard);
+    private static partial void LogReplicaFailed(ILogger logger, Exception exception, int shard);
 
     [LoggerMessage(4, LogLevel.Information, "{Count} register shards get new members: {Members}.")]
     public static partial void Reconfiguring(this ILogger logger, int count, string members);
@@ -20,13 +20,13 @@ internal static partial class RegisterLog
     public static partial void Activated(this ILogger logger, int count);
 
     [LoggerMessage(6, LogLevel.Warning, "The configurations of registers could not be looked after; trying again.")]
-    public static partial void MasterFailed(this ILogger logger, Exception exception);
+    private static partial void LogMasterFailed(ILogger logger, Exception exception);
 
     [LoggerMessage(EventId = 7, Message = "Registers are not served. {Reason}")]
     public static partial void NotServed(this ILogger logger, LogLevel level, string reason);
 
     [LoggerMessage(8, LogLevel.Warning, "The record of register configurations cannot be read; trying again.")]
-    public static partial void MapUnreadable(this ILogger logger, Exception exception);
+    private static partial void LogMapUnreadable(ILogger logger, Exception exception);
 
     [LoggerMessage(9, LogLevel.Warning, "{Silo} stops with {Shards} register shards that nobody has taken over in time; they may lack a majority until it is back.")]
     public static partial void LeavesBehind(this ILogger logger, string silo, int shards);
@@ -35,7 +35,7 @@ internal static partial class RegisterLog
     public static partial void FetchFailed(this ILogger logger, Exception exception, int shard, string silo);
 
     [LoggerMessage(11, LogLevel.Warning, "The replica of register shard {Shard} could not catch up; trying again when told.")]
-    public static partial void JoinFailed(this ILogger logger, Exception exception, int shard);
+    private static partial void LogJoinFailed(ILogger logger, Exception exception, int shard);
 
     [LoggerMessage(12, LogLevel.Debug, "{Silo} could not be told of register configurations.")]
     public static partial void NotTold(this ILogger logger, Exception exception, string silo);
@@ -60,4 +60,14 @@ internal static partial class RegisterLog
 
     [LoggerMessage(19, LogLevel.Warning, "{Silos} came with registers of another map than the cluster's. Registers are not served until it is settled which map holds.")]
     public static partial void MapDisputed(this ILogger logger, string silos);
+
+    [LoggerMessage(30, LogLevel.Warning, "The log's position cannot be compared with grain storage or noted there; trying again.")]
+    private static partial void LogMarkNotKept(ILogger logger, Exception exception);
+
+    [LoggerMessage(31, LogLevel.Error, "The disk has no room for the map of registers; trying again.")]
+    private static partial void LogMapNotKept(ILogger logger, Exception exception);
+
+    [LoggerMessage(32, LogLevel.Warning, "The log in {Folder} ends with record {Last}, but had reached {Known}: it is an older copy, "
+        + "or was damaged. Its replicas catch up from the others before they vote.")]
+    public static partial void LogIsOld(this ILogger logger, string folder, long last, long known);
 }

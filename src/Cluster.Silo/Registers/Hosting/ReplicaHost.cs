@@ -25,7 +25,8 @@ internal sealed class ReplicaHost(GrainId id, Orleans.Runtime.Silo silo, ILogger
 
     public Task<bool?> TraceAsync(int shard, string register, ProposedChange change) => Task.FromResult(services.Storage.Replicas.Trace(shard, register, change));
 
-    public Task ConvergeAsync(string from, ConvergentItem[] items) => Task.Run(() => services.Convergent.Receive(from, items));
+    public Task ConvergeAsync(string from, ConvergentItem[] items) =>
+        Task.Run(() => services.Convergent.Receive(from, Array.FindAll(items, item => services.Storage.Replicas.HasRoom(item.Shard))));
 
     public Task<byte[]> ReadStateAsync(int shard, string key) =>
         Task.Run(() => ConvergentCodec.EncodeState(services.Convergent.Peek(shard, key)));

@@ -1,17 +1,33 @@
 using System.Collections.Concurrent;
+using Cluster.Registers.Protocol;
+using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Registers.Messages;
 using Cluster.Silo.Registers.Protocol;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>Lets this silo's replicas catch up with the configurations that they are members of.</summary>
-internal sealed class ReplicaJoiner(ReplicaHosts hosts, ReplicaStorage storage, TimeProvider time, ILogger<ReplicaJoiner> logger)
+internal sealed class ReplicaJoiner(
+    ReplicaHosts hosts,
+    ReplicaStorage storage,
+    RegisterConfigurations configurations,
+    IOptions<ClusterRegistersOptions> options,
+    TimeProvider time,
+    ILogger<ReplicaJoiner> logger)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan StalledPause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>A transfer that takes longer is given up; whoever looks after configurations asks for another.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    /// <summary>How long a silent source is waited for before restarted ones count without it.</summary>
+    private static readonly TimeSpan WaitsForSilent = TimeSpan.FromSeconds(3);
+
+    /// <summary>
+    /// A transfer that gets no page for so long is given up, and the master asks for another: a source that was in doubt may have
+    /// caught up meanwhile.
+    /// </summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     private readonly ConcurrentDictionary<int, (long Epoch, Task Joining)> _joining = new();
 
@@ -32,23 +48,39 @@ internal sealed class ReplicaJoiner(ReplicaHosts hosts, ReplicaStorage storage, 
         {
             if (await storage.Replicas.JoinAsync(target.Shard, hosts.Local, target.Configuration) is not { } transfer)
                 return;
-            var began = time.GetTimestamp();
+            var (epoch, lastPage) = (target.Configuration.Epoch, time.GetTimestamp());
             while (!transfer.IsComplete)
             {
-                if (time.GetElapsedTime(began) > Patience || (await storage.Replicas.StandAsync(target.Shard)).Epoch > target.Configuration.Epoch)
+                if (time.GetElapsedTime(lastPage) > Patience || (await storage.Replicas.StandAsync(target.Shard)).Epoch > epoch)
                     return;
                 var fetched = await Task.WhenAll(transfer.Outstanding.ToArray().Select(page => FetchAsync(target.Shard, page.Source, page.Request)));
                 var added = fetched.Count(page => page.Response is { } response && transfer.TryAdd(page.Source, page.Request, response));
-                if (added == 0)
-                    await Task.Delay(Pause, time);
+                if (added > 0)
+                    lastPage = time.GetTimestamp();
+                else
+                    await PauseAsync(target.Shard, transfer, hasWaited: time.GetElapsedTime(lastPage) > WaitsForSilent);
             }
 
+            configurations.Stall(target.Shard, epoch, reason: null);
             await storage.Replicas.InstallAsync(target.Shard, transfer);
         }
         catch (Exception failure)
         {
             logger.JoinFailed(failure, target.Shard);
         }
+    }
+
+    private async Task PauseAsync(int shard, StateTransfer transfer, bool hasWaited)
+    {
+        if (hasWaited)
+            transfer.Tally.StopWaiting(RegisterMaster.GivenUp(options.Value));
+        if (transfer.IsComplete)
+            return;
+
+        // Registers in memory begin anew by themselves when their majority is lost.
+        if (hasWaited && !RegisterShards.IsInMemory(shard))
+            configurations.Stall(shard, transfer.Configuration.Epoch, StalledTransfer.Explain(transfer.Tally));
+        await Task.Delay(hasWaited ? StalledPause : Pause, time);
     }
 
     private async Task<(string Source, FetchRequest Request, FetchResponse? Response)> FetchAsync(int shard, string source, FetchRequest request)

@@ -68,19 +68,16 @@ internal sealed class ReplicaServices(
     {
         foreach (var target in targets)
         {
-            if (configurations.Latest?.Shards[target.Shard].Epoch >= target.Configuration.Epoch)
+            if (CanSeal(target.Shard, target.Configuration.Epoch))
                 joiner.Join(target);
-            else
-                configurations.Refresh();
         }
     }
 
     /// <summary>Gives a page of a shard to a replica that joins a later configuration of the same map.</summary>
     public async Task<FetchResponse> FetchAsync(int shard, FetchRequest request)
     {
-        if (configurations.Latest?.Shards[shard].Epoch >= request.Epoch)
+        if (CanSeal(shard, request.Epoch))
             return await storage.Replicas.FetchAsync(shard, request);
-        configurations.Refresh();
         return new FetchResponse(FetchAnswer.Incomplete, 0, [], IsLast: false);
     }
 
@@ -95,10 +92,20 @@ internal sealed class ReplicaServices(
             metadata.GetSiloMetadata(silo.SiloAddress).Metadata.GetValueOrDefault(ZoneKey),
             master.IsLeaving,
             [.. standings.Select(standing => standing.Epoch)],
-            [.. standings.Select(standing => standing.Complete)],
+            [.. standings.Select(standing => Math.Max(standing.Complete, standing.Doubted))],
             convergent.IsVacant,
             storage.Map.Latest?.Identity?.ToString(),
             storage.Map.Latest?.Revision ?? 0,
-            configurations.Latest is null ? RegisterFolder.Neighbours(storage.Folder) : null);
+            configurations.Latest is null ? RegisterFolder.Neighbours(storage.Folder) : null,
+            [.. standings.Select(standing => standing.Outdated)]);
+    }
+
+    /// <summary>Whether a replica can record that it refuses earlier epochs: the map that has this one is kept, and there is room.</summary>
+    private bool CanSeal(int shard, long epoch)
+    {
+        if (configurations.Latest?.Shards[shard].Epoch >= epoch)
+            return RegisterShards.IsInMemory(shard) || (storage.Map.Latest?.Shards[shard].Epoch >= epoch && !storage.Replicas.IsFull);
+        configurations.Refresh();
+        return false;
     }
 }

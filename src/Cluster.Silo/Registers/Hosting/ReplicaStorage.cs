@@ -1,5 +1,7 @@
+using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Convergent;
 using Cluster.Silo.Registers.Durability;
+using Cluster.Silo.Registers.Protocol;
 using Cluster.Silo.Storage;
 using Cluster.Silo.Storage.Log;
 using Microsoft.Extensions.Configuration;
@@ -15,6 +17,7 @@ internal sealed class ReplicaStorage(
 {
     private const int SegmentsBeforeSnapshot = 3;
     private static readonly TimeSpan LookAfter = TimeSpan.FromSeconds(5);
+    private static readonly WriteAheadLogOptions LogOptions = new() { WaitsForRoom = true, NotesStart = true };
 
     private readonly CancellationTokenSource _stopping = new();
     private DurableReplicas? _replicas;
@@ -31,6 +34,12 @@ internal sealed class ReplicaStorage(
     /// <summary>The folder of the log.</summary>
     public string Folder => RegisterFolder.Of(silo.Name, options.Value, configuration);
 
+    /// <summary>
+    /// Names this silo's changes of counters, sets and maps, see <see cref="LogMark.Actor"/>. Until the log has been compared with its
+    /// mark, it is a name of this process alone.
+    /// </summary>
+    public long Actor { get; set; }
+
     /// <summary>The convergent states that the log held, until somebody has taken them over.</summary>
     public List<(int Shard, string Key, ConvergentState State)> Recovered { get; } = [];
 
@@ -43,8 +52,12 @@ internal sealed class ReplicaStorage(
     {
         StorageFormatFile.Open(RegisterFolder.Root(options.Value, configuration));
         _map = new KeptMap(Folder);
-        _replicas = DurableReplicas.Open(
-            new PhysicalLogDirectory(Folder), new WriteAheadLogOptions(), logger, (_, record) => Recovered.Add(ConvergentCodec.DecodeRecord(record)));
+        var replicas = DurableReplicas.Open(
+            new PhysicalLogDirectory(Folder), LogOptions, logger, (_, record) => Recovered.Add(ConvergentCodec.DecodeRecord(record)));
+        if (replicas.Start is not null)
+            replicas.Suspect(_ => Doubt.Unchecked);
+        Actor = (long)replicas.IncarnationOf(replicas.Start is null ? 0 : RegisterShards.Durable);
+        _replicas = replicas;
         _shortening = Task.Run(ShortenAsync, CancellationToken.None);
         return Task.CompletedTask;
     }
@@ -64,7 +77,7 @@ internal sealed class ReplicaStorage(
         {
             while (await timer.WaitForNextTickAsync(_stopping.Token))
             {
-                if (Replicas.SegmentCount < SegmentsBeforeSnapshot)
+                if (Replicas.SegmentCount < SegmentsBeforeSnapshot || Replicas.IsFull)
                     continue;
                 try
                 {

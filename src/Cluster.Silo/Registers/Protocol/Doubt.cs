@@ -29,10 +29,12 @@ internal readonly record struct Doubt(Recall Recall, long Through)
 
     /// <summary>The doubt of a replica after a start.</summary>
     /// <param name="found">What this start shows of the log.</param>
-    /// <param name="earlier">The doubt that an earlier start recorded. It still counts if the replica has not caught up since.</param>
     /// <param name="complete">The last epoch that the replica has caught up with, by its disk.</param>
     /// <param name="configuration">The shard's configuration, read from the store after the start.</param>
-    public static Doubt After(Recall found, Doubt? earlier, long complete, ReplicaConfiguration configuration) => new(
-        earlier is { } known && complete <= known.Through && known.Recall > found ? known.Recall : found,
-        Math.Max(complete, configuration.IsActive ? configuration.Epoch : configuration.Epoch - 1));
+    public static Doubt After(Recall found, long complete, ReplicaConfiguration configuration) =>
+        new(found, Math.Max(complete, configuration.IsActive ? configuration.Epoch : configuration.Epoch - 1));
+
+    /// <summary>Whether a silo's replica is a member of a configuration or a source for it. If not, it is never asked.</summary>
+    public static bool Matters(string silo, ReplicaConfiguration configuration) =>
+        configuration.Members.Concat(configuration.IsActive ? [] : configuration.Sources).Any(member => member.Name == silo);
 }

@@ -13,6 +13,7 @@ internal static class ReplicaComparison
         var reached = replicas.Where(replica => replica.Votes is not null).Select(replica => replica.View ?? default).ToList();
         var newest = reached.Count == 0 ? default : reached.Max(view => view.Version);
         var hasVersions = newest != RegisterVersion.None;
+        var newestStrong = reached.Count == 0 ? default : reached.Max(view => view.StrongVersion);
         var agree = reached.Select(view => view.Digest).Distinct().Count() <= 1;
         var newestFor = reached.Where(view => view.Version == newest).Max(view => view.Since);
         return [.. replicas.Select(replica => replica.Votes is { } votes ? Reached(replica.Silo, replica.View ?? default, votes) : new RegisterReplicaStatus { Silo = replica.Silo })];
@@ -20,7 +21,8 @@ internal static class ReplicaComparison
         RegisterReplicaStatus Reached(string silo, ReplicaView view, bool votes)
         {
             // States that merge have no order: when they differ, none of them is known to have all.
-            var isBehind = hasVersions ? view.Version < newest : !agree;
+            // Weaker readers may see a strong write here that the replica which votes has missed.
+            var isBehind = hasVersions ? view.Version < newest || view.StrongVersion < newestStrong : !agree;
             return new RegisterReplicaStatus
             {
                 Silo = silo,

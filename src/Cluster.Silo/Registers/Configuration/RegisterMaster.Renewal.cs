@@ -1,0 +1,38 @@
+using Cluster.Registers.Protocol;
+
+namespace Cluster.Silo.Registers.Configuration;
+
+internal sealed partial class RegisterMaster
+{
+    /// <summary>The names in <see cref="ClusterRegistersOptions.GivenUp"/>.</summary>
+    public static string[] GivenUp(ClusterRegistersOptions options) =>
+        options.GivenUp?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
+
+    /// <summary>Asks the silo that looks after the configurations to look now.</summary>
+    public Task WakeFirstAsync()
+    {
+        Wake();
+        return hosts.Names is [var first, ..] ? TellAsync(first, host => host.WakeAsync()) : Task.CompletedTask;
+    }
+
+    /// <summary>
+    /// Whether this silo has to look after the configurations beside the first one: its replicas wait for a new epoch, and the first
+    /// silo is of a release that does not know of that.
+    /// </summary>
+    private async Task<bool> StandsInForAsync(string first)
+    {
+        if (configurations.Latest is not { } map || replicas.Replicas.IsFull)
+            return false;
+        for (var shard = 0; shard < RegisterShards.Durable; shard++)
+        {
+            var configuration = map.Shards[shard];
+            if ((await replicas.Replicas.StandAsync(shard)).Outdated >= configuration.Epoch
+                && configuration.Members.Any(member => member.Name == hosts.Local))
+            {
+                return await AskAsync(first, host => host.DescribeAsync()) is { Outdated: null };
+            }
+        }
+
+        return false;
+    }
+}

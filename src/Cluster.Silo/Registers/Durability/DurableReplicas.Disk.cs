@@ -1,0 +1,47 @@
+using Cluster.Registers.Protocol;
+using Cluster.Silo.Registers.Protocol;
+using Cluster.Silo.Storage.Log;
+
+namespace Cluster.Silo.Registers.Durability;
+
+/// <summary>What the replicas do about their disk: when it may be an older copy, and when it is full.</summary>
+internal sealed partial class DurableReplicas
+{
+    /// <inheritdoc cref="RecoveredLog.Start"/>
+    public LogStart? Start => _log.Recovered.Start;
+
+    /// <inheritdoc cref="WriteAheadLog.DurableSequence"/>
+    public long Position => _log.DurableSequence;
+
+    /// <summary>Whether the log waits for room. Until there is some, the replicas take no changes, and answer reads.</summary>
+    public bool IsFull => _log.Full is not null;
+
+    /// <inheritdoc cref="WriteAheadLog.Advanced"/>
+    public Action? Advanced
+    {
+        get => _log.Advanced;
+        set => _log.Advanced = value;
+    }
+
+    /// <inheritdoc cref="WriteAheadLog.ForgetStart"/>
+    public void ForgetStart() => _log.ForgetStart();
+
+    /// <summary>Puts the replicas of all shards on the disk in doubt, see <see cref="RegisterReplica.Doubt"/>.</summary>
+    public void Suspect(Func<int, Doubt> doubtOf)
+    {
+        for (var shard = 0; shard < RegisterShards.Durable; shard++)
+        {
+            var doubt = doubtOf(shard);
+            _ = Shard(shard).Run(replica => new ReplicaResult<Doubt?>(replica.Doubt = doubt, [], 0));
+        }
+    }
+
+    /// <summary>Whether a shard's replica can take changes now.</summary>
+    public bool HasRoom(int shard) => !IsFull || RegisterShards.IsInMemory(shard);
+
+    /// <summary>Fails instead of waiting for a full disk: it is asked many times a second, and the calls would pile up.</summary>
+    private Task<ReplicaStanding> StandWhileFullAsync(int shard, LogFullException full) =>
+        Shard(shard).Run(replica => replica.Stand()) is (var standing, null)
+            ? Task.FromResult(standing)
+            : Task.FromException<ReplicaStanding>(new IOException(full.Message));
+}

@@ -1,0 +1,146 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using Cluster.Registers.Protocol;
+using Cluster.Silo.Registers.Configuration;
+using Cluster.Silo.Registers.Durability;
+using Cluster.Silo.Registers.Protocol;
+using Cluster.Silo.Storage;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Orleans.Storage;
+
+namespace Cluster.Silo.Registers.Hosting;
+
+/// <summary>Compares the log with its <see cref="LogMark"/> when the silo starts, and then moves the mark along with the log.</summary>
+internal sealed class LogMarkKeeper(
+    IServiceProvider services,
+    ILocalSiloDetails silo,
+    ReplicaStorage storage,
+    RegisterMapStorage maps,
+    RegisterConfigurations configurations,
+    RegisterMaster master,
+    TimeProvider time,
+    IFatalErrorHandler fatal,
+    ILogger<LogMarkKeeper> logger) : SiloLoop(fatal)
+{
+    public const string StateName = "registers-mark";
+
+    /// <summary>The mark follows the first change after a pause at once, and later ones at this pace. No write waits for it.</summary>
+    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(250);
+
+    private static readonly TimeSpan IdlePace = TimeSpan.FromHours(1);
+    private static readonly TimeSpan AtStop = TimeSpan.FromSeconds(1);
+
+    private readonly LoopPause _pause = new(Pace, time);
+    private volatile LogMark? _mark;
+    private string? _eTag;
+    private bool _knowsETag;
+
+    /// <summary>What the start showed, until the log's record of it is deleted.</summary>
+    private Recall? _found;
+
+    private DurableReplicas Replicas => storage.Replicas;
+
+    private JsonRow Row => new(services.GetRequiredKeyedService<IGrainStorage>("Default"), StateName, GrainId.Create(StateName, silo.Name));
+
+    protected override async Task RunAsync(CancellationToken stopping)
+    {
+        Replicas.Advanced = _pause.Tell;
+        try
+        {
+            while (true)
+            {
+                var isKept = await TryAsync(_mark is null ? CheckAsync : AdvanceAsync, stopping);
+                await _pause.WaitAsync(isKept ? IdlePace : Pace, stopping);
+            }
+        }
+        finally
+        {
+            using var patience = new CancellationTokenSource(AtStop, time);
+            if (_mark is not null)
+                await TryAsync(AdvanceAsync, patience.Token);
+        }
+    }
+
+    private async Task<bool> TryAsync(Func<CancellationToken, Task<bool>> step, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await step(cancellationToken);
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            return false;
+        }
+        catch (Exception failure)
+        {
+            logger.MarkNotKept(failure);
+            return false;
+        }
+    }
+
+    private async Task<bool> CheckAsync(CancellationToken cancellationToken)
+    {
+        var mark = LogMark.Of(Replicas.Incarnation, await ReadAsync(cancellationToken));
+        if (Replicas.Start is not { } start)
+        {
+            _mark = mark;
+            return false;
+        }
+
+        // A read of our own: a map that another silo sent may have been read while the former process still voted.
+        if (await maps.ReadAsync().WaitAsync(cancellationToken) is not { Map: { } map })
+            return false;
+        configurations.Take(map);
+        if (configurations.Latest is not { } taken || taken.Identity != map.Identity || taken.Revision < map.Revision)
+            return false;
+
+        var (standings, found) = (await StandAsync(), mark.Judge(start));
+        if (found == Recall.Lost)
+            logger.LogIsOld(storage.Folder, start.Last, mark.Position);
+        if (found != Recall.Restarted)
+            mark = mark with { Actor = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) };
+        Replicas.Suspect(shard => Doubt.After(found, standings[shard].Doubted, map.Shards[shard]));
+        (storage.Actor, _found, _mark) = (mark.Actor, found, mark);
+        await master.WakeFirstAsync();
+        return false;
+    }
+
+    private async Task<bool> AdvanceAsync(CancellationToken cancellationToken)
+    {
+        if (_found is { } found)
+        {
+            if (found != Recall.Restarted && await IsInDoubtAsync())
+                return false;
+            Replicas.ForgetStart();
+            _found = null;
+        }
+
+        var mark = _mark! with { Position = Replicas.Position };
+        if (mark.Position == _mark!.Position && _knowsETag)
+            return true;
+        if (!_knowsETag)
+            await ReadAsync(cancellationToken);
+
+        // A write that fails may have happened.
+        _knowsETag = false;
+        _eTag = await Row.WriteAsync(JsonSerializer.Serialize(mark), _eTag).WaitAsync(cancellationToken);
+        (_mark, _knowsETag) = (mark, true);
+        return true;
+    }
+
+    private async Task<bool> IsInDoubtAsync()
+    {
+        var map = configurations.Latest!;
+        return (await StandAsync()).Where((standing, shard) => standing.Outdated > 0 && Doubt.Matters(silo.Name, map.Shards[shard])).Any();
+    }
+
+    private Task<ReplicaStanding[]> StandAsync() => Task.WhenAll(Enumerable.Range(0, RegisterShards.Durable).Select(Replicas.StandAsync));
+
+    private async Task<LogMark?> ReadAsync(CancellationToken cancellationToken)
+    {
+        (var json, _eTag) = await Row.ReadAsync().WaitAsync(cancellationToken);
+        _knowsETag = true;
+        return json is null ? null : JsonSerializer.Deserialize<LogMark>(json);
+    }
+}

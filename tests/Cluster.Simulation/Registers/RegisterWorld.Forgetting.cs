@@ -1,0 +1,86 @@
+using Cluster.Silo.Registers.Durability;
+using Cluster.Silo.Registers.Protocol;
+
+namespace Cluster.Simulation.Registers;
+
+/// <summary>Disks that forget what they had synced: older copies that are put back, and flipped bits.</summary>
+internal sealed partial class RegisterWorld
+{
+    private readonly List<(string Silo, ReplicaDisk.Copy Copy, ReplicaConfiguration? Kept)> _copies = [];
+    private int _rollbacks;
+    private int _recentCopies;
+    private int _flippedBits;
+
+    /// <summary>The epoch in which a disk forgot last. It is repaired once a later one is active.</summary>
+    private long _forgotIn;
+
+    private long _recentCopyIn;
+
+    /// <summary>Whether restarted replicas are in doubt. Other planted faults run without that: it makes up for some.</summary>
+    public bool Doubts => Fault is PlantedFault.None or PlantedFault.IgnoresMark or PlantedFault.IgnoresCutTail;
+
+    /// <summary>
+    /// Whether a transfer may go on without a silent source. Not after a copy that is newer than the mark was put back: that a replica
+    /// which is down may then be the only one to know is the limit that docs/guarantees.md states.
+    /// </summary>
+    public bool MayStopWaiting(ReplicaConfiguration joined) => joined.SourceEpoch > _recentCopyIn;
+
+    private void Forget() => World.Schedule(World.Random.Between(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(60)), () =>
+    {
+        if (!_isTroubled)
+            return;
+        if (Store.Peek(ConfigurationKey) is ReplicaConfiguration configuration)
+            Forget(configuration, World.Random.Pick(configuration.Members).Name);
+        Forget();
+    });
+
+    private void Forget(ReplicaConfiguration configuration, string name)
+    {
+        var disk = _disks[name];
+        if (World.Random.Chance(0.6) || !MayLoseOne(configuration) || !_silos[name].IsUp)
+        {
+            _copies.Add((name, disk.TakeCopy(), Kept(name)));
+            return;
+        }
+
+        var copies = _copies.FindAll(copy => copy.Silo == name && copy.Copy.Incarnation == disk.Journal.Incarnation);
+        _forgotIn = configuration.Epoch;
+        Crash(_silos[name]);
+        if (copies.Count == 0 || World.Random.Chance(0.4))
+        {
+            _flippedBits++;
+            disk.FlipBit();
+        }
+        else
+        {
+            var (_, copy, kept) = copies[^(1 + World.Random.Next(Math.Min(3, copies.Count)))];
+            PutBack(name, copy, kept);
+        }
+
+        // The only other replica that knows may be down, too.
+        if (World.Random.Chance(0.6))
+            Crash(_silos[World.Random.Pick(configuration.Members).Name]);
+    }
+
+    private void PutBack(string name, ReplicaDisk.Copy copy, ReplicaConfiguration? kept)
+    {
+        _rollbacks++;
+        _disks[name].PutBack(copy);
+        _kept.Remove(name);
+        if (kept is not null)
+            Keep(name, kept);
+        var mark = Store.Peek(SimulatedMarkKeeper.KeyOf(name)) as LogMark;
+        if (mark?.Incarnation == copy.Incarnation && Math.Min(mark.Position, _disks[name].LastMarkSent) > copy.Entries.Count)
+            return;
+        _recentCopies++;
+        _recentCopyIn = _forgotIn;
+    }
+
+    /// <summary>Of what a quorum holds, only one copy may be lost at a time: the next only after the first was replaced.</summary>
+    private bool MayLoseOne(ReplicaConfiguration configuration) =>
+        configuration.IsActive
+        && configuration.Epoch > _forgotIn
+        && _journals.Values.All(journal => EpochOf(journal).Epoch <= configuration.Epoch)
+        && configuration.Members.All(member => _journals[member.Name].Incarnation == member.Incarnation
+            && EpochOf(_journals[member.Name]).Complete >= configuration.Epoch);
+}

@@ -1,0 +1,71 @@
+using Cluster.Silo.Registers.Protocol;
+
+namespace Cluster.Tests.Registers;
+
+public sealed class SourceTallyTests
+{
+    /// <summary>
+    /// A letter for each source: it gave all pages and is Whole, Restarted, Cut or Lost; it has no pages (the same letter in lower case);
+    /// it is silent (-), or silent and given up (g).
+    /// </summary>
+    [Theory]
+    [InlineData("WW-", true, true)]
+    [InlineData("WR-", false, true)]
+    [InlineData("RR-", false, true)]
+    [InlineData("WC-", false, false)]
+    [InlineData("WL-", false, false)]
+    [InlineData("Wr-", false, false)]
+    [InlineData("CCC", true, true)]
+    [InlineData("RLR", true, true)]
+    [InlineData("WCl", true, true)]
+    [InlineData("WLl", false, false)]
+    [InlineData("WLL", false, false)]
+    [InlineData("CCg", false, true)]
+    [InlineData("WLg", false, false)]
+    [InlineData("Wgg", false, false)]
+    [InlineData("Rl", true, true)]
+    [InlineData("C", true, true)]
+    [InlineData("L", false, false)]
+    [InlineData("r", false, false)]
+    [InlineData("RRRC-", false, true)]
+    [InlineData("WWWLL", true, true)]
+    [InlineData("WWL--", false, false)]
+    public void Tally_IsEnough_OnlyIfNoQuorumCanHaveLostAWrite(string sources, bool atOnce, bool afterWaiting)
+    {
+        var members = sources.Select((_, number) => new ReplicaMember($"silo-{number}", 1)).ToList();
+        var tally = new SourceTally(members);
+        foreach (var (member, letter) in members.Zip(sources).Where(source => source.Second is not ('-' or 'g')))
+        {
+            var recall = Enum.GetValues<Recall>().Single(known => known.ToString()[0] == char.ToUpperInvariant(letter));
+            tally.Count(member.Name, char.IsLower(letter) ? new(FetchAnswer.Incomplete, 2, [], false, recall) : Page(recall, isLast: true));
+        }
+
+        Assert.Equal(atOnce, tally.IsEnough);
+        tally.StopWaiting(members.Where((_, number) => sources[number] == 'g').Select(member => member.Name));
+        Assert.Equal(afterWaiting, tally.IsEnough);
+    }
+
+    [Fact]
+    public void Source_ThatCaughtUpBetweenTwoPages_StaysInDoubt()
+    {
+        var tally = new SourceTally([new ReplicaMember("silo-1", 1)]);
+        tally.Count("silo-1", Page(Recall.Lost, isLast: false));
+        tally.Count("silo-1", Page(Recall.Whole, isLast: true));
+
+        Assert.False(tally.IsEnough);
+    }
+
+    [Fact]
+    public void Source_OfAnEarlierRelease_CountsAsWhole_AndItsRefusalAsSilence()
+    {
+        var tally = new SourceTally([new ReplicaMember("silo-1", 1), new ReplicaMember("silo-2", 1)]);
+        tally.Count("silo-1", new FetchResponse(FetchAnswer.Page, 2, [], IsLast: true));
+        tally.Count("silo-2", new FetchResponse(FetchAnswer.Incomplete, 2, [], IsLast: false));
+
+        Assert.Equal(["silo-1"], tally.With(Recall.Whole));
+        Assert.False(tally.IsEnough);
+    }
+
+    private static FetchResponse Page(Recall recall, bool isLast) =>
+        new(recall == Recall.Whole ? FetchAnswer.Page : FetchAnswer.DoubtedPage, 2, [], isLast, recall);
+}
