@@ -3,11 +3,11 @@ using System.Text;
 using Cluster.Faults.Silos;
 using Cluster.Registers;
 using Cluster.Tests.Hosting;
+using Microsoft.Data.Sqlite;
 
 namespace Cluster.Faults.Registers;
 
 /// <summary>Silos as processes, on folders that are put back from a copy, are damaged, or are full.</summary>
-[Collection(OneAtATime.Name)]
 public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private const string Old = "the old value";
@@ -179,12 +179,29 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncDisposable
     {
         var registers = await FillAsync();
         CopyFolder(FolderOf("silo-2"), _folder.File("copy"));
+        var marks = MarksOf("silo-2");
         if (stopsInOrder)
             await _cluster.Node("silo-3").StopAsync();
         else
             Kill("silo-3");
-        await WriteAsync(registers, Names, New);
+
+        // A crash within a quarter of a second of the copy could leave the mark behind it.
+        await Eventually.TrueAsync(async () =>
+        {
+            await WriteAsync(registers, Names, New);
+            return MarksOf("silo-2") >= marks + 3;
+        }, "grain storage knows that the log has grown");
         Kill("silo-1", "silo-2");
+    }
+
+    private long MarksOf(string silo)
+    {
+        using var database = new SqliteConnection(_cluster.Settings["ConnectionStrings:grains"]);
+        database.Open();
+        using var command = database.CreateCommand();
+        command.CommandText = "SELECT Version FROM OrleansStorage WHERE Owner = @Owner";
+        command.Parameters.AddWithValue("@Owner", $"registers-mark/{silo}");
+        return (long?)command.ExecuteScalar() ?? 0;
     }
 
     private void PutCopyBack()

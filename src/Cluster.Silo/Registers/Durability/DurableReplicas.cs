@@ -14,7 +14,8 @@ namespace Cluster.Silo.Registers.Durability;
 /// <remarks>
 /// When an append fails, memory is ahead of the disk and nothing that the replicas would say can be trusted: from then on everything fails, and the
 /// log has to be opened again. A full disk is no such failure if the log waits for room.
-/// Shards that are kept in memory are in no log: their disk is the process, and is lost with it. Safe for use by many threads; each shard handles one message at a time.
+/// Shards that are kept in memory are in no log: their disk is the process, and is lost with it.
+/// Safe for use by many threads; each shard handles one message at a time.
 /// </remarks>
 internal sealed partial class DurableReplicas : IAsyncDisposable
 {

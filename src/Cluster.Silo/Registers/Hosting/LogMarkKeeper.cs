@@ -23,7 +23,7 @@ internal sealed class LogMarkKeeper(
     IFatalErrorHandler fatal,
     ILogger<LogMarkKeeper> logger) : SiloLoop(fatal)
 {
-    public const string StateName = "registers-mark";
+    private const string StateName = "registers-mark";
 
     /// <summary>The mark follows the first change after a pause at once, and later ones at this pace. No write waits for it.</summary>
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(250);

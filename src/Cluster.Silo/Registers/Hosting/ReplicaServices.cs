@@ -100,7 +100,7 @@ internal sealed class ReplicaServices(
             [.. standings.Select(standing => standing.Outdated)]);
     }
 
-    /// <summary>Whether a replica can record that it refuses earlier epochs: the map that has this one is kept, and there is room.</summary>
+    /// <summary>Whether a replica can record that it refuses earlier epochs: the map is kept, and the log has room.</summary>
     private bool CanSeal(int shard, long epoch)
     {
         if (configurations.Latest?.Shards[shard].Epoch >= epoch)
