@@ -76,10 +76,18 @@ internal sealed partial class RegisterWorld
         _recentCopyIn = _forgotIn;
     }
 
+    private bool IsBehindItsMark(string silo)
+    {
+        var disk = _disks[silo];
+        var mark = LogMark.Of(disk.Journal.Incarnation, (LogMark?)Store.Peek(SimulatedMarkKeeper.KeyOf(silo)));
+        return mark.Position > (disk.Start?.Last ?? disk.Journal.DurableCount);
+    }
+
     /// <summary>Of what a quorum holds, only one copy may be lost at a time: the next only after the first was replaced.</summary>
     private bool MayLoseOne(ReplicaConfiguration configuration) =>
         configuration.IsActive
         && configuration.Epoch > _forgotIn
+        && !_disks.Keys.Any(IsBehindItsMark)
         && _journals.Values.All(journal => EpochOf(journal).Epoch <= configuration.Epoch)
         && configuration.Members.All(member => _journals[member.Name].Incarnation == member.Incarnation
             && EpochOf(_journals[member.Name]).Complete >= configuration.Epoch);

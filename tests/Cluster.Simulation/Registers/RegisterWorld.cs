@@ -251,7 +251,11 @@ internal sealed partial class RegisterWorld
     {
         var last = History.Where(e => e.Client >= 1000).ToArray();
         if (last.Length < RegisterClient.Registers.Length || last.Any(e => e.End is null))
-            throw new SimulationFailedException("After everything was mended, a read got no answer.");
+        {
+            var replicas = string.Join("; ", _silos.Values.Select(silo => silo.Process));
+            throw new SimulationFailedException($"After everything was mended, a read got no answer. {replicas}");
+        }
+
         if (LinearizabilityChecker.Check(History) is { } violation)
             throw new SimulationFailedException(violation);
         if (Bounds.Check() is { } tooFarBehind)

@@ -39,6 +39,8 @@ internal sealed class SiloProcess : ISimulatedProcess
     /// <summary>What this silo's replica remembers of a change.</summary>
     public bool? Trace(string register, ProposedChange change) => _replica.Trace(register, change);
 
+    public override string ToString() => $"{_node.Name}: epoch {_replica.Epoch}, complete {_replica.CompleteEpoch} {_replica.Doubt}";
+
     public void Receive(SimulatedNode from, object message)
     {
         switch (message)
