@@ -53,6 +53,8 @@ public static class ClusterRegistersSiloBuilderExtensions
         services.AddFromExisting<INearRegisters, RegisterFront>();
         services.AddSingleton<RegisterMaster>();
         services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, RegisterMaster>();
+        services.AddSingleton<MissedWrites>();
+        services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, MissedWrites>();
         services.AddSingleton<LogMarkKeeper>();
         services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, LogMarkKeeper>();
         services.AddSingleton<RegisterMeasures>();

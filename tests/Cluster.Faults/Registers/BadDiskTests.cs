@@ -124,7 +124,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncDisposable
     }
 
     /// <summary>The full disk is that of the silo which looks after the configurations.</summary>
-    [LongestFact]
+    [LongFact]
     public async Task FullDisk_OfOneSilo_StopsNobodyElse_IsLoggedOnce_AndEndsWhenThereIsRoom()
     {
         (_small, var reason) = SmallDisk.TryMount(FolderOf("silo-1"), megabytes: 16);

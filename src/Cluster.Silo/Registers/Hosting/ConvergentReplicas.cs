@@ -75,7 +75,7 @@ internal sealed class ConvergentReplicas : SiloLoop
     public HybridClock ClockOf(int shard) => RegisterShards.IsInMemory(shard) ? _memoryClock.Value : _clock.Value;
 
     /// <summary>Names this silo's changes for ever: another one after its disk was lost.</summary>
-    public long Actor => (long)_storage.Replicas.Incarnation;
+    public long Actor => _storage.Actor;
 
     /// <summary>How many registers are owed to replicas that could not be reached.</summary>
     public int Owed => Existing.Sum(shard => shard.Owed);
@@ -109,8 +109,15 @@ internal sealed class ConvergentReplicas : SiloLoop
     public void Receive(string from, ConvergentItem[] items)
     {
         foreach (var item in items)
-            Shard(item.Shard).Receive(from, ConvergentCodec.Decode(item.Message));
+        {
+            var message = ConvergentCodec.Decode(item.Message);
+            Shard(item.Shard).Receive(from, message);
+            Heard?.Invoke(item.Shard, message);
+        }
     }
+
+    /// <summary>Told the shard of each message from another silo, and the message.</summary>
+    public Action<int, Repair.ConvergentMessage>? Heard { get; set; }
 
     /// <summary>Sends messages to the convergent replicas of another silo. Those that get lost are found again by comparison.</summary>
     public void Send(string silo, IEnumerable<ConvergentItem> items) =>
@@ -209,6 +216,8 @@ internal sealed class ConvergentReplicas : SiloLoop
     /// <summary>One draw serves all shards, so that those with the same replicas share a message.</summary>
     private void Compare()
     {
+        if (_storage.Replicas.IsFull)
+            return;
         var (draw, present) = (Random.Shared.Next(), _hosts.Names.Where(name => name != _hosts.Local).ToHashSet(StringComparer.Ordinal));
         for (var shard = 0; shard < _shards.Length; shard++)
             _shards[shard]?.Tick(Members(shard).Where(present.Contains).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } others ? others[draw % others.Count] : null);

@@ -9,7 +9,12 @@ namespace Cluster.Silo.Registers.Hosting;
 /// be a silo that is to start after it. It is unhealthy when it serves no registers until somebody does something about it.
 /// </summary>
 internal sealed class RegisterHealthCheck(
-    RegisterConfigurations configurations, ReplicaStorage storage, ReplicaHosts hosts, IOptions<ClusterRegistersOptions> options, ILocalSiloDetails local) : IHealthCheck
+    RegisterConfigurations configurations,
+    ReplicaStorage storage,
+    ReplicaHosts hosts,
+    MissedWrites missed,
+    IOptions<ClusterRegistersOptions> options,
+    ILocalSiloDetails local) : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
@@ -42,6 +47,8 @@ internal sealed class RegisterHealthCheck(
             }
         }
 
+        if (behind == 0 && missed.IsCatchingUp)
+            return HealthCheckResult.Degraded($"{local.Name} is fetching writes that it missed.");
         return behind == 0
             ? HealthCheckResult.Healthy($"{local.Name} holds {held} shards of registers, all up to date.")
             : HealthCheckResult.Degraded($"{local.Name} is catching up with {behind} of the {held} shards of registers that it holds.");

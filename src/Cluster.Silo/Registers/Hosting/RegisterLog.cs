@@ -67,6 +67,9 @@ internal static partial class RegisterLog
     [LoggerMessage(31, LogLevel.Error, "The disk has no room for the map of registers; trying again.")]
     private static partial void LogMapNotKept(ILogger logger, Exception exception);
 
+    [LoggerMessage(33, LogLevel.Debug, "The writes that the replica of register shard {Shard} missed could not be fetched; trying again.")]
+    public static partial void MissedNotFetched(this ILogger logger, Exception exception, int shard);
+
     [LoggerMessage(32, LogLevel.Warning, "The log in {Folder} ends with record {Last}, but had reached {Known}: it is an older copy, "
         + "or was damaged. Its replicas catch up from the others before they vote.")]
     public static partial void LogIsOld(this ILogger logger, string folder, long last, long known);
