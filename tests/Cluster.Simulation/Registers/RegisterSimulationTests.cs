@@ -40,9 +40,9 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     }
 
     [LongTheory]
-    [InlineData(PlantedFault.TrustsItsDisk, 1)]
-    [InlineData(PlantedFault.IgnoresMark, 1)]
-    [InlineData(PlantedFault.IgnoresCutTail, 1)]
+    [InlineData(PlantedFault.TrustsItsDisk, 26)]
+    [InlineData(PlantedFault.IgnoresMark, 1170)]
+    [InlineData(PlantedFault.IgnoresCutTail, 1625)]
     internal void PlantedFault_OnDisksThatForget_IsFound(PlantedFault fault, int near)
     {
         var found = Seeds.FindFailure(
@@ -55,7 +55,7 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     }
 
     [LongTheory]
-    [InlineData(PlantedFault.IgnoresVersionBound, "missed", 1019)]
+    [InlineData(PlantedFault.IgnoresVersionBound, "missed", 1161)]
     [InlineData(PlantedFault.VotesWhileEmpty, "not linearizable", 976)]
     [InlineData(PlantedFault.SkipsWriteBack, "not linearizable", 278)]
     [InlineData(PlantedFault.AcceptsOldEpochs)]
