@@ -25,7 +25,7 @@ internal sealed partial class ConnectWithinTimeout(
 
         if (time.GetElapsedTime(first) >= options.Value.ConnectTimeout)
         {
-            if (tls?.Refusal is { } refusal)
+            if ((tls?.Refusal ?? tls?.Stall) is { } refusal)
             {
                 // Orleans' own exception knows no more than that no gateway was left.
                 throw new ClusterUnreachableException($"No silo of cluster '{cluster.ClusterId}' accepted an encrypted connection within {options.Value.ConnectTimeout}. {refusal}");

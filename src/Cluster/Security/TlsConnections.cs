@@ -18,6 +18,9 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
     /// <summary>How long a new connection may take to show whether it is encrypted.</summary>
     private static readonly TimeSpan FirstBytesTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>A silo refuses a certificate at once. A handshake that ends later was given up; a client does so after a second.</summary>
+    private static readonly TimeSpan RefusedWithin = TimeSpan.FromMilliseconds(750);
+
     /// <summary>A refused program tries again several times a second; the same line is logged this often.</summary>
     private static readonly TimeSpan LogPeriod = TimeSpan.FromSeconds(10);
 
@@ -35,6 +38,9 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
 
     /// <summary>Why the latest connection that this process opened was refused, by either side; null once one was accepted.</summary>
     public string? Refusal { get; private set; }
+
+    /// <summary>Names the latest handshake that took too long; null once a connection was accepted.</summary>
+    public string? Stall { get; private set; }
 
     /// <summary>Whether any connection that this process opened was ever accepted.</summary>
     public bool WasAccepted { get; private set; }
@@ -56,13 +62,19 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
             var opening = new Opening(silo);
             CurrentOpening.Value = opening;
             _unanswered[silo] = true;
+            var began = time.GetTimestamp();
             try
             {
                 await next(context).ConfigureAwait(false);
             }
             finally
             {
-                if (!opening.IsAnswered)
+                if (!opening.IsAnswered && !_distrusted.ContainsKey(silo) && time.GetElapsedTime(began) > RefusedWithin)
+                {
+                    Stalled($"The TLS handshake with silo {silo} did not finish in time: the silo or this program is overloaded or paused, "
+                        + "or the network loses packets.");
+                }
+                else if (!opening.IsAnswered)
                 {
                     Refused($"{_distrusted.GetValueOrDefault(silo) ?? "The silo ended the connection at the TLS handshake: it may not accept this program's certificate, or not use TLS. Its log says why."} "
                         + $"Silo: {silo}. This program's certificate: {TlsCertificate.Describe(credentials.Current.Own)}.");
@@ -109,7 +121,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
             {
                 opening?.IsAnswered = true;
                 _unanswered.TryRemove(silo, out _);
-                Refusal = null;
+                (Refusal, Stall) = (null, null);
                 WasAccepted = true;
             });
             try
@@ -277,6 +289,15 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
     private void Refused(string message)
     {
         Refusal = message;
+        if (IsNews(message))
+        {
+            LogRefused(logger, message);
+        }
+    }
+
+    private void Stalled(string message)
+    {
+        Stall = message;
         if (IsNews(message))
         {
             LogRefused(logger, message);

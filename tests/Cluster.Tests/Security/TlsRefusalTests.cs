@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Security;
 
@@ -40,6 +41,26 @@ public sealed class TlsRefusalTests
         }
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public async Task Handshake_ThatEndsWithoutAnAnswer_IsBlamedOnCertificatesOnlyIfItEndedAtOnce(int seconds, bool isRefusal)
+    {
+        using var certificates = new TestCertificates();
+        await using var services = new ServiceCollection().AddLogging().BuildServiceProvider();
+        var (time, there, back, builder) = (new FakeTimeProvider(), new Pipe(), new Pipe(), new ConnectionBuilder(services));
+        var client = Tls(certificates.Issue("billing"), isSilo: false, time);
+        client.Open(builder);
+
+        var connecting = RunAsync(builder.Build(), new Ends(back.Reader, there.Writer));
+        time.Advance(TimeSpan.FromSeconds(seconds));
+        await back.Writer.CompleteAsync();
+        await connecting;
+
+        Assert.Equal((isRefusal, !isRefusal), (client.Refusal is not null, client.Stall is not null));
+        Assert.Equal(isRefusal, (client.Refusal ?? client.Stall)!.Contains("certificate", StringComparison.Ordinal));
+    }
+
     private static async Task RunAsync(ConnectionDelegate side, Ends ends)
     {
         await using var connection = new DefaultConnectionContext { Transport = ends, RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 1) };
@@ -47,9 +68,9 @@ public sealed class TlsRefusalTests
         await ends.Output.CompleteAsync();
     }
 
-    private static TlsConnections Tls(Dictionary<string, string?> settings, bool isSilo) => new(
+    private static TlsConnections Tls(Dictionary<string, string?> settings, bool isSilo, TimeProvider? time = null) => new(
         new TlsCredentials(TlsSettings.From(new ConfigurationBuilder().AddInMemoryCollection(settings).Build())!, isSilo, TimeProvider.System, NullLogger<TlsCredentials>.Instance),
-        TimeProvider.System,
+        time ?? TimeProvider.System,
         NullLogger<TlsConnections>.Instance);
 
     private sealed record Ends(PipeReader Input, PipeWriter Output) : IDuplexPipe;
