@@ -1,3 +1,5 @@
+using Cluster.Silo.Membership;
+using Cluster.Silo.Registers.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -9,8 +11,20 @@ internal static class PeerWatchServices
 {
     public static void AddPeerWatch(this IServiceCollection services)
     {
+        services.AddSingleton<ISiloPing, ReplicaPing>();
+        services.AddSingleton<PeerWatch>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<PeerWatch>());
+        services.AddSingleton<SiloConnections>();
+        services.AddOptions<SiloConnectionOptions>().Configure<SiloConnections>((connections, open) =>
+        {
+            connections.ConfigureSiloInboundConnection(open.Track);
+            connections.ConfigureSiloOutboundConnection(open.Track);
+        });
+
         // Orleans waits a second between attempts, which would add to every heal. A default: the program's own setting comes after it.
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ConnectionOptions>>(
             new ConfigureOptions<ConnectionOptions>(connections => connections.ConnectionRetryDelay = TimeSpan.FromMilliseconds(250))));
+        GuardedMembershipTable.AddTo(services);
+        services.AddHealthChecks().AddCheck<QuorumHealthCheck>("quorum", tags: ["ready"]);
     }
 }

@@ -15,6 +15,7 @@ namespace Cluster.Silo.Health;
 /// </summary>
 internal sealed partial class MembershipStoreWatch(
     IServiceProvider services,
+    IClusterMembershipService membership,
     ILocalSiloDetails local,
     IFatalErrorHandler fatal,
     IHostApplicationLifetime lifetime,
@@ -29,9 +30,14 @@ internal sealed partial class MembershipStoreWatch(
 
     private volatile Outage? _outage;
     private volatile int _misses;
+    private long _backAt;
 
     /// <summary>The failure that lasts, or null while the store answers.</summary>
     public Outage? Current => _outage;
+
+    /// <summary>How long the store has answered since it last did not.</summary>
+    public TimeSpan SinceOutage =>
+        _outage is not null ? TimeSpan.Zero : Volatile.Read(ref _backAt) is var at and not 0 ? time.GetElapsedTime(at) : TimeSpan.MaxValue;
 
     /// <summary>Whether the store, when it last answered, had no row of this silo.</summary>
     public bool IsForgotten => _misses > 0;
@@ -59,9 +65,17 @@ internal sealed partial class MembershipStoreWatch(
         try
         {
             var members = (await ReadAsync(table, stoppingToken)).Members;
-            Count(isMember: members.Any(member => member.Item1.SiloAddress.Equals(local.SiloAddress)));
+            var own = members.FirstOrDefault(member => member.Item1.SiloAddress.Equals(local.SiloAddress))?.Item1;
+            Count(isMember: own is not null);
+            if (own?.Status == SiloStatus.Dead && !lifetime.ApplicationStopping.IsCancellationRequested)
+            {
+                // No gossip reaches a silo that is cut off from its peers. Orleans ends it as soon as it has read the table.
+                membership.Refresh(cancellationToken: stoppingToken).AsTask().Ignore();
+            }
+
             if (_outage is { } over)
             {
+                Volatile.Write(ref _backAt, time.GetTimestamp());
                 _outage = null;
                 var lasted = time.GetElapsedTime(over.Since);
                 LogReachable(logger, lasted);

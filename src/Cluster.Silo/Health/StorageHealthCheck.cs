@@ -3,10 +3,13 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Cluster.Silo.Health;
 
-/// <summary>Ready means that each database that grains are stored in answers.</summary>
+/// <summary>
+/// Healthy means that each database that grains are stored in answers. Without one a silo is degraded, not unready: registers and
+/// transactions go on, and all silos lose the database at once.
+/// </summary>
 internal sealed class StorageHealthCheck(IEnumerable<GrainDatabase> databases, TimeProvider time) : IHealthCheck
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
@@ -20,8 +23,8 @@ internal sealed class StorageHealthCheck(IEnumerable<GrainDatabase> databases, T
             }
             catch (Exception failure) when (failure is not OperationCanceledException)
             {
-                return new HealthCheckResult(
-                    context.Registration.FailureStatus, $"Grain storage '{database.Name}' ({database.Kind}) does not answer: {failure.Message}", failure);
+                return HealthCheckResult.Degraded(
+                    $"Grain storage '{database.Name}' ({database.Kind}) does not answer: {failure.Message}", failure);
             }
         }
 

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using Cluster.Messaging.Hosting;
 using Cluster.Security;
+using Cluster.Silo.Membership;
 using Cluster.Silo.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
@@ -14,6 +15,7 @@ namespace Cluster.Silo.Messaging;
 /// <summary>Takes the links that clients and other silos open to this silo.</summary>
 internal sealed partial class LinkListener(
     Links links,
+    PeerWatch peers,
     ILocalSiloDetails silo,
     IOptions<ClusterSiloOptions> options,
     IOptions<EndpointOptions> endpoints,
@@ -27,16 +29,22 @@ internal sealed partial class LinkListener(
     /// <summary>Each link has a thread. Further processes use grain calls.</summary>
     private const int MostTaken = 256;
 
+    private static readonly TimeSpan AcceptAgainAfter = TimeSpan.FromMilliseconds(100);
+
+    private readonly Lock _gate = new();
     private readonly string _key = RandomNumberGenerator.GetHexString(32);
     private Socket? _listener;
+    private LinkOffer? _offer;
     private int _taken;
+    private volatile bool _isClosed;
 
     public void Participate(ISiloLifecycle lifecycle)
     {
         lifecycle.Subscribe(nameof(LinkListener), ServiceLifecycleStage.RuntimeInitialize, _ => Task.CompletedTask, _ => Do(Dispose));
 
         // A stopping silo withdraws its offer first, so that others have gone back to grain calls when its links end.
-        lifecycle.Subscribe(nameof(LinkListener), ServiceLifecycleStage.Active, _ => Do(Start), _ => Do(() => links.Offer = null));
+        lifecycle.Subscribe(nameof(LinkListener), ServiceLifecycleStage.Active, _ => Do(Start), _ => Do(() => Offer(null)));
+        peers.CutOffChanged += Advertise;
 
         static Task Do(Action step)
         {
@@ -47,6 +55,8 @@ internal sealed partial class LinkListener(
 
     public void Dispose()
     {
+        _isClosed = true;
+        Offer(null);
         _listener?.Dispose();
         links.Dispose();
     }
@@ -70,8 +80,53 @@ internal sealed partial class LinkListener(
             return;
         }
 
-        links.Offer = new LinkOffer(new IPEndPoint(silo.SiloAddress.Endpoint.Address, ((IPEndPoint)_listener.LocalEndPoint!).Port).ToString(), _key, tls is not null);
-        new Thread(Accept) { IsBackground = true, Name = "link listener" }.UnsafeStart();
+        var endpoint = new IPEndPoint(silo.SiloAddress.Endpoint.Address, ((IPEndPoint)_listener.LocalEndPoint!).Port);
+        Offer(new LinkOffer(endpoint.ToString(), _key, tls is not null));
+        new Thread(() => Accept(_listener.Accept)) { IsBackground = true, Name = "link listener" }.UnsafeStart();
+    }
+
+    /// <summary>Serves the connections that <paramref name="accept"/> gives, until the listener is closed.</summary>
+    internal void Accept(Func<Socket> accept)
+    {
+        using var pause = new ManualResetEventSlim();
+        var failures = 0;
+        while (true)
+        {
+            try
+            {
+                Take(accept());
+                if (failures > 0)
+                    LogAccepting(logger, failures);
+                failures = 0;
+            }
+            catch (Exception end) when (end is ObjectDisposedException || (end is SocketException && _isClosed))
+            {
+                return;
+            }
+            catch (SocketException failure)
+            {
+                // The process is out of file handles, or the caller has gone already. Both pass.
+                if (failures++ == 0)
+                    LogNotAccepted(logger, failure.Message);
+                pause.Wait(AcceptAgainAfter);
+            }
+        }
+    }
+
+    private void Offer(LinkOffer? offer)
+    {
+        lock (_gate)
+            _offer = offer;
+        Advertise();
+    }
+
+    /// <summary>
+    /// A silo that is cut off from its peers refuses what comes over links. Grain calls leave it as soon as it is declared dead.
+    /// </summary>
+    private void Advertise()
+    {
+        lock (_gate)
+            links.Offer = peers.IsCutOff ? null : _offer;
     }
 
     /// <summary>Whether links would be as protected as Orleans' connections. They have the cluster's own TLS, and no other middleware.</summary>
@@ -89,28 +144,16 @@ internal sealed partial class LinkListener(
         return builder.Found == known.Found && tls?.IsRequired != false;
     }
 
-    private void Accept()
+    private void Take(Socket socket)
     {
-        try
+        if (Volatile.Read(ref _taken) >= MostTaken)
         {
-            while (true)
-            {
-                var socket = _listener!.Accept();
-                if (Volatile.Read(ref _taken) >= MostTaken)
-                {
-                    socket.Dispose();
-                    continue;
-                }
+            socket.Dispose();
+            return;
+        }
 
-                Interlocked.Increment(ref _taken);
-                new Thread(() => Serve(socket)) { IsBackground = true, Name = "link" }.UnsafeStart();
-            }
-        }
-        catch (Exception end) when (end is SocketException or ObjectDisposedException)
-        {
-            // The silo stops. Should the network fail for another reason, others go on with grain calls.
-            links.Offer = null;
-        }
+        Interlocked.Increment(ref _taken);
+        new Thread(() => Serve(socket)) { IsBackground = true, Name = "link" }.UnsafeStart();
     }
 
     private void Serve(Socket socket)
@@ -124,6 +167,12 @@ internal sealed partial class LinkListener(
     [LoggerMessage(1, LogLevel.Warning, "This silo takes no links, since it cannot listen on port {Port} (Cluster:Silo:LinkPort): {Reason}")]
     private static partial void LogNoPort(ILogger logger, int port, string reason);
 
+    [LoggerMessage(2, LogLevel.Warning, "A link could not be accepted; the silo keeps trying, and callers use grain calls: {Reason}")]
+    private static partial void LogNotAccepted(ILogger logger, string reason);
+
+    [LoggerMessage(3, LogLevel.Information, "Links are accepted again, after {Failures} failures")]
+    private static partial void LogAccepting(ILogger logger, int failures);
+
     /// <summary>Counts the middleware that a connection is given.</summary>
     private sealed class ProtectionFinder(IServiceProvider services) : IConnectionBuilder
     {
@@ -133,8 +182,8 @@ internal sealed partial class LinkListener(
 
         public IConnectionBuilder Use(Func<ConnectionDelegate, ConnectionDelegate> middleware)
         {
-            // The limit protects nothing that a link would pass by: links have their own.
-            if (middleware.Target is not MessageLimit) Found++;
+            // These two protect nothing that a link would pass by: links have a limit of their own.
+            if (middleware.Target is not (MessageLimit or SiloConnections)) Found++;
             return this;
         }
 

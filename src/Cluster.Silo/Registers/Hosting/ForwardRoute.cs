@@ -50,7 +50,7 @@ internal sealed class ForwardRoute : IRegisterRoute
             call.End(RegisterReply.NotKnown);
         else if (call.Op.IsRead)
             _front.Reroute(call);
-        else if (_hosts.Find(_silo) is null || failure is SiloUnavailableException)
+        else if (_hosts.Find(_silo) is null || _hosts.IsUnreachable(_silo) || failure is SiloUnavailableException)
             _ = EndAsync(call);
         else if (call.Deadline <= _front.Now)
             call.End(new RegisterReply(RegisterReplyKind.NoQuorumUnknown));

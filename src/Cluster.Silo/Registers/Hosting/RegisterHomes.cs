@@ -39,7 +39,7 @@ internal sealed class RegisterHomes(ReplicaHosts hosts, RegisterConfigurations c
         return ReplicaPlacement.Choose($"register shard {shard}", members, 1) is [var first] ? first.Name : hosts.Local;
     }
 
-    private bool IsTrusted(string silo) => silo == hosts.Local || !_silent.IsPassedOver(silo);
+    private bool IsTrusted(string silo) => silo == hosts.Local || !(_silent.IsPassedOver(silo) || hosts.IsUnreachable(silo));
 
     /// <summary>What was found last: it is asked for many times a second, and seldom changes.</summary>
     private sealed record Found(RegisterMap? Map, HashSet<string> Present, string[] Homes);

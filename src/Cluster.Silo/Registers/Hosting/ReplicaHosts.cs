@@ -11,14 +11,17 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     private readonly SiloWatch _silos;
+    private readonly PeerWatch _peers;
     private readonly RegisterLinks _links;
     private readonly Links _siloLinks;
     private volatile Found? _found;
     private int _changes;
 
-    public ReplicaHosts(IServiceProvider services, SiloWatch silos, RegisterLinks links, Links siloLinks, ILocalSiloDetails local) : base(services)
+    public ReplicaHosts(
+        IServiceProvider services, SiloWatch silos, PeerWatch peers, RegisterLinks links, Links siloLinks, ILocalSiloDetails local)
+        : base(services)
     {
-        (_silos, _links, _siloLinks, Local) = (silos, links, siloLinks, local.Name);
+        (_silos, _peers, _links, _siloLinks, Local) = (silos, peers, links, siloLinks, local.Name);
         silos.Changed += _ => Interlocked.Increment(ref _changes);
     }
 
@@ -26,7 +29,7 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
     public string Local { get; }
 
     /// <summary>Whether the network keeps this silo from a majority of silos.</summary>
-    public bool IsCutOff { get; set; }
+    public bool IsCutOff => _peers.IsCutOff;
 
     /// <summary>The names of the silos that take part now, in their order, this one included once it does.</summary>
     public IList<string> Names => Present.Keys;
@@ -43,17 +46,20 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
         }
     }
 
+    /// <summary>Whether the network has no way to a silo, though it is a member.</summary>
+    public bool IsUnreachable(string name) => _peers.View.Unreachable is { Count: > 0 } names && names.Contains(name);
+
     /// <summary>The host of a silo; null while it is not a member.</summary>
     public IReplicaHost? Find(string name) => FindUncut(name) is { } host ? _links.Over(name, host) : null;
 
     /// <summary>The host of a silo, also where a drill has cut the link to it.</summary>
     public IReplicaHost? FindUncut(string name) => Present.GetValueOrDefault(name)?.Host;
 
-    /// <summary>Hands requests to the replicas of a silo, over a link where there is one; null while it is not a member.</summary>
+    /// <summary>Hands requests to the replicas of a silo, over a link where there is one; null while it is gone or unreachable.</summary>
     /// <inheritdoc cref="IReplicaHost.HandleAsync"/>
     public Task<byte[]>? TryHandle(string name, byte[] requests)
     {
-        if (!Present.TryGetValue(name, out var found))
+        if (!Present.TryGetValue(name, out var found) || IsUnreachable(name))
             return null;
         var host = _links.Over(name, found.Host);
         return host == found.Host ? found.Route.AskAsync(LinkKind.ReplicaRequests, requests, Patience, host.HandleAsync) : host.HandleAsync(requests);

@@ -17,6 +17,8 @@ internal sealed class ReplicaRanks(ReplicaHosts hosts, TimeProvider time)
     {
         if (silo == hosts.Local)
             return 0;
+        if (hosts.IsUnreachable(silo))
+            return Last;
         var names = hosts.Names;
         return hosts.Find(silo) is null || _silent.IsPassedOver(silo) ? Last : 1 + ((names.IndexOf(silo) - names.IndexOf(hosts.Local) + names.Count) % names.Count);
     }

@@ -32,4 +32,7 @@ internal interface IRegisterRoute
 
     /// <summary>The silo was asked what became of the operation, and does not know it.</summary>
     void Forgotten(RegisterCall call);
+
+    /// <summary>The operation is still under way. Returns true if the route has taken it from the sender.</summary>
+    bool TryLeave(RegisterCall call) => false;
 }

@@ -74,7 +74,7 @@ internal sealed class RegisterClient
         {
             foreach (var route in _routes)
             {
-                if (route.Silo == home && !_silent.IsPassedOver(home))
+                if (route.Silo == home && IsOpen(route))
                     return route;
             }
         }
@@ -82,11 +82,19 @@ internal sealed class RegisterClient
         for (var way = 0; way < Ways; way++)
         {
             var route = _routes[(shard + way) % Ways];
-            if (!_silent.IsPassedOver(route.Label))
+            if (IsOpen(route))
                 return route;
         }
 
         return _routes[shard % Ways];
+    }
+
+    private bool IsOpen(GatewayRoute route)
+    {
+        if (!route.IsCutOff)
+            return !_silent.IsPassedOver(route.Label);
+        route.Look();
+        return false;
     }
 
     private void Heard(GatewayRoute route, IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
@@ -94,10 +102,24 @@ internal sealed class RegisterClient
         _silent.Heard(route.Label);
         route.Silo = reply.Silo;
         _silent.Heard(reply.Silo);
+        if (route.IsCutOff != reply.IsCutOff)
+            NoteCut(reply);
         foreach (var op in ops)
             Volatile.Write(ref _homes[op.Shard], reply.Silo);
         foreach (var (shard, home) in reply.Homes)
             Volatile.Write(ref _homes[shard], home);
+    }
+
+    /// <summary>A silo has lost or regained its majority. Ways that were never used may lead to it too, and are asked.</summary>
+    private void NoteCut(RegisterBatchReply reply)
+    {
+        foreach (var route in _routes)
+        {
+            if (route.Silo == reply.Silo)
+                route.IsCutOff = reply.IsCutOff;
+            else if (route.Silo is null)
+                route.Look();
+        }
     }
 
     /// <summary>A read is begun anew, another way; of anything else others are asked what became of it, and then the silo that it was sent to, until one knows or its time is over.</summary>
@@ -110,7 +132,7 @@ internal sealed class RegisterClient
             return;
         }
 
-        var next = _routes.Skip(failed.Way + 1).Concat(_routes).FirstOrDefault(route => route != failed && !_silent.IsPassedOver(route.Label), failed);
+        var next = _routes.Skip(failed.Way + 1).Concat(_routes).FirstOrDefault(route => route != failed && IsOpen(route), failed);
         if (call.Op.IsRead)
         {
             call.Shorten(left);
@@ -125,6 +147,7 @@ internal sealed class RegisterClient
     private sealed class GatewayRoute : IRegisterRoute
     {
         private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+        private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
 
         /// <summary>A silo answers within tens of milliseconds. After so long others are asked, too.</summary>
         private readonly Patience _patience = new(TimeSpan.FromSeconds(1));
@@ -133,6 +156,7 @@ internal sealed class RegisterClient
         private readonly IRegisterGateway _gateway;
         private readonly LinkRoute _link;
         private readonly string _label;
+        private long _looksAt;
 
         public GatewayRoute(RegisterClient client, int way, IRegisterGateway gateway, Links? links)
         {
@@ -147,6 +171,9 @@ internal sealed class RegisterClient
 
         /// <summary>The silo that answered last.</summary>
         public string? Silo { get; set; }
+
+        /// <summary>Whether that silo said that it reaches no majority.</summary>
+        public bool IsCutOff { get; set; }
 
         public TimeSpan Now => _client.Now;
 
@@ -173,6 +200,28 @@ internal sealed class RegisterClient
             _patience.NotHeard();
             _client._silent.NotHeard(Label);
             _ = Task.Delay(Pause, _client._time).ContinueWith(_ => _client.Detour(this, call), TaskScheduler.Default);
+        }
+
+        /// <summary>Asks from time to time who is at the other end now, and how it is, without risking an operation on it.</summary>
+        public void Look()
+        {
+            var (at, now) = (Volatile.Read(ref _looksAt), Now);
+            if (now.Ticks >= at && Interlocked.CompareExchange(ref _looksAt, (now + LookEvery).Ticks, at) == at)
+                Task.Run(async () => Heard([], await ExecuteAsync([], LookEvery).ConfigureAwait(false))).Ignore();
+        }
+
+        /// <summary>
+        /// Leaves a silo without a majority if another silo has one. A write cannot move: it ends as if that silo had died.
+        /// </summary>
+        public bool TryLeave(RegisterCall call)
+        {
+            if (!IsCutOff || !Array.Exists(_client._routes, route => route.Silo is not null && _client.IsOpen(route)))
+                return false;
+            if (call.Op.IsRead)
+                _client.Detour(this, call);
+            else
+                call.EndUnanswered();
+            return true;
         }
 
         public void Forgotten(RegisterCall call)

@@ -146,7 +146,7 @@ internal sealed class RegisterSender
             if (reply.Kind == RegisterReplyKind.Pending && _route.Now > call.Deadline + Grace)
                 call.EndUnanswered();
             else if (reply.Kind == RegisterReplyKind.Pending)
-                pending.Add(call);
+                Wait(call);
             else if (reply.Kind == RegisterReplyKind.NotKnown)
                 _route.Forgotten(call);
             else
@@ -154,5 +154,11 @@ internal sealed class RegisterSender
         }
 
         return pending;
+
+        void Wait(RegisterCall call)
+        {
+            if (!_route.TryLeave(call))
+                pending.Add(call);
+        }
     }
 }

@@ -1,0 +1,64 @@
+using Cluster.Silo.Health;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Runtime;
+
+namespace Cluster.Silo.Membership;
+
+/// <summary>
+/// Decides whether this silo may vote against another. Orleans needs only half of the silos whose heartbeats in the table are fresh,
+/// so one silo beside the store would evict all that are cut off from it. Decision 60 has the rules.
+/// </summary>
+internal sealed partial class EvictionGuard(
+    PeerWatch peers,
+    MembershipStoreWatch store,
+    IClusterMembershipService membership,
+    ILocalSiloDetails local,
+    IOptions<ClusterSiloOptions> options,
+    ILogger<EvictionGuard> logger)
+{
+    private string? _logged;
+
+    /// <summary>
+    /// By default 6 s. After a cut, peers answer again one after the other, and the votes that waited for the store are written only then.
+    /// </summary>
+    private TimeSpan Grace => options.Value.ProbeTimeout * 8;
+
+    /// <summary>Whether a row of the membership table may be written as Orleans has changed it.</summary>
+    public bool Allows(MembershipEntry row)
+    {
+        var silo = row.SiloAddress;
+        if (silo.Endpoint.Equals(local.SiloAddress.Endpoint) || IsOrder(row)
+            || membership.CurrentSnapshot.GetSiloStatus(silo) != SiloStatus.Active)
+        {
+            return true;
+        }
+
+        var view = peers.View;
+        if (view.Peers.FirstOrDefault(peer => peer.Address.Equals(silo)) is not { } suspect)
+            return false;
+        if (view.HasEnded(suspect))
+            return true;
+        Report(view);
+        return view.Outnumbers(suspect) && peers.SinceMinority >= Grace && store.SinceOutage >= Grace;
+    }
+
+    /// <summary>
+    /// Whether a program has called <see cref="IClusterMembershipService.TryKill"/>, as Orleans' Kubernetes agent does for a deleted pod.
+    /// Orleans then lists this silo among the row's voters once; after a vote it lists it as a voter and again as the one that evicts.
+    /// </summary>
+    private bool IsOrder(MembershipEntry row) =>
+        row.Status == SiloStatus.Dead && row.SuspectTimes?.Count(vote => vote.Item1.Equals(local.SiloAddress)) == 1;
+
+    private void Report(PeerView view)
+    {
+        var missing = view.Peers.Where(peer => peer.IsActive && peer.Reach != Reach.Answers && !view.HasEnded(peer));
+        var names = view.IsMinority ? string.Join(", ", missing.Select(peer => peer.Name).Order(StringComparer.Ordinal)) : null;
+        if (Interlocked.Exchange(ref _logged, names) != names && names is not null)
+            LogMinority(logger, names);
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "This silo is in a minority and does not declare {Silos} dead: they may be alive behind a cut "
+        + "network. Repair the network or, if their machines are gone, start them elsewhere")]
+    private static partial void LogMinority(ILogger logger, string silos);
+}

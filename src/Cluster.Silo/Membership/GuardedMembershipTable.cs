@@ -1,0 +1,69 @@
+#pragma warning disable CS0618 // The obsolete names are the ones that a table must implement; the others forward to them.
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Orleans.Runtime;
+
+namespace Cluster.Silo.Membership;
+
+/// <summary>The table as Orleans' voting sees it. A write that the <see cref="EvictionGuard"/> refuses fails like a lost race.</summary>
+internal sealed partial class GuardedMembershipTable(IMembershipTable table, Lazy<EvictionGuard> guard) : IMembershipTable
+{
+    /// <summary>
+    /// Hands the guarded table to Orleans' membership manager. Replacing the table's own registration would miss a clustering provider that
+    /// is added later.
+    /// </summary>
+    public static void AddTo(IServiceCollection services)
+    {
+        if (services.Any(service => service.ServiceType == typeof(EvictionGuard)))
+            return;
+        services.AddSingleton<EvictionGuard>();
+        var manager = services.LastOrDefault(
+            service => service is { IsKeyedService: false, ImplementationType.Name: "MembershipTableManager" });
+        if (manager is null)
+        {
+            services.AddSingleton<IConfigurationValidator, Unguarded>();
+            return;
+        }
+
+        services[services.IndexOf(manager)] = ServiceDescriptor.Singleton(manager.ServiceType, provider =>
+        {
+            // Orleans recognises its table for development by its type. That one lives in a silo, not beside it.
+            var table = provider.GetRequiredService<IMembershipTable>();
+            var guarded = table.GetType().Name == "SystemTargetBasedMembershipTable"
+                ? table
+                : new GuardedMembershipTable(table, new Lazy<EvictionGuard>(provider.GetRequiredService<EvictionGuard>));
+            return ActivatorUtilities.CreateInstance(provider, manager.ImplementationType!, guarded);
+        });
+    }
+
+    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) =>
+        guard.Value.Allows(entry) ? table.UpdateRowAsync(entry, etag, tableVersion, CancellationToken.None) : Task.FromResult(false);
+
+    public Task InitializeMembershipTable(bool tryInitTableVersion) =>
+        table.InitializeMembershipTableAsync(tryInitTableVersion, CancellationToken.None);
+
+    public Task DeleteMembershipTableEntries(string clusterId) =>
+        table.DeleteMembershipTableEntriesAsync(clusterId, CancellationToken.None);
+
+    public Task CleanupDefunctSiloEntries(DateTimeOffset beforeDate) =>
+        table.CleanupDefunctSiloEntriesAsync(beforeDate, CancellationToken.None);
+
+    public Task<MembershipTableData> ReadRow(SiloAddress key) => table.ReadRowAsync(key, CancellationToken.None);
+
+    public Task<MembershipTableData> ReadAll() => table.ReadAllAsync(CancellationToken.None);
+
+    public Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion) =>
+        table.InsertRowAsync(entry, tableVersion, CancellationToken.None);
+
+    public Task UpdateIAmAlive(MembershipEntry entry) => table.UpdateIAmAliveAsync(entry, CancellationToken.None);
+
+    /// <summary>Says at the start that the guard is not in place.</summary>
+    private sealed partial class Unguarded(ILogger<EvictionGuard> logger) : IConfigurationValidator
+    {
+        public void ValidateConfiguration() => LogUnguarded(logger);
+
+        [LoggerMessage(2, LogLevel.Warning, "This version of Orleans has a membership manager that Cluster does not know. "
+            + "After a cut of the network, a minority of silos may declare the majority dead")]
+        private static partial void LogUnguarded(ILogger logger);
+    }
+}

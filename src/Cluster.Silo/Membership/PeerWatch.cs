@@ -1,0 +1,244 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Runtime;
+
+namespace Cluster.Silo.Membership;
+
+/// <summary>
+/// Finds out which peers this silo reaches now. Membership cannot tell: it changes only by votes, and only while its store answers.
+/// Each peer is pinged; when a ping is late, a TCP connection to its port shows whether the process, the machine or neither is there.
+/// Safe for use by many threads at once.
+/// </summary>
+internal sealed partial class PeerWatch(
+    IClusterMembershipService membership,
+    ILocalSiloDetails local,
+    ISiloPing ping,
+    SiloConnections connections,
+    IOptions<ClusterSiloOptions> options,
+    IFatalErrorHandler fatal,
+    TimeProvider time,
+    ILogger<PeerWatch> logger) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<SiloAddress, Peer> _peers = [];
+    private readonly CancellationTokenSource _stopping = new();
+    private volatile PeerView _view = new(local.Name, []);
+    private volatile bool _isCutOff;
+    private long? _outnumberedAt;
+
+    /// <summary>Raised when <see cref="IsCutOff"/> has changed, one change at a time. Handlers return at once.</summary>
+    public event Action? CutOffChanged;
+
+    public PeerView View => _view;
+
+    /// <inheritdoc cref="PeerView.IsCutOff"/>
+    public bool IsCutOff => _isCutOff;
+
+    /// <summary>How long ago this silo was last in a minority.</summary>
+    public TimeSpan SinceMinority
+    {
+        get
+        {
+            lock (_gate)
+                return _view.IsMinority ? TimeSpan.Zero : _outnumberedAt is { } at ? time.GetElapsedTime(at) : TimeSpan.MaxValue;
+        }
+    }
+
+    private TimeSpan Pace => options.Value.ProbeTimeout * 2 / 3;
+
+    private TimeSpan LateAfter => options.Value.ProbeTimeout / 3;
+
+    /// <summary>By default 1.25 s, in which TCP sends its first packet twice: one lost packet is no cut.</summary>
+    private TimeSpan ConnectWithin => options.Value.ProbeTimeout * 5 / 3;
+
+    // A joining silo votes too, against the silos that it finds in the table after a restart of all.
+    public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(
+        nameof(PeerWatch),
+        ServiceLifecycleStage.AfterRuntimeGrainServices + 1,
+        _ =>
+        {
+            Run(FollowMembershipAsync, _stopping.Token);
+            return Task.CompletedTask;
+        },
+        _ => _stopping.CancelAsync());
+
+    public void Dispose()
+    {
+        // A host whose start has failed is disposed of without being stopped.
+        if (!_stopping.IsCancellationRequested)
+            _stopping.Cancel();
+        _stopping.Dispose();
+    }
+
+    private void Run(Func<CancellationToken, Task> loop, CancellationToken stopping) => _ = Task.Run(
+        async () =>
+        {
+            try
+            {
+                await loop(stopping);
+            }
+            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+            {
+            }
+            catch (Exception failure)
+            {
+                // With a view that no longer changes, this silo would never vote a dead one out.
+                fatal.OnFatalException(this, $"{nameof(PeerWatch)} has failed", failure);
+            }
+        },
+        CancellationToken.None);
+
+    private async Task FollowMembershipAsync(CancellationToken stopping)
+    {
+        await foreach (var snapshot in membership.MembershipUpdates.WithCancellation(stopping))
+        {
+            var members = snapshot.Members.Values
+                .Where(member => member.Status is SiloStatus.Active or SiloStatus.Joining && !member.SiloAddress.Equals(local.SiloAddress))
+                .ToDictionary(member => member.SiloAddress);
+            lock (_gate)
+            {
+                foreach (var gone in _peers.Keys.Except(members.Keys).ToList())
+                    _peers.Remove(gone);
+                foreach (var (address, member) in members)
+                {
+                    if (_peers.TryAdd(address, new Peer(member.Name, address, IsActive: false)))
+                        Run(token => WatchAsync(address, token), stopping);
+                    _peers[address] = _peers[address] with { IsActive = member.Status == SiloStatus.Active };
+                }
+
+                Publish();
+            }
+        }
+    }
+
+    private async Task WatchAsync(SiloAddress silo, CancellationToken stopping)
+    {
+        while (IsWatched(silo))
+        {
+            var (next, answer) = (Task.Delay(Pace, time, stopping), PingAsync(silo));
+            await ((Task)answer).WaitAsync(LateAfter, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!answer.IsCompleted || !await answer)
+            {
+                Update(silo, peer => peer with { LateSince = peer.LateSince ?? time.GetTimestamp() });
+                var found = await ConnectAsync(silo.Endpoint, stopping);
+                Update(silo, peer => IsProven(peer, found) ? peer with { Reach = found } : peer);
+            }
+
+            await next;
+        }
+    }
+
+    /// <summary>An answer that came meanwhile outweighs what was found.</summary>
+    private bool IsProven(Peer peer, Reach found) => peer.LateSince is { } since && (found, peer.Reach) switch
+    {
+        // A process may be slow for a moment.
+        (Reach.Silent, Reach.Answers) => time.GetElapsedTime(since) >= ConnectWithin,
+
+        // The cut has healed, but Orleans has no connection yet: a write that was forwarded now might be lost.
+        (Reach.Silent, Reach.Unreachable) => false,
+        _ => true,
+    };
+
+    private bool IsWatched(SiloAddress silo)
+    {
+        lock (_gate)
+            return _peers.ContainsKey(silo);
+    }
+
+    /// <summary>An answer counts whenever it comes.</summary>
+    private async Task<bool> PingAsync(SiloAddress silo)
+    {
+        try
+        {
+            await ping.PingAsync(silo);
+        }
+        catch (Exception failure)
+        {
+            LogPingFailed(logger, silo, failure.Message);
+            return false;
+        }
+
+        Update(silo, peer => peer with { Reach = Reach.Answers, HeardAt = time.GetTimestamp(), LateSince = null });
+        return true;
+    }
+
+    /// <summary>The kernels of both machines do this, however busy or paused the two processes are.</summary>
+    private async Task<Reach> ConnectAsync(IPEndPoint port, CancellationToken stopping)
+    {
+        try
+        {
+            using var socket = new Socket(port.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            var connecting = socket.ConnectAsync(port, stopping).AsTask();
+            await connecting.WaitAsync(ConnectWithin, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stopping.ThrowIfCancellationRequested();
+
+            // After a pause of this process the timer may run before the socket's completion: ask the kernel.
+            if (!connecting.IsCompleted && !socket.Poll(0, SelectMode.SelectWrite) && !connecting.IsCompleted)
+            {
+                connecting.Ignore();
+                return Reach.Unreachable;
+            }
+
+            await connecting;
+            return Reach.Silent;
+        }
+        catch (SocketException failure)
+        {
+            return failure.SocketErrorCode switch
+            {
+                SocketError.ConnectionRefused => Reach.Refuses,
+                SocketError.HostUnreachable or SocketError.NetworkUnreachable or SocketError.HostDown or SocketError.NetworkDown
+                    or SocketError.TimedOut => Reach.Unreachable,
+
+                // This process is out of sockets, for example. That says nothing about the network.
+                _ => Reach.Silent,
+            };
+        }
+    }
+
+    private void Update(SiloAddress silo, Func<Peer, Peer> change)
+    {
+        Peer? before, now;
+        lock (_gate)
+        {
+            if (!_peers.TryGetValue(silo, out before))
+                return;
+            _peers[silo] = now = change(before);
+            Publish();
+        }
+
+        if (now.Reach == Reach.Unreachable && before.Reach != Reach.Unreachable)
+        {
+            LogUnreachable(logger, now.Name, silo.Endpoint);
+            var address = silo.Endpoint.Address;
+            connections.Abort(silo.Endpoint, isWholeMachine: !address.Equals(local.SiloAddress.Endpoint.Address)
+                && _view.Peers.All(peer => peer.Reach == Reach.Unreachable || !peer.Address.Endpoint.Address.Equals(address)));
+        }
+        else if (now.Reach == Reach.Answers && before.Reach == Reach.Unreachable)
+        {
+            LogReachable(logger, now.Name, silo.Endpoint);
+        }
+    }
+
+    private void Publish()
+    {
+        if (_view.IsMinority)
+            _outnumberedAt = time.GetTimestamp();
+        _view = new PeerView(local.Name, [.. _peers.Values]);
+        if (_isCutOff == _view.IsCutOff)
+            return;
+        _isCutOff = !_isCutOff;
+        CutOffChanged?.Invoke();
+    }
+
+    [LoggerMessage(1, LogLevel.Debug, "A ping of {Silo} failed: {Reason}")]
+    private static partial void LogPingFailed(ILogger logger, SiloAddress silo, string reason);
+
+    [LoggerMessage(2, LogLevel.Warning, "Silo {Name} cannot be reached at {Endpoint}: the network is cut, or its machine is down")]
+    private static partial void LogUnreachable(ILogger logger, string name, IPEndPoint endpoint);
+
+    [LoggerMessage(3, LogLevel.Information, "Silo {Name} can be reached again at {Endpoint}")]
+    private static partial void LogReachable(ILogger logger, string name, IPEndPoint endpoint);
+}

@@ -1,0 +1,37 @@
+using Cluster.Silo.Membership;
+using Cluster.Silo.Registers.Configuration;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Cluster.Silo.Registers.Hosting;
+
+/// <summary>
+/// Healthy means that all active silos answer this one, and that they are a quorum of each shard. It is never worse than degraded:
+/// a restart brings no quorum back, and the silo still serves what needs none.
+/// </summary>
+internal sealed class QuorumHealthCheck(PeerWatch peers, RegisterConfigurations configurations, ILocalSiloDetails local) : IHealthCheck
+{
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        var active = peers.View.Peers.Where(peer => peer.IsActive).ToList();
+        HashSet<string> answering = [local.Name, .. active.Where(peer => peer.Reach == Reach.Answers).Select(peer => peer.Name)];
+        var shards = configurations.Latest?.Shards ?? [];
+        var lost = shards.Where(shard => shard.Members.Count(member => answering.Contains(member.Name)) < shard.Quorum).ToList();
+        var missing = string.Join(", ", lost.SelectMany(shard => shard.Members).Select(member => member.Name)
+            .Concat(active.Select(peer => peer.Name))
+            .Except(answering)
+            .Order(StringComparer.Ordinal)
+            .Select(name => $"{name} {Describe(active.Find(peer => peer.Name == name))}"));
+        return Task.FromResult(
+            lost.Count > 0 ? HealthCheckResult.Degraded($"No quorum for {lost.Count} of {shards.Count} shards of registers: {missing}.")
+            : missing.Length > 0 ? HealthCheckResult.Degraded($"Registers have a quorum, but {missing}.")
+            : HealthCheckResult.Healthy("All active silos answer."));
+    }
+
+    private static string Describe(Peer? peer) => peer?.Reach switch
+    {
+        null => "is not active",
+        Reach.Unreachable => $"cannot be reached at {peer.Address.Endpoint}",
+        Reach.Refuses => $"refuses connections at {peer.Address.Endpoint}",
+        _ => "does not answer",
+    };
+}

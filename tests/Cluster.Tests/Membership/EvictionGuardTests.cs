@@ -1,0 +1,38 @@
+using Cluster.Silo.Membership;
+using Cluster.Tests.Hosting;
+using Cluster.Tests.Security;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Orleans.Runtime;
+
+namespace Cluster.Tests.Membership;
+
+public sealed class EvictionGuardTests
+{
+    [Fact]
+    public async Task Silo_ThatAnswers_GetsNoVote_ButIsEvictedWhenAProgramOrdersIt()
+    {
+        await using var cluster = new EmbeddedCluster();
+        var log = new CollectedLog();
+        var voter = (await cluster.StartSiloAsync("silo-1", silo => silo.Services.AddSingleton<ILoggerProvider>(log))).Services;
+        var other = await cluster.StartSiloAsync("silo-2", silo => silo.Services.AddSingleton<IFatalErrorHandler, Ignored>());
+        var address = other.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+        var (membership, peers) = (voter.GetRequiredService<IClusterMembershipService>(), voter.GetRequiredService<PeerWatch>());
+        await Eventually.TrueAsync(() => peers.View.Peers is [{ IsActive: true, Reach: Reach.Answers }], "silo-2 answers");
+        var vote = new MembershipEntry { SiloAddress = address, Status = SiloStatus.Active };
+
+        Assert.DoesNotContain(log.Lines, line => line.Contains("manager that Cluster does not know", StringComparison.Ordinal));
+        Assert.False(voter.GetRequiredService<EvictionGuard>().Allows(vote));
+        await membership.TryKill(address);
+        await Eventually.TrueAsync(() => membership.CurrentSnapshot.GetSiloStatus(address) == SiloStatus.Dead, "silo-2 is evicted");
+    }
+
+    private sealed class Ignored : IFatalErrorHandler
+    {
+        public bool IsUnexpected(Exception exception) => true;
+
+        public void OnFatalException(object? sender, string? context, Exception? exception)
+        {
+        }
+    }
+}

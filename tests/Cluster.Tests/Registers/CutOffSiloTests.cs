@@ -1,0 +1,87 @@
+using Cluster.Messaging.Hosting;
+using Cluster.Registers;
+using Cluster.Registers.Calling;
+using Cluster.Registers.Protocol;
+using Cluster.Tests.Hosting;
+
+namespace Cluster.Tests.Registers;
+
+/// <summary>A client that reaches a silo without a majority, and another one that has it.</summary>
+public sealed class CutOffSiloTests
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+
+    private readonly Silo _cut = new("cut") { IsCutOff = true };
+    private readonly Silo _other = new("other");
+    private readonly RegisterClient _client;
+
+    /// <summary>Only one way leads to the other silo, and it is not the register's.</summary>
+    public CutOffSiloTests() => _client = new RegisterClient(
+        way => way == (Op(RegisterOpKind.Read, default).Shard + 3) % 8 ? _other : _cut,
+        TimeProvider.System,
+        new RegistersClientOptions { Timeout = Timeout },
+        near: null);
+
+    [Fact]
+    public async Task Read_AtASiloThatIsCutOff_IsAnsweredByAnother() =>
+        Assert.Equal(RegisterReplyKind.Done, await RunAsync(RegisterOpKind.Read));
+
+    [Fact]
+    public async Task Write_AtASiloThatIsCutOff_EndsUnknownWithoutBeingRepeated_AndTheNextGoesToAnother()
+    {
+        Assert.Equal(RegisterReplyKind.Unknown, await RunAsync(RegisterOpKind.Write));
+        Assert.Equal((1, 0), (_cut.Operations, _other.Operations));
+
+        Assert.Equal(RegisterReplyKind.Done, await RunAsync(RegisterOpKind.Write));
+    }
+
+    [Fact]
+    public async Task Write_WhileAllSilosAreCutOff_WaitsForTheHeal()
+    {
+        _other.IsCutOff = true;
+        var writing = RunAsync(RegisterOpKind.Write);
+        await Eventually.TrueAsync(() => _cut.Questions > 5 || writing.IsCompleted, "the client asks for the outcome again and again");
+
+        _cut.IsCutOff = false;
+
+        Assert.Equal(RegisterReplyKind.Done, await writing);
+    }
+
+    private static RegisterOp Op(RegisterOpKind kind, RegisterOpId id) => new() { Id = id, Name = "cut", Kind = kind, Timeout = Timeout };
+
+    private async Task<RegisterReplyKind> RunAsync(RegisterOpKind kind) =>
+        (await _client.ExecuteAsync(Op(kind, _client.NextId()), TestContext.Current.CancellationToken)).Kind;
+
+    private sealed class Silo(string name) : IRegisterGateway
+    {
+        private int _operations;
+        private int _questions;
+
+        public bool IsCutOff { get; set; }
+
+        public int Operations => _operations;
+
+        public int Questions => _questions;
+
+        public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops)
+        {
+            Interlocked.Add(ref _operations, ops.Length);
+            return Task.FromResult(Reply(ops.Length, IsCutOff));
+        }
+
+        public async Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops)
+        {
+            Interlocked.Increment(ref _questions);
+            await Task.Yield();
+            return Reply(ops.Length, IsCutOff);
+        }
+
+        public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult<LinkOffer?>(null);
+
+        private RegisterBatchReply Reply(int count, bool isCutOff) => new(
+            name,
+            [.. Enumerable.Repeat(new RegisterReply(isCutOff ? RegisterReplyKind.Pending : RegisterReplyKind.Done), count)],
+            [],
+            isCutOff);
+    }
+}
