@@ -197,7 +197,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
 
             Strike("silo-3 is back");
             var healed = System.Diagnostics.Stopwatch.StartNew();
-            await network.HealAsync("silo-3");
+            await network.HealAsync();
             await Eventually.TrueAsync(
                 async () => await ReadAllAsync(minority, names, 2)
                     && await minority.Counter("cut/counter").ReadAsync(TestContext.Current.CancellationToken) == 12

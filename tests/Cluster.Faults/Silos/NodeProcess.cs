@@ -83,6 +83,23 @@ internal sealed class NodeProcess : IDisposable
         }
     }
 
+    /// <summary>The status code of a path such as <c>/settled</c>; 0 while nobody answers.</summary>
+    public async Task<int> ProbeAsync(string path) => (await GetAsync(path)).Status;
+
+    /// <summary>The same with the body.</summary>
+    public async Task<(int Status, string Body)> GetAsync(string path)
+    {
+        try
+        {
+            using var response = await Http.GetAsync($"{_url}{path}");
+            return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
+        }
+        catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException { InnerException: TimeoutException })
+        {
+            return (0, "");
+        }
+    }
+
     /// <summary>As <c>kill -9</c>.</summary>
     public void Kill() => _process.Kill();
 

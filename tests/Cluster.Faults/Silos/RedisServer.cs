@@ -12,14 +12,19 @@ internal sealed class RedisServer : IAsyncDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly int _port = FreePorts.Take(1)[0];
     private readonly string _file;
+    private readonly string? _namespace;
+    private readonly string _address;
     private Process? _server;
 
-    private RedisServer(string file) => _file = file;
+    private RedisServer(string file, string? networkNamespace, string address) =>
+        (_file, _namespace, _address) = (file, networkNamespace, address);
 
-    public string ConnectionString => $"127.0.0.1:{_port}";
+    public string ConnectionString => $"{_address}:{_port}";
 
     /// <summary>Starts a server, or returns null when Redis is not installed.</summary>
-    public static async Task<RedisServer?> TryStartAsync()
+    /// <param name="networkNamespace">A namespace of the test's own to run in; null for this machine's.</param>
+    /// <param name="address">Its address there.</param>
+    public static async Task<RedisServer?> TryStartAsync(string? networkNamespace = null, string address = "127.0.0.1")
     {
         var file = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
             .SelectMany(folder => new[] { "redis-server", "valkey-server" }.Select(name => Path.Combine(folder, name)))
@@ -29,7 +34,7 @@ internal sealed class RedisServer : IAsyncDisposable
             return null;
         }
 
-        var redis = new RedisServer(file);
+        var redis = new RedisServer(file, networkNamespace, address);
         await redis.StartAsync();
         return redis;
     }
@@ -37,7 +42,11 @@ internal sealed class RedisServer : IAsyncDisposable
     /// <summary>Starts the server, on the port and over the data that it had before.</summary>
     public async Task StartAsync()
     {
-        _server = Process.Start(new ProcessStartInfo(_file, ["--port", $"{_port}", "--bind", "127.0.0.1", "--dir", _folder.Path, "--appendonly", "yes", "--save", ""])
+        string[] arguments = ["--port", $"{_port}", "--bind", _address, "--dir", _folder.Path, "--appendonly", "yes", "--save", ""];
+        string[] command = _namespace is null
+            ? [_file, .. arguments]
+            : ["ip", "netns", "exec", _namespace, _file, .. arguments, "--protected-mode", "no"];
+        _server = Process.Start(new ProcessStartInfo(command[0], command[1..])
         {
             RedirectStandardOutput = true,
         })!;

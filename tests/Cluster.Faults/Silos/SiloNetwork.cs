@@ -1,20 +1,22 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 
 namespace Cluster.Faults.Silos;
 
 /// <summary>
-/// A network namespace for each silo, all on one bridge, so that silos can be cut off from each other while clients on this machine reach them all. Needs Linux, iproute2 and
-/// the right to administer networks.
+/// A network namespace for each host (a silo or a store), all on one bridge. Rules of nftables inside the namespaces cut hosts off from
+/// each other, while clients on this machine reach them all. Needs Linux, iproute2, nftables and the right to administer networks.
 /// </summary>
 internal sealed class SiloNetwork : IDisposable
 {
-    /// <summary>Frames to this address go to nobody: what is sent is lost without a word, as in a real partition.</summary>
-    private const string Nobody = "02:00:00:00:0d:ad";
+    private const string Chain = "inet partition incoming";
 
     private readonly string _prefix = string.Create(CultureInfo.InvariantCulture, $"cl{Environment.ProcessId % 100_000}{Random.Shared.Next(100)}");
     private readonly string _subnet = string.Create(CultureInfo.InvariantCulture, $"10.{Random.Shared.Next(64, 250)}.{Random.Shared.Next(1, 250)}");
-    private readonly List<string> _silos = [];
+    private readonly List<string> _hosts = [];
+    private readonly Dictionary<string, string> _addresses = [];
+    private int _lastAddress = 10;
 
     private SiloNetwork()
     {
@@ -23,70 +25,80 @@ internal sealed class SiloNetwork : IDisposable
     private string Bridge => _prefix + "b";
 
     /// <summary>Makes a network, or says why there can be none here.</summary>
-    public static async Task<(SiloNetwork? Network, string Reason)> TryCreateAsync(IEnumerable<string> silos)
+    public static async Task<(SiloNetwork? Network, string Reason)> TryCreateAsync(IEnumerable<string> hosts)
     {
         var network = new SiloNetwork();
         try
         {
-            await network.CreateAsync(silos);
+            await network.CreateAsync(hosts);
             return (network, "");
         }
-        catch (Exception failure) when (failure is IOException or System.ComponentModel.Win32Exception)
+        catch (Exception failure) when (failure is IOException or Win32Exception)
         {
             network.Dispose();
-            return (null, $"Silos cannot be cut off here, since no network namespaces can be made: {failure.Message}");
+            return (null, $"Silos cannot be cut off here, since no network namespaces with nftables can be made: {failure.Message}");
         }
     }
 
-    public string AddressOf(string silo) => string.Create(CultureInfo.InvariantCulture, $"{_subnet}.{10 + Index(silo)}");
+    public string AddressOf(string host) => _addresses[host];
 
-    public string NamespaceOf(string silo) => string.Create(CultureInfo.InvariantCulture, $"{_prefix}n{Index(silo)}");
+    public string NamespaceOf(string host) => string.Create(CultureInfo.InvariantCulture, $"{_prefix}n{Index(host)}");
 
-    /// <summary>From now on nothing gets through between this silo and the others, in either direction.</summary>
-    public async Task CutOffAsync(string silo)
+    /// <summary>From now on nothing gets through between this host and the others, in either direction.</summary>
+    public Task CutOffAsync(string host) => SplitAsync([host], [.. _hosts.Where(other => other != host)]);
+
+    /// <summary>From now on nothing gets through between hosts of different sides.</summary>
+    public Task SplitAsync(params string[][] sides) =>
+        Task.WhenAll(sides.SelectMany(side => side.Select(host => DropAsync(sides.SelectMany(other => other).Except(side), host))));
+
+    /// <summary>
+    /// Drops packets in one direction. They are dropped where they arrive: a rule at the sender would give its socket an error.
+    /// </summary>
+    public Task DropAsync(IEnumerable<string> from, string to) =>
+        FilterAsync(to, $"add rule {Chain} ip saddr {{ {string.Join(", ", from.Select(AddressOf))} }} drop");
+
+    /// <summary>Ends all cuts.</summary>
+    public Task HealAsync() => Task.WhenAll(_hosts.Select(host => FilterAsync(host, $"flush chain {Chain}")));
+
+    /// <summary>Gives a host a new address, as a pod gets that is made anew. Nobody answers at the old one.</summary>
+    public async Task ReaddressAsync(string host)
     {
-        foreach (var other in _silos.Where(other => other != silo))
-        {
-            await RunAsync(Inside(silo, $"neigh replace {AddressOf(other)} lladdr {Nobody} dev eth0 nud permanent"));
-            await RunAsync(Inside(other, $"neigh replace {AddressOf(silo)} lladdr {Nobody} dev eth0 nud permanent"));
-        }
-    }
-
-    public async Task HealAsync(string silo)
-    {
-        foreach (var other in _silos.Where(other => other != silo))
-        {
-            await RunAsync(Inside(silo, $"neigh del {AddressOf(other)} dev eth0"));
-            await RunAsync(Inside(other, $"neigh del {AddressOf(silo)} dev eth0"));
-        }
+        _addresses[host] = string.Create(CultureInfo.InvariantCulture, $"{_subnet}.{++_lastAddress}");
+        await RunAsync(Inside(host, "addr flush dev eth0"));
+        await RunAsync(Inside(host, $"addr add {AddressOf(host)}/24 dev eth0"));
     }
 
     public void Dispose()
     {
-        foreach (var silo in _silos)
-            Run($"netns del {NamespaceOf(silo)}");
+        foreach (var host in _hosts)
+            Run($"netns del {NamespaceOf(host)}");
         Run($"link del {Bridge}");
     }
 
-    private int Index(string silo) => _silos.IndexOf(silo) is var index and >= 0 ? index + 1 : throw new ArgumentException($"{silo} has no place in this network.", nameof(silo));
+    private int Index(string host) => _hosts.IndexOf(host) is var index and >= 0
+        ? index + 1
+        : throw new ArgumentException($"{host} is not in this network.", nameof(host));
 
-    private string Inside(string silo, string command) => $"-n {NamespaceOf(silo)} {command}";
+    private string Inside(string host, string command) => $"-n {NamespaceOf(host)} {command}";
 
-    private async Task CreateAsync(IEnumerable<string> silos)
+    private Task FilterAsync(string host, string command) => RunAsync($"netns exec {NamespaceOf(host)} nft {command}");
+
+    private async Task CreateAsync(IEnumerable<string> hosts)
     {
         await RunAsync($"link add {Bridge} type bridge");
         await RunAsync($"addr add {_subnet}.1/24 dev {Bridge}");
         await RunAsync($"link set {Bridge} up");
-        foreach (var silo in silos)
+        foreach (var host in hosts)
         {
-            _silos.Add(silo);
-            var outside = string.Create(CultureInfo.InvariantCulture, $"{_prefix}v{Index(silo)}");
-            await RunAsync($"netns add {NamespaceOf(silo)}");
-            await RunAsync($"link add {outside} type veth peer name eth0 netns {NamespaceOf(silo)}");
+            _hosts.Add(host);
+            var outside = string.Create(CultureInfo.InvariantCulture, $"{_prefix}v{Index(host)}");
+            await RunAsync($"netns add {NamespaceOf(host)}");
+            await RunAsync($"link add {outside} type veth peer name eth0 netns {NamespaceOf(host)}");
             await RunAsync($"link set {outside} master {Bridge} up");
-            await RunAsync(Inside(silo, $"addr add {AddressOf(silo)}/24 dev eth0"));
-            await RunAsync(Inside(silo, "link set eth0 up"));
-            await RunAsync(Inside(silo, "link set lo up"));
+            await ReaddressAsync(host);
+            await RunAsync(Inside(host, "link set eth0 up"));
+            await RunAsync(Inside(host, "link set lo up"));
+            await FilterAsync(host, $"add table inet partition; add chain {Chain} {{ type filter hook input priority 0; }}");
         }
     }
 
@@ -111,7 +123,7 @@ internal sealed class SiloNetwork : IDisposable
         {
             return Process.Start(new ProcessStartInfo("ip", arguments) { RedirectStandardError = true });
         }
-        catch (System.ComponentModel.Win32Exception)
+        catch (Win32Exception)
         {
             return null;
         }

@@ -1,0 +1,119 @@
+using System.Diagnostics;
+using Cluster.Faults.Silos;
+using Cluster.Tests.Hosting;
+
+namespace Cluster.Faults.Partitions;
+
+/// <summary>A minority evicts no silo that may be alive. These are the clusters that must recover all the same.</summary>
+public sealed class EvictionTests(ITestOutputHelper output) : IAsyncDisposable
+{
+    private static readonly string[] All = StandingSilos.Names;
+
+    private readonly NodeCluster _cluster = NodeCluster.Embedded();
+
+    private SiloNetwork Network => _cluster.Network!;
+
+    public async ValueTask DisposeAsync()
+    {
+        await _cluster.DisposeAsync();
+        _cluster.Network?.Dispose();
+    }
+
+    [LongestFact]
+    public async Task OneOfTwoSilos_WhoseMachineIsLost_IsEvicted()
+    {
+        await StartAsync("silo-1", "silo-2");
+
+        await LoseMachineAsync("silo-2");
+
+        await ActiveAsync("silo-1");
+    }
+
+    [LongestFact]
+    public async Task TwoOfThreeSilos_Killed_AreEvicted_AndTheSurvivorIsNotSettledUntilOneIsBack()
+    {
+        await StartAsync(All);
+
+        _cluster.Node("silo-2").Kill();
+        _cluster.Node("silo-3").Kill();
+
+        await ActiveAsync("silo-1");
+        Assert.Contains("silo-2 is not active", (await _cluster.Node("silo-1").ReadHealthAsync())?.Reasons, StringComparison.Ordinal);
+        Assert.Equal(503, await _cluster.Node("silo-1").ProbeAsync("/settled"));
+        await _cluster.StartAsync("silo-2");
+        await ReadsAsync();
+    }
+
+    [LongestFact]
+    public async Task TwoOfThreeSilos_WhoseMachinesAreLost_AreEvictedWhenOneIsStartedElsewhere()
+    {
+        await StartAsync(All);
+
+        await Task.WhenAll(All[1..].Select(LoseMachineAsync));
+        await RefusesToEvictAsync(_cluster.Node("silo-1"), "silo-2, silo-3");
+        _cluster.Launch("silo-2");
+
+        await ActiveAsync("silo-1", "silo-2");
+        await ReadsAsync();
+    }
+
+    /// <summary>The first one to start cannot tell this from being restarted behind a cut, so it waits for a second.</summary>
+    [LongestFact]
+    public async Task AllSilos_RestartedAtOtherAddressesUnderTheSameClusterId_JoinWhenTwoAreThere()
+    {
+        await StartAsync(All);
+        await Task.WhenAll(All.Select(LoseMachineAsync));
+
+        _cluster.Launch("silo-1");
+        await RefusesToEvictAsync(_cluster.Node("silo-1"), "silo-2, silo-3");
+        _cluster.Launch("silo-2");
+
+        await ActiveAsync("silo-1", "silo-2");
+        await ReadsAsync();
+    }
+
+    internal static Task RefusesToEvictAsync(NodeProcess silo, string others) => Eventually.TrueAsync(
+        () => silo.Log.Contains($"does not declare {others} dead", StringComparison.Ordinal), $"{silo.Name} spares {others}");
+
+    private async Task StartAsync(params string[] silos)
+    {
+        var (network, reason) = await SiloNetwork.TryCreateAsync(silos);
+        Assert.SkipWhen(network is null, reason);
+        await Task.WhenAll(silos.Select(_cluster.Over(network).StartAsync));
+        foreach (var silo in _cluster.Nodes)
+            await Eventually.TrueAsync(async () => await silo.ProbeAsync("/settled") == 200, $"{silo.Name} is settled");
+        await (await _cluster.ConnectAsync()).Registers.Get<int>("kept").WriteAsync(7);
+        await _cluster.DisconnectAsync();
+    }
+
+    /// <summary>No peer hears that its connections end, and nobody answers at its address. It starts again at another one.</summary>
+    private async Task LoseMachineAsync(string silo)
+    {
+        await Network.ReaddressAsync(silo);
+        _cluster.Node(silo).Kill();
+    }
+
+    /// <summary>Waits until these silos are active, and no others.</summary>
+    private async Task ActiveAsync(params string[] silos)
+    {
+        var watch = Stopwatch.StartNew();
+        await Eventually.TrueAsync(
+            async () => (await Task.WhenAll(silos.Select(silo => _cluster.Node(silo).GetAsync("/health"))))
+                .All(health => health.Body.Contains($"is active beside {silos.Length - 1} other", StringComparison.Ordinal)),
+            () => $"{string.Join(", ", silos)} are the active silos; the first said:\n{_cluster.Node(silos[0]).Log}");
+        output.WriteLine($"only {string.Join(", ", silos)} active after {watch.Elapsed.TotalSeconds:0.0} s");
+    }
+
+    private async Task ReadsAsync()
+    {
+        var register = (await _cluster.ConnectAsync()).Registers.Get<int>("kept");
+        await Eventually.TrueAsync(
+            async () => await Record.ExceptionAsync(async () => Assert.Equal(7, (await register.ReadAsync()).Value)) switch
+            {
+                null => true,
+                ClusterException => false,
+                var wrong => throw wrong,
+            },
+            "registers are served again");
+    }
+}
