@@ -96,9 +96,75 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         Assert.Equal(second, await EventAsync(more));
     }
 
+    [Fact]
+    public async Task Api_DeleteWithIfMatch_DeletesOnlyThatVersion()
+    {
+        await cluster.HealthyAsync();
+        const string Url = "api/registers/api-compared";
+        var (old, current) = (await WriteAsync(Url, "one"), await WriteAsync(Url, "two"));
+        using var late = new HttpRequestMessage(HttpMethod.Delete, Url) { Headers = { IfMatch = { old.Headers.ETag! } } };
+        using var right = new HttpRequestMessage(HttpMethod.Delete, Url) { Headers = { IfMatch = { current.Headers.ETag! } } };
+
+        Assert.Equal(HttpStatusCode.PreconditionFailed, (await cluster.Http.SendAsync(late, Cancel)).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await cluster.Http.SendAsync(right, Cancel)).StatusCode);
+        Assert.Equal(HttpStatusCode.NotFound, (await cluster.Http.GetAsync(Url, Cancel)).StatusCode);
+    }
+
+    [Fact]
+    public async Task Api_OfALease_RenewsAndEndsIt_AndAWatchOfThePrefixSeesThat()
+    {
+        await cluster.HealthyAsync();
+        const string Url = "api/registers/api-services%2Fa/lease";
+        var taken = await cluster.Http.PostAsJsonAsync(Url, new { value = "here", seconds = 600 }, Cancel);
+        var lease = (await taken.Content.ReadFromJsonAsync<JsonElement>(Cancel)).GetProperty("lease").GetString();
+        using var lines = new StreamReader(await cluster.Http.GetStreamAsync("api/register-watch?prefix=api-services/", Cancel));
+        async Task<string> NextAsync() => await lines.ReadLineAsync(Cancel) + await lines.ReadLineAsync(Cancel);
+        using var rival = new HttpRequestMessage(HttpMethod.Post, Url) { Content = JsonContent.Create(new { value = "other" }) };
+        rival.Headers.IfNoneMatch.Add(EntityTagHeaderValue.Any);
+
+        Assert.Matches($"""^data: ."kind":"Written","name":"api-services/a","value":"here",.*"lease":"{lease}".$""", await NextAsync());
+        Assert.Contains("Listed", await NextAsync(), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.PreconditionFailed, (await cluster.Http.SendAsync(rival, Cancel)).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await cluster.Http.PutAsync($"{Url}/{lease}", null, Cancel)).StatusCode);
+        Assert.Equal(HttpStatusCode.NoContent, (await cluster.Http.DeleteAsync($"{Url}/{lease}", Cancel)).StatusCode);
+        Assert.Contains("Deleted", await NextAsync(), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.Gone, (await cluster.Http.PutAsync($"{Url}/{lease}", null, Cancel)).StatusCode);
+    }
+
+    [LongFact]
+    public async Task Page_WatchingAPrefix_ShowsALeasedRegister_AndItsDeletionOnAnotherPage()
+    {
+        await cluster.HealthyAsync();
+        await cluster.Http.PostAsJsonAsync(
+            "api/registers/services%2Fbilling%2Fa/lease", new { value = "<b>10.0.0.5</b>", seconds = 600 }, Cancel);
+        const string List = "/registers?search=services", Details = "/registers?name=services%2Fbilling%2Fa";
+        static async Task WatchAsync(IPage page)
+        {
+            await page.GetByLabel("Prefix to watch").FillAsync("services/");
+            await page.GetByRole(AriaRole.Button, new() { Name = "Watch", Exact = true }).ClickAsync();
+            await Expect(page.GetByText("Up to date")).ToBeVisibleAsync();
+            await Expect(page.Locator("[data-event='Written']")).ToContainTextAsync("<b>10.0.0.5</b>");
+        }
+
+        await chromium.ShootAllAsync(cluster.Url, List, "register-watch", tab => WatchAsync(tab.Page));
+        await chromium.ShootAllAsync(
+            cluster.Url, Details, "register-leased", tab => Expect(tab.Page.GetByText("its owner")).ToBeVisibleAsync());
+        await using var watcher = await chromium.OpenAsync(cluster.Url);
+        await using var other = await chromium.OpenAsync(cluster.Url);
+        await watcher.GoAsync(List);
+        await WatchAsync(watcher.Page);
+        await other.GoAsync(Details);
+        await other.Page.GetByRole(AriaRole.Button, new() { Name = "Delete" }).ClickAsync();
+        await other.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Delete" }).ClickAsync();
+
+        await Expect(watcher.Page.Locator("[data-event='Deleted']")).ToContainTextAsync("services/billing/a");
+    }
+
     [Theory]
     [InlineData("PUT", "api/registers/wrong?level=quick", "strong, bounded:SECONDS")]
     [InlineData("PUT", "api/registers/wrong?level=replicas:0,2", "replicas:READ,WRITE")]
+    [InlineData("GET", "api/register-watch?prefix=cluster/sagas/", "belongs to the platform itself")]
+    [InlineData("PUT", "api/registers/wrong/lease/mine", "not the id of a lease")]
     [InlineData("GET", "api/registers?limit=0", "from 1 to 10000")]
     [InlineData("GET", "api/registers/wrong/watch?after=7", "0.0.12")]
     [InlineData("PUT", "api/registers/cluster%2Fsagas%2Ftrip-42", "belongs to the platform itself")]

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Primitives;
 namespace Cluster.Dashboard.Api;
 
 /// <summary>Registers over HTTP: values of all types are shown, texts are written; what is wrong with a request is said by <see cref="ProblemHandler"/>.</summary>
-internal static class RegisterEndpoints
+internal static partial class RegisterEndpoints
 {
     public const string SessionHeader = "Register-Session";
     public const string LevelHeader = "Register-Level";
@@ -33,14 +33,16 @@ internal static class RegisterEndpoints
         registers.MapPut("/{name}", WriteAsync).WithName("WriteRegister")
             .WithSummary("Write a register; with If-Match only over that version, with If-None-Match: * only if it is absent (compare-and-set)")
             .ProducesProblem(StatusCodes.Status412PreconditionFailed).ProducesProblem(StatusCodes.Status504GatewayTimeout);
-        registers.MapDelete("/{name}", DeleteAsync).WithName("DeleteRegister").WithSummary("Make a register absent; the deletion has a version, too")
-            .ProducesProblem(StatusCodes.Status504GatewayTimeout);
+        registers.MapDelete("/{name}", DeleteAsync).WithName("DeleteRegister")
+            .WithSummary("Make a register absent; with If-Match only at that version (compare-and-delete). The deletion has a version, too")
+            .ProducesProblem(StatusCodes.Status412PreconditionFailed).ProducesProblem(StatusCodes.Status504GatewayTimeout);
         registers.MapGet("/{name}/watch", Watch).WithName("WatchRegister")
             .WithSummary("What a register holds and then each newer value, as server-sent events; Last-Event-ID goes on behind that version")
             .Produces<RegisterRead>(StatusCodes.Status200OK, "text/event-stream");
         registers.MapGet("/{name}/replicas", ReplicasAsync).WithName("DescribeRegister").WithSummary("Where a register's replicas are and how they stand")
             .ProducesProblem(StatusCodes.Status404NotFound);
 
+        MapDiscovery(api, registers);
         api.MapGet("/register-statistics", StatisticsAsync).WithTags("Registers").WithName("GetRegisterStatistics")
             .WithSummary("What each level has cost and how stale it was, since the silos started").ProducesProblem(StatusCodes.Status503ServiceUnavailable);
         api.MapPost("/register-drill", StartDrillAsync).WithTags("Registers").WithName("StartRegisterDrill")
@@ -95,32 +97,45 @@ internal static class RegisterEndpoints
             return TypedResults.Ok(RegisterWritten.From(name, written));
         }
 
-        if (operation.Level.Kind != ConsistencyKind.Strong)
-        {
-            throw new ArgumentException($"If-Match and If-None-Match ask for a compare-and-set, which is strong; the level is {operation.Level}. Leave one of the two out.");
-        }
-
-        var result = await register.CompareAndSetAsync(expected, request.Value, request.TimeToLive, cancellationToken);
-        Answer(context, result.Current.Version, null);
-        return result.Succeeded
-            ? TypedResults.Ok(new RegisterWritten(name, result.Current.Version.ToString(), result.Current.Replica))
-            : TypedResults.Problem(
-                $"Nothing was written: {name} {(result.Current.Exists ? "has" : "is absent, at")} version {result.Current.Version}.", statusCode: StatusCodes.Status412PreconditionFailed);
+        RequireStrong(operation.Level);
+        return Compared(context, name, await register.CompareAndSetAsync(expected, request.Value, request.TimeToLive, cancellationToken));
     }
 
-    private static async Task<Ok<RegisterWritten>> DeleteAsync(
+    private static async Task<Results<Ok<RegisterWritten>, ProblemHttpResult>> DeleteAsync(
         [Description(NameIs)] string name, HttpContext context, ClusterConnection cluster, [Description(LevelIs)] string? level = null, CancellationToken cancellationToken = default)
     {
         name = NameOf(context, name);
         var operation = Operation(context, level);
-        if (Expected(context) is not null)
+        var register = cluster.Client.Registers.Get<AnyValue>(name);
+        if (Expected(context) is { } expected)
         {
-            throw new ArgumentException("A deletion takes no If-Match or If-None-Match: there is no compare-and-delete. Write a value that stands for nothing with PUT and If-Match instead.");
+            RequireStrong(operation.Level);
+            return Compared(context, name, await register.CompareAndDeleteAsync(expected, cancellationToken));
         }
 
-        var deleted = await cluster.Client.Registers.Get<string?>(name).DeleteAsync(operation.Level, cancellationToken);
+        var deleted = await register.DeleteAsync(operation.Level, cancellationToken);
         Answer(context, deleted.Version, operation.Session);
         return TypedResults.Ok(RegisterWritten.From(name, deleted));
+    }
+
+    private static void RequireStrong(ConsistencyLevel level)
+    {
+        if (level.Kind != ConsistencyKind.Strong)
+        {
+            throw new ArgumentException(
+                $"If-Match and If-None-Match ask for a compare-and-set, which is strong; the level is {level}. Leave one of the two out.");
+        }
+    }
+
+    private static Results<Ok<RegisterWritten>, ProblemHttpResult> Compared<T>(
+        HttpContext context, string name, CompareAndSetResult<T> result)
+    {
+        Answer(context, result.Current.Version, null);
+        return result.Succeeded
+            ? TypedResults.Ok(new RegisterWritten(name, result.Current.Version.ToString(), result.Current.Replica))
+            : TypedResults.Problem(
+                $"Nothing was written: {name} {(result.Current.Exists ? "has" : "is absent, at")} version {result.Current.Version}.",
+                statusCode: StatusCodes.Status412PreconditionFailed);
     }
 
     private static ServerSentEventsResult<RegisterRead> Watch(
@@ -145,7 +160,7 @@ internal static class RegisterEndpoints
     }
 
     /// <summary>That the reader goes is how a watch ends.</summary>
-    private static async ValueTask<bool> NextAsync(IAsyncEnumerator<RegisterValue<AnyValue>> values, CancellationToken cancellationToken)
+    private static async ValueTask<bool> NextAsync<T>(IAsyncEnumerator<T> values, CancellationToken cancellationToken)
     {
         try
         {

@@ -5,7 +5,7 @@ namespace Cluster.Dashboard.Api;
 /// <summary>A register and its replicas.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Type">What kind of value it has; registers of different types have names of their own.</param>
-/// <param name="Exists">Whether a replica holds a value.</param>
+/// <param name="Exists">Whether the newest version has a value.</param>
 /// <param name="Version">The newest version that a replica holds.</param>
 /// <param name="Agrees">Whether all replicas that were reached hold the same.</param>
 /// <param name="Shard">Which of the 64 shards its name falls into.</param>

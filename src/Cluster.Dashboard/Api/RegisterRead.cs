@@ -12,8 +12,10 @@ namespace Cluster.Dashboard.Api;
 /// <param name="StaleSeconds">How old the value may be; null when nobody knows.</param>
 /// <param name="Type">The name of the type that the value was written as; null when the register is absent or an earlier version did not note it.</param>
 /// <param name="Bytes">The value's size; null when the register is absent.</param>
+/// <param name="Lease">The id of the lease that the value ends with; null when it has none.</param>
 internal sealed record RegisterRead(
-    string Name, bool Exists, string? Value, string Version, ConsistencyKind Level, string Replica, double? StaleSeconds, string? Type, int? Bytes)
+    string Name, bool Exists, string? Value, string Version, ConsistencyKind Level, string Replica, double? StaleSeconds, string? Type,
+    int? Bytes, string? Lease)
 {
     public static RegisterRead From(string name, RegisterValue<AnyValue> read) => new(
         name,
@@ -24,5 +26,6 @@ internal sealed record RegisterRead(
         read.Replica,
         read.Staleness?.TotalSeconds,
         read.Value is { Type.Length: > 0 } value ? value.Type : null,
-        read.Value?.Bytes);
+        read.Value?.Bytes,
+        read.Lease);
 }

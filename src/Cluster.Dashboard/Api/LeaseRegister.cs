@@ -1,0 +1,27 @@
+using System.Text.Json.Serialization;
+using Cluster.Registers;
+
+namespace Cluster.Dashboard.Api;
+
+/// <summary>What to write to a register under a new lease.</summary>
+/// <param name="Value">The text to write.</param>
+/// <param name="Seconds">How long the register outlasts the last renewal: 1 to 3,600, 10 by default.</param>
+internal sealed record LeaseRegister([property: JsonRequired] string Value, double? Seconds = null)
+{
+    /// <exception cref="ArgumentException">It is out of its range.</exception>
+    internal TimeSpan? Duration => Seconds switch
+    {
+        null => null,
+        >= 1 and <= 3600 => TimeSpan.FromSeconds(Seconds.Value),
+        _ => throw new ArgumentException($"seconds is {Seconds}; it must be from 1 to 3600."),
+    };
+}
+
+/// <summary>A register that was written or renewed under a lease.</summary>
+/// <param name="Name">The register.</param>
+/// <param name="Lease">The id with which to renew or end the lease.</param>
+/// <param name="Seconds">How long the register lasts from the start of this request. Renew it after a third of that.</param>
+internal sealed record RegisterLeased(string Name, string Lease, double Seconds)
+{
+    public static RegisterLeased From(string name, ManualLease lease) => new(name, lease.Id, lease.Duration.TotalSeconds);
+}
