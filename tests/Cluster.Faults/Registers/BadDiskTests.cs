@@ -38,12 +38,20 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncDisposable
         Assert.Contains("it is an older copy", _cluster.Node("silo-2").Log, StringComparison.Ordinal);
     }
 
-    [LongestTheory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task OldCopy_WhileTheOnlySiloThatKnewIsDown_WaitsForIt_ThroughAnotherRestart(bool stopsInOrder)
+    /// <summary>After a stop in order the copy is of an earlier epoch, and one of only two replicas.</summary>
+    [LongestFact]
+    public async Task OldCopy_FromBeforeAHandOver_NeverGivesAnOverwrittenValue()
     {
-        await OverwriteWithoutSilo3Async(stopsInOrder);
+        await OverwriteWithoutSilo3Async(stopsInOrder: true);
+        PutCopyBack();
+
+        await AssertRepairedAsync(Names);
+    }
+
+    [LongestFact]
+    public async Task OldCopy_WhileTheOnlySiloThatKnewIsDown_WaitsForIt_ThroughAnotherRestart()
+    {
+        await OverwriteWithoutSilo3Async(stopsInOrder: false);
         PutCopyBack();
 
         await StartAsync("silo-2", "silo-3");
