@@ -18,6 +18,7 @@ return await new RootCommand("Measures Cluster beside its peers, in the same run
     CoreCommand.Create(),
     PipelinesCommand.Create(),
     RegistersCommand.Create(),
+    RegisterSizeCommand.Create(),
     IdleCommand.Create(),
     AkkaNodeCommand.Create(),
     LocksCommand.Create(),

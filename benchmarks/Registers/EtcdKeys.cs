@@ -19,6 +19,14 @@ internal sealed class EtcdKeys : IDisposable
     public async Task PutAsync(int caller, string name, byte[] value) =>
         await _keys[caller % _keys.Length].PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8(name), Value = ByteString.CopyFrom(value) });
 
+    /// <summary>Puts several keys in one transaction.</summary>
+    public async Task PutAsync(int caller, IEnumerable<string> names, byte[] value)
+    {
+        var puts = names.Select(name => new PutRequest { Key = ByteString.CopyFromUtf8(name), Value = ByteString.CopyFrom(value) });
+        var transaction = new TxnRequest { Success = { puts.Select(put => new RequestOp { RequestPut = put }) } };
+        await _keys[caller % _keys.Length].TxnAsync(transaction);
+    }
+
     public async Task GetAsync(int caller, string name, bool isSerializable) =>
         await _keys[caller % _keys.Length].RangeAsync(new RangeRequest { Key = ByteString.CopyFromUtf8(name), Serializable = isSerializable });
 

@@ -1,4 +1,5 @@
-using Cluster.Programs.Nodes;
+using System.Net.Http.Json;
+using System.Text.Json;
 
 namespace Cluster.Benchmarks.Servers;
 
@@ -6,42 +7,96 @@ namespace Cluster.Benchmarks.Servers;
 internal sealed class EtcdServers : IAsyncDisposable
 {
     private readonly List<ServerProcess> _servers = [];
+    private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(30) };
+    private int[] _ports = [];
+    private string _folder = "";
+
+    public IEnumerable<int> ProcessIds => _servers.Select(server => server.Id);
+
+    public string FolderOf(int node) => Path.Combine(_folder, $"etcd-{node}");
 
     /// <summary>Starts the nodes and gives their addresses; null, with a word, when etcd is not installed.</summary>
     public async Task<IReadOnlyList<Uri>?> StartAsync(DirectoryInfo folder, CancellationToken cancellationToken)
     {
-        if (ServerProcess.Find("etcd") is not { } program)
+        if (ServerProcess.Find("etcd") is null)
         {
             Console.WriteLine("etcd is not installed here: it is left out.");
             return null;
         }
 
-        var ports = FreePorts.Take(6);
-        var peers = string.Join(',', Enumerable.Range(0, 3).Select(i => $"n{i}=http://127.0.0.1:{ports[i + 3]}"));
-        for (var i = 0; i < 3; i++)
-        {
-            _servers.Add(ServerProcess.Start(program,
-            [
-                "--name", $"n{i}", "--data-dir", Path.Combine(folder.FullName, $"etcd-{i}"), "--log-level", "error",
-                "--listen-client-urls", $"http://127.0.0.1:{ports[i]}", "--advertise-client-urls", $"http://127.0.0.1:{ports[i]}",
-                "--listen-peer-urls", $"http://127.0.0.1:{ports[i + 3]}", "--initial-advertise-peer-urls", $"http://127.0.0.1:{ports[i + 3]}",
-                "--initial-cluster", peers, "--initial-cluster-state", "new",
-            ]));
-        }
+        (_ports, _folder) = ([.. FreePorts.Take(6)], folder.FullName);
+        await StartAllAsync(cancellationToken);
+        return [.. Enumerable.Range(0, 3).Select(node => new Uri(ClientUrl(node)))];
+    }
 
-        foreach (var (server, port) in _servers.Zip(ports))
-        {
-            await server.ListensAsync(port, cancellationToken);
-        }
+    /// <summary>Kills all nodes and starts them over their data.</summary>
+    public async Task RestartAllAsync(CancellationToken cancellationToken)
+    {
+        await KillAllAsync();
+        await StartAllAsync(cancellationToken);
+    }
 
-        return [.. ports.Take(3).Select(port => new Uri($"http://127.0.0.1:{port}"))];
+    /// <summary>Kills the last node, deletes its data, and replaces its member by a new one, as etcd requires.</summary>
+    public async Task LoseDiskAsync(CancellationToken cancellationToken)
+    {
+        var members = (await PostAsync("cluster/member/list", new { }, cancellationToken)).GetProperty("members").EnumerateArray();
+        var id = members.Single(member => member.GetProperty("name").GetString() == "n2").GetProperty("ID").GetString();
+        await _servers[2].DisposeAsync();
+        _servers.RemoveAt(2);
+        Directory.Delete(FolderOf(2), recursive: true);
+
+        // It may have been the leader.
+        await Task.Delay(TimeSpan.FromSeconds(5), cancellationToken);
+        await PostAsync("cluster/member/remove", new { ID = id }, cancellationToken);
+        await PostAsync("cluster/member/add", new { peerURLs = new[] { PeerUrl(2) } }, cancellationToken);
+    }
+
+    /// <summary>Starts the node that has lost its disk.</summary>
+    public Task StartEmptyAsync(CancellationToken cancellationToken)
+    {
+        _servers.Add(Start(2, "existing"));
+        return _servers[2].ListensAsync(_ports[2], cancellationToken);
     }
 
     public async ValueTask DisposeAsync()
+    {
+        await KillAllAsync();
+        _http.Dispose();
+    }
+
+    private string ClientUrl(int node) => $"http://127.0.0.1:{_ports[node]}";
+
+    private string PeerUrl(int node) => $"http://127.0.0.1:{_ports[node + 3]}";
+
+    private ServerProcess Start(int node, string state) => ServerProcess.Start(ServerProcess.Find("etcd")!,
+    [
+        "--name", $"n{node}", "--data-dir", FolderOf(node), "--log-level", "error",
+        "--listen-client-urls", ClientUrl(node), "--advertise-client-urls", ClientUrl(node),
+        "--listen-peer-urls", PeerUrl(node), "--initial-advertise-peer-urls", PeerUrl(node),
+        "--initial-cluster", string.Join(',', Enumerable.Range(0, 3).Select(peer => $"n{peer}={PeerUrl(peer)}")),
+        "--initial-cluster-state", state,
+    ]);
+
+    private async Task StartAllAsync(CancellationToken cancellationToken)
+    {
+        _servers.AddRange(Enumerable.Range(0, 3).Select(node => Start(node, "new")));
+        await Task.WhenAll(_servers.Zip(_ports, (server, port) => server.ListensAsync(port, cancellationToken)));
+    }
+
+    private async Task<JsonElement> PostAsync(string path, object request, CancellationToken cancellationToken)
+    {
+        var url = $"{ClientUrl(0)}/v3/{path}";
+        using var answer = await _http.PostAsJsonAsync(url, request, JsonSerializerOptions.Default, cancellationToken);
+        return await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(cancellationToken);
+    }
+
+    private async Task KillAllAsync()
     {
         foreach (var server in _servers)
         {
             await server.DisposeAsync();
         }
+
+        _servers.Clear();
     }
 }

@@ -51,6 +51,7 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         SagaInterventionException => (StatusCodes.Status409Conflict, exception.Message),
         JobFailedException => (StatusCodes.Status409Conflict, exception.Message),
         ClusterUnreachableException => (StatusCodes.Status503ServiceUnavailable, exception.Message),
+        RegisterQuotaException => (StatusCodes.Status507InsufficientStorage, exception.Message),
         QuorumUnreachableException { MayHaveTakenEffect: false } or StaleReplicasException => (StatusCodes.Status503ServiceUnavailable, exception.Message),
         DrillRefusedException or RegisterTypeException => (StatusCodes.Status409Conflict, exception.Message),
         QuorumUnreachableException or OutcomeUnknownException => (StatusCodes.Status504GatewayTimeout, exception.Message),

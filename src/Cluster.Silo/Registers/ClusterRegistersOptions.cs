@@ -29,6 +29,20 @@ public sealed class ClusterRegistersOptions
     public TimeSpan HandOverTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
+    /// How much memory this silo's registers may take, in bytes. Beyond it, writes that make a register larger are refused.
+    /// At least 1 MiB; by default 40% of the memory that the process may use.
+    /// </summary>
+    [Range(typeof(long), "1048576", "9223372036854775807", ErrorMessage = SectionName + ":{0} must be at least {1}.")]
+    public long? QuotaBytes { get; set; }
+
+    /// <summary>
+    /// How long a deleted or expired register keeps its version at least, before it may be removed. 1 s to 365 days; 30 s by default.
+    /// Keep it above the difference between the silos' clocks.
+    /// </summary>
+    [Range(typeof(TimeSpan), "00:00:01", "365.00:00:00", ErrorMessage = OutOfRange)]
+    public TimeSpan RemoveAfter { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
     /// Names of silos, separated by commas, that are gone with their registers. A cluster without a record of which silos hold which registers begins a new one only when all silos that may hold some have answered, and does not
     /// wait for these. None by default.
     /// </summary>

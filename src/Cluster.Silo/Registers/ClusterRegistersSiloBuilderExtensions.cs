@@ -47,6 +47,7 @@ public static class ClusterRegistersSiloBuilderExtensions
         services.AddSingleton<RegisterMetrics>();
         services.AddSingleton<ConvergentReplicas>();
         services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, ConvergentReplicas>();
+        services.AddSingleton<RegisterSpace>();
         services.AddSingleton<WeakOps>();
         services.AddSingleton<RegisterFront>();
         services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, RegisterFront>();

@@ -271,6 +271,8 @@ public sealed partial class ClusterRegisters
             RegisterReplyKind.ClockAhead => throw new ClusterException(
                 $"The session has seen a time that lies more than a minute ahead of the silo's clock: a clock of the cluster is wrong. Nothing was written to register '{name}'."),
             RegisterReplyKind.NoQuorum when reply.IsDenied => throw new AccessDeniedException(reply.Reason!),
+            RegisterReplyKind.NoQuorum when reply.IsOverQuota => throw new RegisterQuotaException(
+                $"Nothing was written to register '{name}'. {reply.Reason}"),
             RegisterReplyKind.NoQuorum when reply.Reason is { } reason => throw new QuorumUnreachableException(
                 $"Register '{name}' is not served. {reason} The operation had no effect.", mayHaveTakenEffect: false),
             RegisterReplyKind.NoQuorum when op.IsWeak => throw new QuorumUnreachableException(

@@ -56,6 +56,7 @@ public sealed class Register<T>
     /// <param name="cancellationToken">Stops waiting.</param>
     /// <exception cref="QuorumUnreachableException">Not enough replicas answered in time; its property says whether the write may have happened.</exception>
     /// <exception cref="OutcomeUnknownException">The silo that was to carry it out was lost: the write may have happened, may yet, or never will.</exception>
+    /// <exception cref="RegisterQuotaException">The register would grow, and a silo has reached its quota.</exception>
     /// <exception cref="OperationCanceledException">It was cancelled. The write may have happened, or may yet.</exception>
     /// <exception cref="ArgumentException">The value is too large, or the time to live is not positive.</exception>
     public async ValueTask<RegisterWrite> WriteAsync(

@@ -14,7 +14,10 @@ public readonly record struct RegisterVersion : IComparable<RegisterVersion>
 {
     internal RegisterVersion(long time, long writer, long step) => (Time, Writer, Step) = (time, writer, step);
 
-    /// <summary>The version of a register that was never written.</summary>
+    /// <summary>
+    /// The version before all others. A register that was never written has it until deleted registers are first removed from its shard,
+    /// so test <see cref="RegisterValue{T}.Exists"/> for absence.
+    /// </summary>
     public static RegisterVersion None => default;
 
     [Id(0)]
@@ -44,7 +47,8 @@ public readonly record struct RegisterVersion : IComparable<RegisterVersion>
 
     /// <summary>
     /// How many strong writes lie between an earlier strong version of the same register and this one, this one included: 1 for the very next. A write by a transaction counts twice or more, for what it
-    /// promises and what it keeps. Null when that is not known, because one of the two is of a weaker write.
+    /// promises and what it keeps. Null when that is not known: one of the two is of a weaker write,
+    /// or deleted registers were removed from the register's shard between the two.
     /// </summary>
     /// <exception cref="ArgumentException">The other version is a later one.</exception>
     public long? ChangesSince(RegisterVersion earlier)

@@ -87,6 +87,14 @@ internal sealed class SiloProcesses : IAsyncDisposable
         await AddAsync(dead.Count, cancellationToken);
     }
 
+    /// <summary>Starts a silo that has ended again, under its name, and returns once it is ready.</summary>
+    public async Task RestartAsync(int index, CancellationToken cancellationToken)
+    {
+        _silos[index].Dispose();
+        _silos[index] = SiloProcess.Start(_nodeAssembly, _silos[index].Name, _environment);
+        await _silos[index].WaitUntilHealthyAsync(_http, cancellationToken);
+    }
+
     /// <summary>Kills all silos and starts as many anew, as another cluster over the same data.</summary>
     public async Task RestartAllAsync(CancellationToken cancellationToken)
     {

@@ -68,14 +68,17 @@ public sealed class RepairTests
     public void Tree_WhateverTheOrderOfChanges_HasTheSameRoot()
     {
         var (a, b) = (new MerkleTree(), new MerkleTree());
-        a.Set("x", 1);
-        a.Set("y", 2);
-        a.Set("x", 3);
-        b.Set("y", 2);
-        b.Set("x", 3);
+        var (x, y, z) = (Fingerprint.Of("x"), Fingerprint.Of("y"), Fingerprint.Of("z"));
+        a.Change(x, null, 1);
+        a.Change(y, null, 2);
+        a.Change(z, null, 7);
+        a.Change(x, 1, 3);
+        a.Change(z, 7, null);
+        b.Change(y, null, 2);
+        b.Change(x, null, 3);
 
         Assert.Equal(a.Root, b.Root);
-        b.Set("x", 4);
+        b.Change(x, 3, 4);
         Assert.NotEqual(a.Root, b.Root);
     }
 
@@ -132,7 +135,7 @@ public sealed class RepairTests
         }
 
         // Three comparisons: the last digest is b's, so a looks for what differs in it.
-        var (ours, theirs) = (AntiEntropy.DifferingLeaves(a.Tree, digest), Leaves(a, b, digest));
+        var (ours, theirs) = (AntiEntropy.DifferingLeaves(a, digest), Leaves(a, b, digest));
         var (toB, toA) = (a.Missing(theirs, ours), b.Missing(ours, theirs));
         foreach (var (register, state) in toB)
             b.Merge(register, state);
@@ -142,5 +145,6 @@ public sealed class RepairTests
     }
 
     private static Dictionary<string, ulong> Leaves(ConvergentStore<GrowOnlyCounter> a, ConvergentStore<GrowOnlyCounter> b, TreeDigest digest) =>
-        new(AntiEntropy.DifferingLeaves(b.Tree, new TreeDigest(digest.Level, digest.Nodes.Keys.ToDictionary(index => index, index => a.Tree.Node(digest.Level, index)))));
+        new(AntiEntropy.DifferingLeaves(
+            b, new TreeDigest(digest.Level, digest.Nodes.Keys.ToDictionary(index => index, index => a.Tree.Node(digest.Level, index)))));
 }

@@ -41,6 +41,7 @@ internal sealed partial class RegisterMaster(
     private readonly SemaphoreSlim _wake = new(0, 1);
     private readonly Dictionary<string, long> _goneSince = new(StringComparer.Ordinal);
     private readonly Dictionary<int, (long Epoch, long Since)> _inactiveSince = [];
+    private readonly SweepPlanner _sweeps = new(options.Value.RemoveAfter, time);
     private (RegisterProblem Problem, long Since)? _waiting;
 
     /// <summary>Whether this silo wants its replicas taken over.</summary>
@@ -129,11 +130,12 @@ internal sealed partial class RegisterMaster(
 
         var planner = new RegisterPlanner(options.Value.Replicas, present, GoneForLong(map, names), map.Zones);
         var changes = Changes(map, planner);
+        _sweeps.Amend(changes, map, planner, names.Count);
         if (changes.Count > 0)
         {
             map = map.With(changes, planner.Zones);
             eTag = await StoreAsync(map, eTag);
-            Report(changes.Values);
+            Report(changes.Values.Where(configuration => configuration.SweepBefore is null));
         }
 
         await JoinAsync(map, planner);

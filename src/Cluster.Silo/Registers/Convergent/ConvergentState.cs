@@ -1,3 +1,5 @@
+using Cluster.Silo.Registers.Protocol;
+
 namespace Cluster.Silo.Registers.Convergent;
 
 /// <summary>
@@ -18,6 +20,12 @@ internal sealed class ConvergentState : IConvergent<ConvergentState>
     public ObservedRemoveMap<string, byte[]>? Map { get; }
 
     public ulong Digest => Fingerprint.Combine(Value?.Digest ?? 0, Fingerprint.Combine(Counter?.Digest ?? 0, Map?.Digest ?? 0));
+
+    /// <summary>The <see cref="Digest"/> of a value of this version.</summary>
+    public static ulong DigestOf(WeakVersion version) => Fingerprint.Combine(version.Digest, Fingerprint.Combine(0, 0));
+
+    /// <summary>A strong value as weaker readers see it.</summary>
+    public static ConvergentState Of(Carstamp version, byte[]? value) => Of(new LastWriterWins(new WeakVersion(version, default), value));
 
     public static ConvergentState Of(LastWriterWins value) => new(value, null, null);
 

@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+
 namespace Cluster.Silo.Registers.Convergent;
 
 /// <summary>64-bit hashes that are the same in every process, unlike <see cref="object.GetHashCode"/>. Not meant against attackers.</summary>
@@ -14,18 +16,31 @@ internal static class Fingerprint
         return Mix(hash);
     }
 
-    public static ulong Of(string text)
+    /// <summary>Several times as fast as <see cref="Of(ReadOnlySpan{byte})"/>, and another hash.</summary>
+    public static ulong OfWords(ReadOnlySpan<byte> bytes)
     {
-        var hash = Offset;
-        foreach (var character in text)
-            hash = (hash ^ character) * Prime;
-        return Mix(hash);
+        var hash = (ulong)bytes.Length;
+        for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])
+            hash = Combine(hash, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
+        return Combine(hash, Of(bytes));
     }
+
+    public static ulong Of(string text) => Continue(Offset, text);
+
+    /// <summary>The hash of the two joined.</summary>
+    public static ulong Of(char first, string text) => Continue((Offset ^ first) * Prime, text);
 
     public static ulong Of(long value) => Mix((ulong)value + 0x9E3779B97F4A7C15);
 
     /// <summary>Depends on the order of the two.</summary>
     public static ulong Combine(ulong first, ulong second) => Mix(first * 31 + second);
+
+    private static ulong Continue(ulong hash, string text)
+    {
+        foreach (var character in text)
+            hash = (hash ^ character) * Prime;
+        return Mix(hash);
+    }
 
     private static ulong Mix(ulong z)
     {

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Protocol;
+using Cluster.Silo.Registers.Repair;
 using Cluster.Silo.Storage.Log;
 using Microsoft.Extensions.Logging;
 
@@ -30,15 +31,16 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
     private readonly WriteAheadLog _log;
     private readonly ulong _memory = BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 
-    private DurableReplicas(WriteAheadLog log, Dictionary<int, List<JournalEntry>> journals)
+    private DurableReplicas(WriteAheadLog log, RegisterReplica?[] replayed)
     {
         _log = log;
-        foreach (var (shard, journal) in journals)
-            _shards[shard] = new DurableShard(shard, new RegisterReplica(log.Recovered.Identity, journal), log, OnDecided)
-            {
-                Accepted = OnAccepted,
-                Touched = OnTouched,
-            };
+        for (var shard = 0; shard < replayed.Length; shard++)
+        {
+            if (replayed[shard] is not { } replica)
+                continue;
+            replica.Incarnation = log.Recovered.Identity;
+            _shards[shard] = new DurableShard(shard, replica, log, OnDecided) { Accepted = OnAccepted, Touched = OnTouched };
+        }
     }
 
     /// <summary>The identity of the disk: another one after it was lost.</summary>
@@ -52,28 +54,20 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
     /// <param name="directory">The log's folder.</param>
     /// <param name="options">Sizes.</param>
     /// <param name="logger">Told of cut tails, failures and snapshots.</param>
-    /// <param name="replayConvergent">Given the records of convergent states, in order.</param>
-    public static DurableReplicas Open(ILogDirectory directory, WriteAheadLogOptions options, ILogger logger, LogReplay? replayConvergent = null) =>
-        Open(directory, options, logger, flushes: true, replayConvergent).Replicas;
+    public static DurableReplicas Open(ILogDirectory directory, WriteAheadLogOptions options, ILogger logger) =>
+        Open(directory, options, logger, flushes: true).Replicas;
 
     /// <summary>For tests, see <see cref="WriteAheadLog.FlushPending"/>.</summary>
-    internal static (DurableReplicas Replicas, WriteAheadLog Log) Open(ILogDirectory directory, WriteAheadLogOptions options, ILogger logger, bool flushes, LogReplay? replayConvergent = null)
+    internal static (DurableReplicas Replicas, WriteAheadLog Log) Open(
+        ILogDirectory directory, WriteAheadLogOptions options, ILogger logger, bool flushes)
     {
-        var journals = new Dictionary<int, List<JournalEntry>>();
+        var replicas = new RegisterReplica?[RegisterShards.Durable];
         var log = WriteAheadLog.Open(directory, options, (stream, payload) =>
         {
-            if (stream != Stream)
-            {
-                replayConvergent?.Invoke(stream, payload);
-                return;
-            }
-
-            var (shard, entry) = JournalCodec.Decode(payload);
-            if (!journals.TryGetValue(shard, out var journal))
-                journals.Add(shard, journal = []);
-            journal.Add(entry);
+            var (shard, entry) = JournalCodec.DecodeRecord(stream, payload);
+            (replicas[shard] ??= new RegisterReplica(0, [])).Replay(entry);
         }, logger, flushes);
-        return (new DurableReplicas(log, journals), log);
+        return (new DurableReplicas(log, replicas), log);
     }
 
     /// <summary>Handles a proposer's request; the task completes when the answer may leave.</summary>
@@ -177,9 +171,6 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
     /// <inheritdoc cref="RegisterReplica.Names"/>
     public string[] Names(int shard, string prefix) => Shard(shard).Names(prefix);
 
-    /// <summary>Gives all convergent states for a snapshot.</summary>
-    public Func<IEnumerable<LogRecord>>? CaptureConvergent { get; set; }
-
     /// <summary>Appends a record of a convergent state; the task completes when it and all before it are durable.</summary>
     /// <inheritdoc cref="HandleAsync" path="/exception"/>
     public Task AppendConvergentAsync(int shard, byte[] record) =>
@@ -200,6 +191,9 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
     /// <summary>Whether a change was chosen, as far as this silo's replica remembers, see <see cref="RecentChanges.Find"/>.</summary>
     public bool? Trace(int shard, string register, ProposedChange change) => Shard(shard).Trace(register, change);
 
+    /// <summary>About how much memory the registers of all shards take.</summary>
+    public long Bytes => Existing.Sum(shard => shard.Replica.Bytes);
+
     /// <summary>How many files of the log a start would have to read behind the newest snapshot.</summary>
     public int SegmentCount => _log.SegmentCount;
 
@@ -210,7 +204,7 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
 
     private IEnumerable<DurableShard> Existing => _shards.OfType<DurableShard>();
 
-    private DurableShard Shard(int shard)
+    public DurableShard Shard(int shard)
     {
         if (Volatile.Read(ref _shards[shard]) is { } known)
             return known;
@@ -219,7 +213,8 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
             if (_shards[shard] is { } made)
                 return made;
             var isInMemory = RegisterShards.IsInMemory(shard);
-            var durable = new DurableShard(shard, new RegisterReplica(IncarnationOf(shard), []), isInMemory ? null : _log, OnDecided)
+            var replica = new RegisterReplica(IncarnationOf(shard), [], isInMemory ? WeakStore.InMemoryPrefix : WeakStore.ValuePrefix);
+            var durable = new DurableShard(shard, replica, isInMemory ? null : _log, OnDecided)
             {
                 Accepted = isInMemory ? null : OnAccepted,
                 Touched = OnTouched,
@@ -229,8 +224,9 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
         }
     }
 
+    /// <summary>Each shard is captured when its turn comes, so that only one is in memory twice.</summary>
     private IEnumerable<LogRecord> Capture() =>
-        [.. Existing.Where(shard => !RegisterShards.IsInMemory(shard.Shard)).SelectMany(shard => shard.Capture()), .. CaptureConvergent?.Invoke() ?? []];
+        Existing.Where(shard => !RegisterShards.IsInMemory(shard.Shard)).SelectMany(shard => shard.Capture());
 
     private void OnDecided(int shard, string register, Versioned value) => Decided?.Invoke(shard, register, value);
 

@@ -18,6 +18,12 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
 
     public int Shard => shard;
 
+    /// <summary>Guards <see cref="Replica"/>, also for the convergent replica that shares its registers.</summary>
+    public Lock Gate => _gate;
+
+    /// <summary>To be used under <see cref="Gate"/>; what makes journal entries goes through <see cref="Run"/>.</summary>
+    public RegisterReplica Replica => replica;
+
     public long Epoch
     {
         get
@@ -66,17 +72,18 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
             Usable();
     }
 
-    /// <summary>Entries that stand for the state as it is: replaying later entries of the log over them gives the same again.</summary>
-    public IReadOnlyList<LogRecord> Capture()
+    /// <summary>Records that stand for the state as it is now, see <see cref="RegisterReplica.Capture"/>. They are encoded later.</summary>
+    public IEnumerable<LogRecord> Capture()
     {
+        var bytes = new ByteWriter();
         lock (_gate)
+            return replica.Capture().Select(Record);
+
+        LogRecord Record(JournalEntry entry)
         {
-            JournalEntry[] entries =
-            [
-                .. replica.Registers.Select(register => new InstalledEntry(register.Key, register.Value)),
-                new EpochEntry(replica.Epoch, replica.CompleteEpoch),
-            ];
-            return [.. entries.Select(entry => new LogRecord(DurableReplicas.Stream, JournalCodec.Encode(shard, entry)))];
+            bytes.Clear();
+            var stream = JournalCodec.EncodeRecord(bytes, shard, entry);
+            return new LogRecord(stream, bytes.Written.ToArray());
         }
     }
 
@@ -86,7 +93,7 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
     public IReadOnlyList<(string Register, Versioned Value)> AllAccepted()
     {
         lock (_gate)
-            return [.. replica.Registers.Where(register => register.Value.Open is not null).Select(register => (register.Key, register.Value.Open!.Result))];
+            return [.. replica.Undecided];
     }
 
     /// <summary>Told the shard and name of each register that accepts a proposal or gets a decided value; under the gate.</summary>
@@ -117,11 +124,8 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
             return replica.Trace(register, change);
     }
 
-    public IReadOnlyList<(int Shard, string Register, Versioned Value)> AllDecided()
-    {
-        lock (_gate)
-            return [.. replica.Registers.Select(register => (shard, register.Key, register.Value.Current))];
-    }
+    public IEnumerable<(int Shard, string Register, Versioned Value)> AllDecided() =>
+        Freeze().Select(register => (shard, register.Key, register.Value.Current));
 
     private (TResponse Response, Task? Durable) Respond<TResponse>(ReplicaResult<TResponse> result)
     {
@@ -185,8 +189,8 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
             foreach (var entry in entries)
             {
                 bytes.Clear();
-                JournalCodec.Encode(bytes, shard, entry);
-                var append = log.AppendLaterAsync(DurableReplicas.Stream, bytes.Written);
+                var stream = JournalCodec.EncodeRecord(bytes, shard, entry);
+                var append = log.AppendLaterAsync(stream, bytes.Written);
 
                 // Records of one batch of the log have one task.
                 if (last is not null && last != append)

@@ -14,6 +14,9 @@ internal static class JournalCodec
         Chosen = 4,
         Installed = 5,
         Epoch = 6,
+        Floor = 7,
+        Sweep = 8,
+        Forgotten = 9,
     }
 
     public static byte[] Encode(int shard, JournalEntry entry)
@@ -54,6 +57,20 @@ internal static class JournalCodec
                 writer.WriteCompact(epoch.Epoch);
                 writer.WriteCompact(epoch.Complete);
                 break;
+            case FloorEntry floor:
+                writer.Write((byte)Kind.Floor);
+                writer.WriteCompact(floor.Time);
+                writer.WriteCompact(floor.Before);
+                break;
+            case SweepEntry sweep:
+                writer.Write((byte)Kind.Sweep);
+                writer.WriteCompact(sweep.Epoch);
+                writer.WriteCompact(sweep.Floor);
+                writer.WriteCompact(sweep.Before);
+                break;
+            case ForgottenEntry forgotten:
+                Begin(writer, Kind.Forgotten, forgotten.Key);
+                break;
             default:
                 throw new ArgumentException($"There is no layout for the journal entry {entry.GetType().Name}.", nameof(entry));
         }
@@ -73,9 +90,35 @@ internal static class JournalCodec
             Kind.Chosen => new ChosenEntry(reader.ReadString(), reader.ReadCarstamp()),
             Kind.Installed => new InstalledEntry(reader.ReadString(), reader.ReadState()),
             Kind.Epoch => new EpochEntry(reader.ReadCompactInt64(), reader.ReadCompactInt64()),
+            Kind.Floor => new FloorEntry(reader.ReadCompactInt64(), reader.ReadCompactInt64()),
+            Kind.Sweep => new SweepEntry(reader.ReadCompactInt64(), reader.ReadCompactInt64(), reader.ReadCompactInt64()),
+            Kind.Forgotten => new ForgottenEntry(reader.ReadString()),
             _ => throw new FormatException($"The journal entry has the kind {(byte)kind}, which this version does not know."),
         };
         return reader.IsAtEnd ? (shard, entry) : throw new FormatException("The journal entry has bytes behind its end.");
+    }
+
+    /// <summary>Writes the record of an entry of any kind behind what was written.</summary>
+    /// <returns>The stream of the log that it belongs to.</returns>
+    public static byte EncodeRecord(ByteWriter writer, int shard, JournalEntry entry)
+    {
+        if (entry is not MergedEntry merged)
+        {
+            Encode(writer, shard, entry);
+            return DurableReplicas.Stream;
+        }
+
+        writer.WriteBytes(ConvergentCodec.EncodeRecord(shard, merged.Key, merged.State));
+        return DurableReplicas.ConvergentStream;
+    }
+
+    /// <inheritdoc cref="Decode" path="/exception"/>
+    public static (int Shard, JournalEntry Entry) DecodeRecord(byte stream, ReadOnlySpan<byte> bytes)
+    {
+        if (stream == DurableReplicas.Stream)
+            return Decode(bytes);
+        var (shard, key, state) = ConvergentCodec.DecodeRecord(bytes);
+        return (shard, new MergedEntry(key, state));
     }
 
     private static void Begin(ByteWriter writer, Kind kind, string register)

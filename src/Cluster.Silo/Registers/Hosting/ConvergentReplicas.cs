@@ -5,6 +5,7 @@ using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Registers.Convergent;
 using Cluster.Silo.Registers.Durability;
 using Cluster.Silo.Registers.Messages;
+using Cluster.Silo.Registers.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Registers.Hosting;
@@ -38,7 +39,6 @@ internal sealed class ConvergentReplicas : SiloLoop
     private readonly ILogger _logger;
     private readonly ConvergentShard?[] _shards = new ConvergentShard?[RegisterShards.Count];
     private readonly ConcurrentDictionary<string, Outbox<ConvergentItem>> _outboxes = new(StringComparer.Ordinal);
-    private readonly Lock _gate = new();
     private readonly Lazy<HybridClock> _clock;
     private readonly Lazy<HybridClock> _memoryClock;
     private string[][]? _members;
@@ -81,7 +81,10 @@ internal sealed class ConvergentReplicas : SiloLoop
     public int Owed => Existing.Sum(shard => shard.Owed);
 
     /// <summary>Whether this silo has no register of any kind, strong ones and such as are only accepted included.</summary>
-    public bool IsVacant => Existing.All(shard => shard.IsEmpty) && !_storage.Replicas.AllAccepted().Any();
+    /// <remarks>A floor counts as a register: a new map would give out again the versions below it.</remarks>
+    public bool IsVacant => Existing.All(shard => shard.IsEmpty)
+        && !_storage.Replicas.AllAccepted().Any()
+        && Enumerable.Range(0, RegisterShards.Durable).All(shard => _storage.Replicas.Shard(shard).Replica.Floor.Version == Carstamp.Zero);
 
     private IEnumerable<ConvergentShard> Existing => _shards.OfType<ConvergentShard>();
 
@@ -89,15 +92,13 @@ internal sealed class ConvergentReplicas : SiloLoop
     {
         if (Volatile.Read(ref _shards[shard]) is { } known)
             return known;
-        lock (_gate)
-        {
-            if (_shards[shard] is { } made)
-                return made;
-            var added = new ConvergentShard(shard, _hosts.Local, this);
-            added.Configure(Members(shard));
-            Volatile.Write(ref _shards[shard], added);
-            return added;
-        }
+
+        // No lock: a strong replica calls this under its gate. Configured twice, since a map may come before it is in the array.
+        var added = new ConvergentShard(_storage.Replicas.Shard(shard), _hosts.Local, this);
+        added.Configure();
+        var first = Interlocked.CompareExchange(ref _shards[shard], added, null) ?? added;
+        first.Configure();
+        return first;
     }
 
     public IReadOnlyList<string> Members(int shard) => Volatile.Read(ref _members)?[shard] ?? [];
@@ -151,23 +152,16 @@ internal sealed class ConvergentReplicas : SiloLoop
             Shard(shard).Learn(register, value);
         };
         _storage.Replicas.Accepted = (register, value) => Learned?.Invoke(register, value.Value);
-        _storage.Replicas.CaptureConvergent = () => [.. _shards.Take(RegisterShards.Durable).OfType<ConvergentShard>().SelectMany(shard => shard.Capture())];
         foreach (var (shard, register, value) in _storage.Replicas.AllDecided())
         {
             Learned?.Invoke(register, value.Value);
-            Shard(shard).Learn(register, value, isReplay: true);
+            Shard(shard).Learn(register, value);
         }
 
         foreach (var (register, value) in _storage.Replicas.AllAccepted())
             Learned?.Invoke(register, value.Value);
-        foreach (var (shard, key, state) in _storage.Recovered)
-        {
-            if (state.Value is { Version.At: var at } && at != default)
-                ClockOf(shard).TryWitness(at);
-            Shard(shard).Replay(key, state);
-        }
-
-        _storage.Recovered.Clear();
+        foreach (var shard in Enumerable.Range(0, RegisterShards.Durable).Where(shard => _storage.Replicas.Shard(shard).Replica.Bytes > 0))
+            ClockOf(shard).TryWitness(Shard(shard).Newest());
     }
 
     public override void Participate(ISiloLifecycle lifecycle)
@@ -226,11 +220,24 @@ internal sealed class ConvergentReplicas : SiloLoop
     /// <summary>Of a map that is disputed no silo has a replica that weaker operations could use.</summary>
     private void Configure(RegisterMap map)
     {
-        lock (_gate)
+        // First, so that no weaker write is made below the map's origin.
+        for (var shard = 0; shard < _shards.Length && !map.IsDisputed; shard++)
+            Notice(shard, map.Shards[shard]);
+        string[][] members = [.. map.Shards.Select(shard => map.IsDisputed ? [] : shard.Members.Select(member => member.Name).ToArray())];
+        Interlocked.Exchange(ref _members, members);
+        foreach (var shard in Existing)
+            shard.Configure();
+    }
+
+    private void Notice(int shard, ReplicaConfiguration configuration)
+    {
+        try
         {
-            Volatile.Write(ref _members, [.. map.Shards.Select(shard => map.IsDisputed ? [] : shard.Members.Select(member => member.Name).ToArray())]);
-            for (var shard = 0; shard < _shards.Length; shard++)
-                _shards[shard]?.Configure(_members![shard]);
+            _ = _storage.Replicas.Shard(shard).Run(replica => replica.Notice(_hosts.Local, configuration));
+        }
+        catch (IOException failure)
+        {
+            Failed(failure, shard);
         }
     }
 }

@@ -15,35 +15,39 @@ namespace Cluster.Silo.Registers.Hosting;
 /// </summary>
 internal sealed class ConvergentShard : IThreadPoolWorkItem
 {
-    /// <summary>The names of last-writer-wins values, strong ones among them.</summary>
-    public const char ValuePrefix = 'v';
+    /// <inheritdoc cref="WeakStore.ValuePrefix"/>
+    public const char ValuePrefix = WeakStore.ValuePrefix;
 
-    /// <summary>The same for those of shards in memory.</summary>
-    public const char InMemoryPrefix = 'r';
+    /// <inheritdoc cref="WeakStore.InMemoryPrefix"/>
+    public const char InMemoryPrefix = WeakStore.InMemoryPrefix;
 
     private const int HintLimit = 10_000;
+
+    /// <summary>How long a new member leaves it to the transfer to bring the values, which a comparison would bring once more.</summary>
+    private static readonly TimeSpan TransferFirst = TimeSpan.FromSeconds(30);
 
     private readonly int _shard;
     private readonly string _silo;
     private readonly ConvergentReplicas _owner;
-    private readonly Lock _gate = new();
+    private readonly Lock _gate;
+    private readonly RegisterReplica _strong;
     private readonly ConvergentReplica<ConvergentState> _replica;
-    private readonly Dictionary<string, long> _changedAt = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _comparedAt = new(StringComparer.Ordinal);
     private readonly Dictionary<string, TaskCompletionSource> _watched = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, (Versioned Value, long At)> _learned = new(StringComparer.Ordinal);
     private string[] _others = [];
     private long? _agreedAt;
+    private long? _memberSince;
     private Task _durable = Task.CompletedTask;
     private TaskCompletionSource _left = NotYet();
     private bool _isUrgent;
     private bool _takesNews;
     private bool _isLeaving;
 
-    public ConvergentShard(int shard, string silo, ConvergentReplicas owner)
+    public ConvergentShard(DurableShard durable, string silo, ConvergentReplicas owner)
     {
-        (_shard, _silo, _owner) = (shard, silo, owner);
-        _replica = new ConvergentReplica<ConvergentState>(silo, ConvergentState.Empty, HintLimit);
+        (_shard, _gate, _strong, _silo, _owner) = (durable.Shard, durable.Gate, durable.Replica, silo, owner);
+        Store.Clock = owner.Time.GetTimestamp;
+        _replica = new ConvergentReplica<ConvergentState>(silo, Store, HintLimit);
     }
 
     /// <summary>How many registers are owed to replicas that could not be reached.</summary>
@@ -61,7 +65,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         get
         {
             lock (_gate)
-                return Store.Registers.Count == 0;
+                return Store.IsEmpty;
         }
     }
 
@@ -76,21 +80,17 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     }
 
     /// <summary>All registers as weaker readers see them.</summary>
-    private ConvergentStore<ConvergentState> Store
-    {
-        get
-        {
-            CatchUp();
-            return _replica.Store;
-        }
-    }
+    private WeakStore Store => _strong.Weak;
 
     public static string ValueKey(int shard, string register) => (RegisterShards.IsInMemory(shard) ? InMemoryPrefix : ValuePrefix) + register;
 
-    public void Configure(IReadOnlyCollection<string> members)
+    /// <summary>Takes over the members that the owner knows now.</summary>
+    public void Configure()
     {
         lock (_gate)
         {
+            var members = _owner.Members(_shard);
+            _memberSince = members.Contains(_silo) ? _memberSince ?? _owner.Time.GetTimestamp() : null;
             _others = [.. members.Where(member => member != _silo)];
             _replica.Configure(members);
             Agree();
@@ -107,15 +107,15 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     public (ConvergentState State, TimeSpan? Since, TimeSpan? Staleness) Look(string key)
     {
         lock (_gate)
-            return (Store[key], _changedAt.TryGetValue(key, out var at) ? _owner.Time.GetElapsedTime(at) : null, Staleness);
+            return (Store[key], Store.ChangedAt(key) is var at and not 0 ? _owner.Time.GetElapsedTime(at) : null, Staleness);
     }
 
-    /// <summary>Shows all registers, in no order; operations on the shard wait meanwhile.</summary>
-    public void ForEach(Action<string, ConvergentState> show)
+    /// <summary>Shows the registers whose names begin so, in no order; operations on the shard wait meanwhile.</summary>
+    public void ForEach(string prefix, Action<string, ConvergentState> show)
     {
         lock (_gate)
         {
-            foreach (var (key, state) in Store.Registers)
+            foreach (var (key, state) in Store.All(prefix))
                 show(key, state);
         }
     }
@@ -124,8 +124,18 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     public (ConvergentState State, TimeSpan? Staleness) Read(string key)
     {
         lock (_gate)
-            return (Store[key], Staleness);
+            return (Store.Read(key), Staleness);
     }
+
+    /// <inheritdoc cref="WeakStore.HasReached"/>
+    public bool HasReached(string key, WeakVersion seen)
+    {
+        lock (_gate)
+            return Store.HasReached(key, seen);
+    }
+
+    /// <summary>See <see cref="WeakStore.Over"/>; to be called by the change of a <see cref="Write"/>.</summary>
+    public Carstamp Over(ConvergentState state, Carstamp seen) => Store.Over(state, seen);
 
     /// <summary>Changes a register here and tells the others. The change gets the state and gives a delta and a result.</summary>
     /// <param name="key">The register.</param>
@@ -136,10 +146,9 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     {
         lock (_gate)
         {
-            var before = Store[key];
-            var (delta, result) = change(before);
+            var (delta, result) = change(Store[key]);
             _replica.Write(key, delta);
-            Note(key, before);
+            Wake(key);
             return (result, Leave(isUrgent));
         }
     }
@@ -149,9 +158,8 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     {
         lock (_gate)
         {
-            var before = Store[key];
             _replica.Receive("", new DeltaMessage<ConvergentState>(0, key, state));
-            Note(key, before);
+            Wake(key);
             return Leave(isUrgent: true);
         }
     }
@@ -163,66 +171,44 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
             return _replica.HasSomethingToTake ? Leave(isUrgent: true) : _durable;
     }
 
-    /// <summary>Takes over a strong value. The strong replica's journal keeps it, and its other replicas learn of it themselves.</summary>
-    /// <param name="register">The register.</param>
-    /// <param name="value">Its value.</param>
-    /// <param name="isReplay">Whether it was here before the silo started.</param>
-    public void Learn(string register, Versioned value, bool isReplay = false)
+    /// <summary>Takes note that the strong replica has a new decided value, which weaker readers see from now on.</summary>
+    public void Learn(string register, Versioned value)
     {
-        if (value.Version == Carstamp.Zero)
-            return;
         lock (_gate)
         {
             _owner.Promises.Notice(register, RegisterContent.IsPromise(value.Value));
-            if (isReplay)
-                MergeStrong(ValueKey(_shard, register), value);
-            else if (!_learned.TryGetValue(register, out var known) || known.Value.Version < value.Version)
-                _learned[register] = (value, _owner.Time.GetTimestamp());
             if (_watched.Count > 0)
                 Wake(ValueKey(_shard, register));
         }
     }
 
-    /// <summary>Merges the strong values that have come since somebody looked last: of each register only the newest, and most are never looked at.</summary>
-    private void CatchUp()
-    {
-        if (_learned.Count == 0)
-            return;
-        foreach (var (register, (value, at)) in _learned)
-        {
-            var key = ValueKey(_shard, register);
-            if (MergeStrong(key, value))
-                _changedAt[key] = at;
-        }
-
-        _learned.Clear();
-    }
-
-    private bool MergeStrong(string key, Versioned value) => _replica.Replay(key, ConvergentState.Of(new LastWriterWins(new WeakVersion(value.Version, default), value.Value)));
-
-    public void Replay(string key, ConvergentState state)
+    /// <summary>The time of the newest weaker write that is here.</summary>
+    public HybridTime Newest()
     {
         lock (_gate)
-            _replica.Replay(key, state);
+            return Store.Values.Select(held => held.Value.Version.At).DefaultIfEmpty().Max();
     }
 
     public void Receive(string from, ConvergentMessage message)
     {
         lock (_gate)
         {
+            if ((message is TreeMessage or LeavesMessage && AwaitsTransfer) || !(_strong.HearsFormerMembers || _others.Contains(from)))
+                return;
             if (message is StatesMessage<ConvergentState> || (message is TreeMessage { Digest: { Level: 0 } digest } && digest.Nodes.GetValueOrDefault(0) == Store.Tree.Root))
             {
                 _comparedAt[from] = _owner.Time.GetTimestamp();
                 Agree();
             }
 
-            CatchUp();
-            var before = RegistersOf(message).Select(key => (key, Store[key])).ToList();
+            var before = RegistersOf(message).Select(key => (key, Store[key].Digest)).ToList();
             _replica.Receive(from, message);
-            foreach (var (key, state) in before)
+            foreach (var (key, known) in before)
             {
-                if (Note(key, state))
-                    _owner.Converged(_shard, Store[key]);
+                if (Store[key] is var state && state.Digest == known)
+                    continue;
+                Wake(key);
+                _owner.Converged(_shard, state);
             }
 
             // A confirmation leads to nothing. What waits for others to go with goes on waiting while another silo is answered: two that both write would hurry each other.
@@ -235,8 +221,8 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     {
         lock (_gate)
         {
-            CatchUp();
-            _replica.Tick(partner);
+            // A silo that is no member has something to give at most, and would be given everything.
+            _replica.Tick(AwaitsTransfer || (_memberSince is null && Store.IsEmpty) ? null : partner);
             if (_replica.HasSomethingToTake)
                 Leave(isUrgent: true);
         }
@@ -244,6 +230,9 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
 
     /// <summary>How long ago this replica was known to agree with so many others that together they are a majority; null when that never was.</summary>
     private TimeSpan? Staleness => _others.Length == 0 ? TimeSpan.Zero : _agreedAt is { } at ? _owner.Time.GetElapsedTime(at) : null;
+
+    private bool AwaitsTransfer =>
+        _strong.CompleteEpoch == 0 && _memberSince is { } since && _owner.Time.GetElapsedTime(since) < TransferFirst;
 
     private static IReadOnlyCollection<string> RegistersOf(ConvergentMessage message) => message switch
     {
@@ -263,7 +252,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>The states, for a snapshot. Strong values stand in the replica's own records.</summary>
+    /// <summary>The states, for a backup. Strong values stand in the replica's own records.</summary>
     public IReadOnlyList<LogRecord> Capture()
     {
         lock (_gate)
@@ -275,16 +264,6 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
                     .Select(register => new LogRecord(DurableReplicas.ConvergentStream, ConvergentCodec.EncodeRecord(_shard, register.Key, register.Value))),
             ];
         }
-    }
-
-    /// <summary>Takes note of a change, if there was one.</summary>
-    private bool Note(string key, ConvergentState before)
-    {
-        if (ReferenceEquals(Store[key], before))
-            return false;
-        _changedAt[key] = _owner.Time.GetTimestamp();
-        Wake(key);
-        return true;
     }
 
     /// <summary>Works out since when this replica and so many others as are a majority with it are known to agree.</summary>
@@ -380,7 +359,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
 
     private void Wake(string key)
     {
-        if (_watched.Remove(key, out var change))
+        if (_watched.Count > 0 && _watched.Remove(key, out var change))
             change.SetResult();
     }
 }

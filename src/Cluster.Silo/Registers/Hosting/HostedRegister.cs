@@ -12,7 +12,12 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
     /// <summary>Longer than almost any read takes.</summary>
     private static readonly TimeSpan WidenAfter = TimeSpan.FromMilliseconds(50);
 
-    private readonly RegisterProposer _proposer = new(name, Random.Shared.NextInt64(1, long.MaxValue), configuration) { Rank = owner.Ranks.Of };
+    private readonly RegisterProposer _proposer = new(name, Random.Shared.NextInt64(1, long.MaxValue), configuration)
+    {
+        Rank = owner.Ranks.Of,
+        Clock = owner.Clock,
+    };
+
     private readonly List<LocalOp> _ops = [];
     private TimeSpan _resendAt;
     private TimeSpan _widenAt;
@@ -25,11 +30,15 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
     /// <summary>Whether operations or rounds are under way.</summary>
     public bool IsBusy => _ops.Count > 0 || _proposer.Active > 0;
 
+    /// <summary>When the last operation began.</summary>
+    public TimeSpan UsedAt { get; private set; }
+
     public bool IsBehind => _proposer.LaterEpoch is not null;
 
     /// <summary>Begins an operation; what is to be sent for it has to be taken afterwards, so that operations that begin together can go together.</summary>
     public void Begin(LocalOp op, TimeSpan now, Action<LocalOp> met)
     {
+        UsedAt = now;
         if (op.Op is { IsRead: true, Level: ConsistencyKind.BoundedStaleness, MaxVersions: null } && _lastRead is var (reply, asOf) && now - asOf <= op.Op.MaxAge)
         {
             op.End(reply with { Staleness = now - asOf, VersionsBehind = null });

@@ -126,7 +126,7 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
     /// <summary>Whether it ends promises or decides them, and so waits for none.</summary>
     private bool IsAboutPromises => op.Kind is RegisterOpKind.Settle or RegisterOpKind.Decide or RegisterOpKind.Forget;
 
-    private byte[]? Stored() => StoredValue.Wrap(op.Value, op.TimeToLive is { } lasts ? time.GetUtcNow() + lasts : null);
+    private byte[]? Stored() => StoredValue.Wrap(op.Value, StoredValue.EndAfter(op.TimeToLive, time));
 
     private Func<Versioned, RegisterChange?> Write()
     {

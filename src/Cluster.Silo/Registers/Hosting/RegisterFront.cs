@@ -12,7 +12,7 @@ namespace Cluster.Silo.Registers.Hosting;
 /// </summary>
 internal sealed partial class RegisterFront(
     ReplicaHosts hosts, ReplicaRouter router, RegisterHomes homes, RegisterConfigurations configurations, ConvergentReplicas convergent, WeakOps weak, RegisterMeasures measures, ReplicaRanks ranks, TimeProvider time, IFatalErrorHandler fatal,
-    ILogger<RegisterFront> logger)
+    RegisterSpace space, ILogger<RegisterFront> logger)
     : SiloLoop(fatal), INearRegisters
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
@@ -35,7 +35,9 @@ internal sealed partial class RegisterFront(
     private static readonly TimeSpan CollectFor = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan QuorumWithin = TimeSpan.FromSeconds(1);
 
-    private readonly ShardProposers[] _shards = [.. Enumerable.Range(0, RegisterShards.Count).Select(shard => new ShardProposers(shard, ranks))];
+    private readonly ShardProposers[] _shards =
+        [.. Enumerable.Range(0, RegisterShards.Count).Select(shard => new ShardProposers(shard, ranks, time))];
+
     private readonly ConcurrentDictionary<string, ForwardRoute> _routes = new(StringComparer.Ordinal);
     private readonly OpTable _ops = new(time);
     private readonly LoopPause _pause = new(Pace, time);
@@ -263,6 +265,12 @@ internal sealed partial class RegisterFront(
 
     private HostedRegister? Begin(LocalOp local, TimeSpan now)
     {
+        if (space.Refuse(local.Op) is { } refusal)
+        {
+            local.End(refusal);
+            return null;
+        }
+
         var begun = _shards[local.Op.Shard].Begin(local, now, Resume);
         _pause.Tell();
         return begun;

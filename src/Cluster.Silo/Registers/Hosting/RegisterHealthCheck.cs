@@ -39,6 +39,10 @@ internal sealed class RegisterHealthCheck(
             if (configuration.Members.FirstOrDefault(member => member.Name == local.Name) is not { } self)
                 continue;
             held++;
+
+            // Its members had all caught up, and it is given up if one of them goes.
+            if (configuration is { IsActive: false, SweepBefore: not null })
+                continue;
             if (!configuration.IsActive
                 || self.Incarnation != storage.Replicas.IncarnationOf(shard)
                 || (await storage.Replicas.StandAsync(shard)).Complete != configuration.Epoch)

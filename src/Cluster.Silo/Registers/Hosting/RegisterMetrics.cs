@@ -25,5 +25,11 @@ internal sealed class RegisterMetrics : IDisposable
     public void ObservePromises(Func<int> standing) => _meter.CreateObservableGauge(
         "cluster.registers.promises", standing, "{register}", "Registers of this silo's replicas in which a transaction has made a promise that stands.");
 
+    public void ObserveSpace(Func<long> used, long quota)
+    {
+        _meter.CreateObservableGauge("cluster.registers.memory", used, "By", "The memory that this silo's registers take, as estimated.");
+        _meter.CreateObservableGauge("cluster.registers.quota", () => quota, "By", "The memory that this silo's registers may take.");
+    }
+
     public void Dispose() => _meter.Dispose();
 }

@@ -20,6 +20,7 @@ internal sealed class ReplicaServices(
     RegisterConfigurations configurations,
     RegisterMaster master,
     RegisterCensus census,
+    RegisterSpace space,
     RegisterMeasures measures,
     RegisterLinks links,
     Links siloLinks,
@@ -97,7 +98,8 @@ internal sealed class ReplicaServices(
             storage.Map.Latest?.Identity?.ToString(),
             storage.Map.Latest?.Revision ?? 0,
             configurations.Latest is null ? RegisterFolder.Neighbours(storage.Folder) : null,
-            [.. standings.Select(standing => standing.Outdated)]);
+            [.. standings.Select(standing => standing.Outdated)],
+            space.Untidy());
     }
 
     /// <summary>Whether a replica can record that it refuses earlier epochs: the map is kept, and the log has room.</summary>

@@ -1,5 +1,4 @@
 using Cluster.Registers.Protocol;
-using Cluster.Silo.Registers.Convergent;
 using Cluster.Silo.Registers.Durability;
 using Cluster.Silo.Registers.Protocol;
 using Cluster.Silo.Storage;
@@ -11,7 +10,7 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>Opens the silo's log as the silo starts, shortens it while the silo runs, and closes it as the last thing.</summary>
-internal sealed class ReplicaStorage(
+internal sealed partial class ReplicaStorage(
     ILocalSiloDetails silo, IOptions<ClusterRegistersOptions> options, IConfiguration configuration, TimeProvider time, ILogger<ReplicaStorage> logger)
     : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
@@ -40,9 +39,6 @@ internal sealed class ReplicaStorage(
     /// </summary>
     public long Actor { get; set; }
 
-    /// <summary>The convergent states that the log held, until somebody has taken them over.</summary>
-    public List<(int Shard, string Key, ConvergentState State)> Recovered { get; } = [];
-
     public void Participate(ISiloLifecycle lifecycle) =>
         lifecycle.Subscribe(nameof(ReplicaStorage), ServiceLifecycleStage.RuntimeStorageServices, OpenAsync, CloseAsync);
 
@@ -52,8 +48,7 @@ internal sealed class ReplicaStorage(
     {
         StorageFormatFile.Open(RegisterFolder.Root(options.Value, configuration));
         _map = new KeptMap(Folder);
-        var replicas = DurableReplicas.Open(
-            new PhysicalLogDirectory(Folder), LogOptions, logger, (_, record) => Recovered.Add(ConvergentCodec.DecodeRecord(record)));
+        var replicas = DurableReplicas.Open(new PhysicalLogDirectory(Folder), LogOptions, logger);
         if (replicas.Start is not null)
             replicas.Suspect(_ => Doubt.Unchecked);
         Actor = (long)replicas.IncarnationOf(replicas.Start is null ? 0 : RegisterShards.Durable);
@@ -77,7 +72,7 @@ internal sealed class ReplicaStorage(
         {
             while (await timer.WaitForNextTickAsync(_stopping.Token))
             {
-                if (Replicas.SegmentCount < SegmentsBeforeSnapshot || Replicas.IsFull)
+                if (Replicas.IsFull || (Replicas.SegmentCount < SegmentsBeforeSnapshot && !TakeSweptLog()))
                     continue;
                 try
                 {

@@ -4,20 +4,29 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>This silo's proposers of one shard. Safe for use by many threads at once.</summary>
-internal sealed class ShardProposers(int shard, ReplicaRanks ranks)
+internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider time)
 {
     /// <summary>Idle proposers are kept, since who led a register changes it in one round trip; not more of them than this.</summary>
     private const int Kept = 4096;
+
+    /// <summary>Of more proposers than this, those that are not used for <see cref="IdleAfter"/> are forgotten: each takes 1 KB.</summary>
+    private const int KeptIdle = 128;
+
+    private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, HostedRegister> _registers = new(StringComparer.Ordinal);
     private readonly HashSet<HostedRegister> _busy = [];
     private readonly List<(LocalOp Op, Action<LocalOp> Met)> _waiting = [];
     private ReplicaConfiguration? _configuration;
+    private TimeSpan _forgetAt;
 
     public int Shard => shard;
 
     public ReplicaRanks Ranks => ranks;
+
+    /// <inheritdoc cref="RegisterProposer.Clock"/>
+    public Func<long> Clock { get; } = () => Garbage.TimeOf(time.GetUtcNow());
 
     /// <summary>Whether anything has begun that has not ended.</summary>
     public bool IsBusy
@@ -76,6 +85,12 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks)
     {
         lock (_gate)
         {
+            if (_registers.Count > KeptIdle && now >= _forgetAt)
+            {
+                _forgetAt = now + IdleAfter / 2;
+                ForgetIdle(now - IdleAfter);
+            }
+
             var isBehind = _waiting.Count > 0;
             if (!isBehind && _busy.Count == 0)
                 return false;
@@ -105,7 +120,7 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks)
         if (!_registers.TryGetValue(op.Op.Name, out var register))
         {
             if (_registers.Count >= Kept)
-                ForgetIdle();
+                ForgetIdle(now);
             _registers.Add(op.Op.Name, register = new HostedRegister(this, op.Op.Name, configuration));
         }
 
@@ -114,9 +129,9 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks)
         return register;
     }
 
-    private void ForgetIdle()
+    private void ForgetIdle(TimeSpan since)
     {
-        foreach (var idle in _registers.Values.Where(register => !register.IsBusy).ToList())
+        foreach (var idle in _registers.Values.Where(register => !register.IsBusy && register.UsedAt <= since).ToList())
             _registers.Remove(idle.Name);
     }
 }

@@ -43,8 +43,15 @@ internal static class StoredValue
 
     /// <summary>When the value ends; null if it never does.</summary>
     public static DateTimeOffset? EndOf(byte[]? stored) =>
-        stored is [Expiring, ..] ? DateTimeOffset.FromUnixTimeMilliseconds(BinaryPrimitives.ReadInt64LittleEndian(stored.AsSpan(1))) : null;
+        EndMilliseconds(stored) is { } end ? DateTimeOffset.FromUnixTimeMilliseconds(end) : null;
 
-    public static bool HasEnded(byte[]? stored, DateTimeOffset now) =>
-        stored is [Expiring, ..] && BinaryPrimitives.ReadInt64LittleEndian(stored.AsSpan(1)) <= now.ToUnixTimeMilliseconds();
+    public static bool HasEnded(byte[]? stored, DateTimeOffset now) => EndMilliseconds(stored) <= now.ToUnixTimeMilliseconds();
+
+    /// <summary>When a value ends, in milliseconds since 1970; null for never.</summary>
+    public static long? EndMilliseconds(ReadOnlySpan<byte> stored) =>
+        stored is [Expiring, ..] && stored.Length > ExpiryBytes ? BinaryPrimitives.ReadInt64LittleEndian(stored[1..]) : null;
+
+    /// <summary>When a time to live ends that begins now; null for never, which includes all times after the year 9999.</summary>
+    public static DateTimeOffset? EndAfter(TimeSpan? timeToLive, TimeProvider time) =>
+        timeToLive is { } lasts && time.GetUtcNow() is var now && lasts < DateTimeOffset.MaxValue - now ? now + lasts : null;
 }

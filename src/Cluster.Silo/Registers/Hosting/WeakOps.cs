@@ -10,7 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>Carries out the operations for which a replica on this silo is enough, or some number of replicas.</summary>
-internal sealed class WeakOps(ReplicaHosts hosts, ConvergentReplicas replicas, TimeProvider time, ILogger<WeakOps> logger)
+internal sealed class WeakOps(
+    ReplicaHosts hosts, ConvergentReplicas replicas, RegisterSpace space, TimeProvider time, ILogger<WeakOps> logger)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
@@ -95,16 +96,18 @@ internal sealed class WeakOps(ReplicaHosts hosts, ConvergentReplicas replicas, T
     /// <summary>Writes to this silo's replica; without a value when nothing was written.</summary>
     private (RegisterReply Reply, LastWriterWins? Written, Task Durable) Write(RegisterOp op)
     {
+        if (space.Refuse(op) is { } refusal)
+            return (refusal, null, Task.CompletedTask);
         if (!replicas.ClockOf(op.Shard).TryWitness(op.Newest.ToTime()))
             return (RegisterReply.ClockAhead, null, Task.CompletedTask);
-        var stored = StoredValue.Wrap(op.Value, op.TimeToLive is { } lasts ? time.GetUtcNow() + lasts : null);
-        var (written, durable) = replicas.Shard(op.Shard).Write(
+        var stored = StoredValue.Wrap(op.Value, StoredValue.EndAfter(op.TimeToLive, time));
+        var shard = replicas.Shard(op.Shard);
+        var (written, durable) = shard.Write(
             ConvergentShard.ValueKey(op.Shard, op.Name),
             state =>
             {
-                // Above what this replica knows and above what the session has seen.
-                var (known, floor) = (state.Value?.Version.Over ?? default, op.Floor.ToCarstamp());
-                var value = new LastWriterWins(new WeakVersion(known > floor ? known : floor, replicas.ClockOf(op.Shard).Next()), stored);
+                var over = shard.Over(state, op.Floor.ToCarstamp());
+                var value = new LastWriterWins(new WeakVersion(over, replicas.ClockOf(op.Shard).Next()), stored);
                 return (ConvergentState.Of(value), value);
             },
             isUrgent: !IsImmediate(op));
@@ -113,6 +116,8 @@ internal sealed class WeakOps(ReplicaHosts hosts, ConvergentReplicas replicas, T
 
     private async Task<RegisterReply> ConvergeAsync(RegisterOp op, ConvergentChange change)
     {
+        if (space.Refuse(op) is { } refusal)
+            return refusal;
         var (_, durable) = replicas.Shard(op.Shard).Write(KeyOf(op, change), state => (Delta(state, change), true));
         await durable;
         return new RegisterReply(RegisterReplyKind.Done, default, null, hosts.Local);
@@ -140,15 +145,14 @@ internal sealed class WeakOps(ReplicaHosts hosts, ConvergentReplicas replicas, T
         var (began, floor) = (time.GetTimestamp(), op.Floor.ToWeak());
         while (true)
         {
-            var state = Peek(op);
-            if (VersionOf(state) >= floor)
+            if (HasReached(op, floor))
                 return Read(op);
             if (time.GetElapsedTime(began) >= op.Timeout)
                 return RegisterReply.TooStale;
 
             // This replica lags behind what the session saw elsewhere: it gets what it lacks from the others now.
             await ReadRepairAsync(op, replicas.Members(op.Shard), 1);
-            if (VersionOf(Peek(op)) < floor)
+            if (!HasReached(op, floor))
                 await Task.Delay(Pause, time);
         }
     }
@@ -225,6 +229,9 @@ internal sealed class WeakOps(ReplicaHosts hosts, ConvergentReplicas replicas, T
     });
 
     private ConvergentState Peek(RegisterOp op) => replicas.Peek(op.Shard, ConvergentShard.ValueKey(op.Shard, op.Name));
+
+    private bool HasReached(RegisterOp op, WeakVersion seen) =>
+        replicas.Shard(op.Shard).HasReached(ConvergentShard.ValueKey(op.Shard, op.Name), seen);
 
     private static WeakVersion VersionOf(ConvergentState state) => state.Value?.Version ?? default;
 

@@ -46,6 +46,14 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
         return length < 0 ? null : Take(length).ToArray();
     }
 
+    /// <summary>The same without a copy; false for none.</summary>
+    public bool TryReadBytes(out ReadOnlySpan<byte> value)
+    {
+        var length = ReadCompactInt32();
+        value = length < 0 ? default : Take(length);
+        return length >= 0;
+    }
+
     /// <exception cref="FormatException">There are not so many.</exception>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ReadOnlySpan<byte> Take(int count)

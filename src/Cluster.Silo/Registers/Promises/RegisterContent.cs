@@ -26,6 +26,10 @@ internal sealed record RegisterContent(Carstamp Version, byte[]? Stored, Pending
 
     public static bool IsPromise(byte[]? held) => held is [PromiseLayout, ..];
 
+    /// <summary>What is held, without the version that a value has after a broken promise.</summary>
+    public static ReadOnlySpan<byte> WithoutVersion(ReadOnlySpan<byte> held) =>
+        held is [RestoredLayout, ..] && held.Length >= RestoredHeader ? held[RestoredHeader..] : held;
+
     /// <summary>Reads what a register holds.</summary>
     /// <exception cref="FormatException">It was written by a version that knows more than this one.</exception>
     public static RegisterContent Of(Versioned held) => held.Value switch

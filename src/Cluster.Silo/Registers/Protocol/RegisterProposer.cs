@@ -43,6 +43,9 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
     /// </summary>
     public Func<string, int>? Rank { get; init; }
 
+    /// <summary>Gives the time for <see cref="OperationId.Number"/>. A wrong one only makes sweeps late, or outcomes unknown.</summary>
+    public Func<long>? Clock { get; init; }
+
     internal RegisterLead? Lead { get; set; }
 
     /// <summary>A linearizable read, or one that may miss so many of the versions that were acknowledged before it began.</summary>
@@ -54,6 +57,7 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
     }
 
     /// <summary>A linearizable plain write that never waits for other proposers, in two round trips.</summary>
+    /// <remarks>Not for shards that are swept: it could come between a version and a successor that is lifted to the origin.</remarks>
     public RegisterOperation WriteWithoutLead(byte[]? value, Action<RegisterOperation>? completed = null)
     {
         // Our own newer version would make the replicas refuse what we propose on the old one.
@@ -154,7 +158,8 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
 
     internal Ballot NextBallot() => new(++_round, id);
 
-    internal OperationId NextOperation() => new(id, ++_operations);
+    internal OperationId NextOperation(OperationId after = default) =>
+        new(id, _operations = Math.Max(Math.Max(_operations, after.Number) + 1, Clock?.Invoke() ?? 0));
 
     /// <summary>A value under a version that is newer than <paramref name="newest"/> and was never used.</summary>
     internal Versioned Write(Carstamp newest, byte[]? value)
@@ -163,9 +168,9 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
         return new Versioned(new Carstamp(_time, id, 0), NextOperation(), value);
     }
 
-    /// <summary>The version of the next read-modify-write. Where a shard began with nothing, the first of a register stands above all that were lost.</summary>
+    /// <summary>The version of the next read-modify-write: never below the origin, and so above all that were lost or removed.</summary>
     internal Carstamp Successor(Carstamp version) =>
-        version == Carstamp.Zero ? new Carstamp(Configuration.Origin, 0, 1) : version.Plus(1);
+        version.Time < Configuration.Origin ? new Carstamp(Configuration.Origin, 0, version.Step + 1) : version.Plus(1);
 
     internal void NoticeBallot(Ballot ballot) => _round = Math.Max(_round, ballot.Round);
 

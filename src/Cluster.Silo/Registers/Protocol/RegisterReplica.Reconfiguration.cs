@@ -17,7 +17,7 @@ internal sealed partial class RegisterReplica
         }
 
         Seal(configuration.Epoch);
-        return Respond<StateTransfer?>(new StateTransfer(configuration), 0);
+        return Respond<StateTransfer?>(BeginTransfer(configuration), 0);
     }
 
     /// <summary>
@@ -36,11 +36,8 @@ internal sealed partial class RegisterReplica
         if (CompleteEpoch < request.SourceEpoch || Recall == Recall.Untold)
             return Respond(new FetchResponse(FetchAnswer.Incomplete, Epoch, [], IsLast: false, Recall), 0);
 
-        var page = Registers
-            .SkipWhile(register => request.After is not null && string.CompareOrdinal(register.Key, request.After) <= 0)
-            .Take(request.Limit)
-            .ToArray();
-        return Respond(new FetchResponse(PageAnswer, Epoch, page, IsLast: page.Length < request.Limit, Recall), EntryCount);
+        var page = Page(request);
+        return Respond(page, EntryCount);
     }
 
     /// <summary>Takes over what a complete transfer brought, and votes as soon as the entries are durable.</summary>
@@ -51,19 +48,7 @@ internal sealed partial class RegisterReplica
             throw new InvalidOperationException("Only a complete transfer can be installed.");
         if (transfer.Configuration.Epoch == Epoch && CompleteEpoch < Epoch)
         {
-            // Nothing is left of a shard that begins anew: what this replica still holds of it was given up.
-            if (transfer.Configuration.SourceEpoch == 0)
-            {
-                foreach (var (register, _) in Registers.ToArray())
-                    Change(new InstalledEntry(register, RegisterState.Initial));
-            }
-
-            foreach (var (register, state) in transfer.Merged)
-            {
-                if (state != Peek(register))
-                    Change(new InstalledEntry(register, state));
-            }
-
+            TakeOver(transfer);
             Change(new EpochEntry(Epoch, Epoch));
             Doubt = null;
         }

@@ -1,3 +1,5 @@
+using Cluster.Silo.Registers.Repair;
+
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
@@ -10,22 +12,26 @@ namespace Cluster.Silo.Registers.Protocol;
 /// </remarks>
 internal sealed partial class RegisterReplica
 {
-    private readonly Dictionary<string, RegisterCell> _cells = new(StringComparer.Ordinal);
+    private readonly RegisterTable _table;
     private readonly List<JournalEntry> _entries = [];
     private readonly RecentChanges _changes = new();
-    private RegisterCell? _found;
     private long _epochEntry;
 
     /// <param name="incarnation">The identity of the disk: another one after it was lost.</param>
     /// <param name="journal">The entries that the disk gave back, in their order.</param>
-    public RegisterReplica(ulong incarnation, IEnumerable<JournalEntry> journal)
+    /// <param name="prefix">The letter of its registers in <see cref="Weak"/>.</param>
+    public RegisterReplica(ulong incarnation, IEnumerable<JournalEntry> journal, char prefix = WeakStore.ValuePrefix)
     {
-        Incarnation = incarnation;
+        (Incarnation, _table) = (incarnation, new RegisterTable(prefix));
         foreach (var entry in journal)
             Apply(entry);
     }
 
-    public ulong Incarnation { get; }
+    /// <summary>Set later by who replays a log, which tells its identity only at the end.</summary>
+    public ulong Incarnation { get; set; }
+
+    /// <summary>The shard's registers as weaker readers see them.</summary>
+    public WeakStore Weak => _table.Weak;
 
     /// <summary>How many entries were replayed and made so far; <see cref="ReplicaResult{TResponse}.DurableThrough"/> counts the same.</summary>
     public long EntryCount { get; private set; }
@@ -39,19 +45,41 @@ internal sealed partial class RegisterReplica
     /// <summary>Whether the replica votes.</summary>
     public bool IsServing => Epoch > 0 && CompleteEpoch == Epoch && Doubt is null;
 
-    /// <summary>All registers in the order of their names, for snapshots and transfers.</summary>
+    /// <summary>All registers in the order of their names.</summary>
     public IEnumerable<KeyValuePair<string, RegisterState>> Registers =>
-        _cells.OrderBy(cell => cell.Key, StringComparer.Ordinal).Select(cell => KeyValuePair.Create(cell.Key, cell.Value.State));
+        Freeze().OrderBy(register => register.Key, StringComparer.Ordinal);
+
+    /// <summary>The values that are accepted and not known to be decided, in no order.</summary>
+    public IEnumerable<(string Register, Versioned Value)> Undecided =>
+        _table.All.Where(held => held.State.Open is not null).Select(held => (held.Register, held.State.Open!.Result));
 
     /// <summary>The names of the registers that begin with a prefix, in no order.</summary>
-    public string[] Names(string prefix) => [.. _cells.Keys.Where(name => name.StartsWith(prefix, StringComparison.Ordinal))];
+    public string[] Names(string prefix) => [.. _table.Names.Where(name => name.StartsWith(prefix, StringComparison.Ordinal))];
 
     /// <summary>All registers as they are now, in no order. Copies references only, since writes wait meanwhile.</summary>
     public IEnumerable<KeyValuePair<string, RegisterState>> Freeze() =>
-        _cells.Select(cell => KeyValuePair.Create(cell.Key, cell.Value.State)).ToArray();
+        _table.All.ToArray().Select(held => KeyValuePair.Create(held.Register, held.State.Unpack()));
+
+    /// <summary>Entries that stand for the state as it is now. Replaying later entries over them gives the same again.</summary>
+    public IEnumerable<JournalEntry> Capture()
+    {
+        // Strong values that other replicas reported are found again by comparison. The floor comes after the values below it.
+        JournalEntry[] rest =
+        [
+            .. Weak.Registers
+                .Where(held => held.Value.Value is not { } value || value.Version.At != default)
+                .Select(held => new MergedEntry(held.Key, held.Value)),
+            .. new JournalEntry[] { FloorEntry.Of(Floor), _sweep }.Except([FloorEntry.None, SweepEntry.None]),
+            new EpochEntry(Epoch, CompleteEpoch),
+        ];
+        return Freeze().Select(register => new InstalledEntry(register.Key, register.Value)).Concat(rest);
+    }
+
+    /// <summary>Applies an entry that the disk gave back.</summary>
+    public void Replay(JournalEntry entry) => Apply(entry);
 
     /// <summary>The state of a register, for watching and tests; it may not be durable yet.</summary>
-    public RegisterState Peek(string register) => Find(register)?.State ?? RegisterState.Initial;
+    public RegisterState Peek(string register) => _table.Find(register) ?? _table.Blank;
 
     /// <summary>Whether a change was chosen, as far as this replica remembers, see <see cref="RecentChanges.Find"/>.</summary>
     public bool? Trace(string register, ProposedChange change) => _changes.Find(register, change);
@@ -63,8 +91,11 @@ internal sealed partial class RegisterReplica
         if (request.Epoch > Epoch || !IsServing)
             return Respond(ReplicaAnswer.NotServing, RegisterState.Initial, _epochEntry);
 
+        // Proposers act under active configurations only.
+        SweepIfActivated(request.Epoch);
+
         // The replica's own string: the request's would outlive its message wherever a change is remembered.
-        var register = Find(request.Register)?.Name ?? request.Register;
+        var register = _table.Intern(request.Register);
         var state = Peek(register);
         var answer = request switch
         {
@@ -75,9 +106,7 @@ internal sealed partial class RegisterReplica
             CommitRequest commit => Commit(register, commit, state),
             _ => throw new ArgumentException($"A replica does not know the request {request.GetType().Name}.", nameof(request)),
         };
-        return Find(register) is { } cell
-            ? Respond(answer, cell.State, cell.DurableThrough)
-            : Respond(answer, RegisterState.Initial, 0);
+        return Respond(answer, _entries.Count == 0 ? state : Peek(register), _table.DurableThrough(register));
     }
 
     private ReplicaAnswer Store(string register, StoreRequest request, RegisterState state)
@@ -141,31 +170,45 @@ internal sealed partial class RegisterReplica
         switch (entry)
         {
             case StoredEntry stored:
-                var cell = Cell(stored.Register);
-                _changes.Add(stored.Register, cell.State.Accepted, stored.Value.Author);
-                cell.Change(cell.State with { Current = stored.Value, Accepted = null }, EntryCount);
+                var state = Peek(stored.Register);
+                _changes.Add(stored.Register, state.Accepted, stored.Value.Author);
+                _table.Put(stored.Register, state with { Current = stored.Value, Accepted = null }, EntryCount);
                 break;
             case PromisedEntry promised:
-                cell = Cell(promised.Register);
-                cell.Change(cell.State with { Promised = promised.Ballot }, EntryCount);
+                _table.Put(promised.Register, Peek(promised.Register) with { Promised = promised.Ballot }, EntryCount);
                 break;
-            case AcceptedEntry accepted:
-                cell = Cell(accepted.Register);
-                var proposal = accepted.Proposal;
-                cell.Change(cell.State with { Promised = proposal.Ballot, Accepted = proposal, Recent = cell.State.Recent.With(proposal.Mark) }, EntryCount);
+            case AcceptedEntry { Proposal: var proposal } accepted:
+                state = Peek(accepted.Register);
+                state = state with { Promised = proposal.Ballot, Accepted = proposal, Recent = state.Recent.With(proposal.Mark) };
+                _table.Put(accepted.Register, state, EntryCount);
                 break;
             case ChosenEntry chosen:
                 // If a crash undoes this, the accepted proposal is still there and says the same: no answer has to wait for it.
-                cell = Cell(chosen.Register);
-                if (cell.State.Accepted is { } won && won.Result.Version == chosen.Version)
+                state = Peek(chosen.Register);
+                if (state.Accepted is { } won && won.Result.Version == chosen.Version)
                 {
                     _changes.Add(chosen.Register, won, won.Result.Author);
-                    cell.State = cell.State with { Current = won.Result, Accepted = null };
+                    _table.Put(chosen.Register, state with { Current = won.Result, Accepted = null }, durableThrough: null);
                 }
 
                 break;
+            case InstalledEntry installed when installed.State == RegisterState.Initial:
+                _table.Remove(installed.Register);
+                break;
             case InstalledEntry installed:
-                Cell(installed.Register).Change(installed.State, EntryCount);
+                _table.Put(installed.Register, installed.State, EntryCount, isInUse: false);
+                break;
+            case MergedEntry merged:
+                Weak.Merge(merged.Key, merged.State);
+                break;
+            case ForgottenEntry forgotten:
+                Weak.Forget(forgotten.Key);
+                break;
+            case FloorEntry floor:
+                _table.Blank = RegisterState.Initial with { Current = floor.Value };
+                break;
+            case SweepEntry sweep:
+                (_sweep, _epochEntry) = (sweep, EntryCount);
                 break;
             case EpochEntry epoch:
                 (Epoch, CompleteEpoch, _epochEntry) = (epoch.Epoch, epoch.Complete, EntryCount);
@@ -173,16 +216,6 @@ internal sealed partial class RegisterReplica
             default:
                 throw new ArgumentException($"A replica does not know the journal entry {entry.GetType().Name}.", nameof(entry));
         }
-    }
-
-    /// <summary>A request looks its register up several times, and cells are never removed.</summary>
-    private RegisterCell? Find(string register) => ReferenceEquals(_found?.Name, register) || _cells.TryGetValue(register, out _found) ? _found : null;
-
-    private RegisterCell Cell(string register)
-    {
-        if (Find(register) is not { } cell)
-            _cells.Add(register, cell = new RegisterCell(register));
-        return cell;
     }
 
     private ReplicaResult<ReplicaResponse> Respond(ReplicaAnswer answer, RegisterState state, long durableThrough) =>
@@ -193,17 +226,5 @@ internal sealed partial class RegisterReplica
         JournalEntry[] entries = _entries.Count == 0 ? [] : [.. _entries];
         _entries.Clear();
         return new ReplicaResult<TResponse>(response, entries, Math.Max(durableThrough, _epochEntry));
-    }
-
-    private sealed class RegisterCell(string name)
-    {
-        public string Name => name;
-
-        public RegisterState State { get; set; } = RegisterState.Initial;
-
-        /// <summary>The number of the entry that an answer about this register has to wait for.</summary>
-        public long DurableThrough { get; private set; }
-
-        public void Change(RegisterState state, long entry) => (State, DurableThrough) = (state, entry);
     }
 }

@@ -14,6 +14,10 @@ internal sealed record RegisterState(
     /// <summary>The accepted proposal for the successor of the current version, which may have been chosen; null when there is none.</summary>
     public Proposal? Open => Accepted is not null && Accepted.Base == Current.Version ? Accepted : null;
 
+    /// <summary>Whether both say the same. No two values have one version, so their bytes are not compared.</summary>
+    public bool IsSameAs(RegisterState other) =>
+        (Current.Version, Promised, Open?.Mark, Recent) == (other.Current.Version, other.Promised, other.Open?.Mark, other.Recent);
+
     /// <summary>
     /// What several replicas of a quorum know together: the newest decided value, the highest promise, and of the proposals open on that
     /// value the one with the highest ballot, which is the only one that can have been chosen.

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
@@ -13,7 +15,12 @@ namespace Cluster.Silo.Registers.Protocol;
 /// <param name="IsActive">Whether a quorum of the members has caught up.</param>
 /// <param name="SourceEpoch">The last active configuration before this one; 0 before the first.</param>
 /// <param name="Sources">Its members.</param>
-/// <param name="Origin">The epoch at which the shard last began with nothing, its registers being lost; versions since then have no lower time. 0 for the first.</param>
+/// <param name="Origin">
+/// Changes under this configuration have no lower time. It rises when the shard is swept, restored or begins with nothing; else it is 0.
+/// </param>
+/// <param name="SweepBefore">
+/// Set for a sweep: registers that were deleted or had expired before this time are removed. Microseconds since 1970.
+/// </param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.ReplicaConfiguration")]
 internal sealed record ReplicaConfiguration(
     [property: Id(0)] long Epoch,
@@ -21,7 +28,8 @@ internal sealed record ReplicaConfiguration(
     [property: Id(2)] bool IsActive,
     [property: Id(3)] long SourceEpoch,
     [property: Id(4)] IReadOnlyList<ReplicaMember> Sources,
-    [property: Id(5)] long Origin = 0)
+    [property: Id(5)] long Origin = 0,
+    [property: Id(20), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? SweepBefore = null)
 {
     public int Quorum => QuorumOf(Members.Count);
 
@@ -37,6 +45,13 @@ internal sealed record ReplicaConfiguration(
     /// A configuration that has nothing to catch up from. Only for a shard of which no quorum can ever be had again: all that it held is given up.
     /// </summary>
     public ReplicaConfiguration BeginAnew(IReadOnlyList<ReplicaMember> members) => new(Epoch + 1, members, false, 0, [], Epoch + 1);
+
+    /// <summary>
+    /// The next configuration of an active one, which removes deleted and expired registers. Each member catches up from all members, and
+    /// it is activated when all have. Until then nothing is removed, so it can be given up for <see cref="Next"/> like any other.
+    /// </summary>
+    public ReplicaConfiguration Sweeping(long before) =>
+        Next(Members) with { Origin = Math.Max(Origin, Epoch) + 1, SweepBefore = before };
 
     public ReplicaConfiguration Activate() => this with { IsActive = true };
 }

@@ -20,44 +20,73 @@ internal sealed class StateTransfer
 
     public SourceTally Tally { get; }
 
-    public bool IsComplete => Configuration.SourceEpoch == 0 || Tally.IsEnough;
+    /// <summary>See <see cref="FetchRequest.Digests"/>. The joining replica is sealed, so they stay as they are.</summary>
+    public ulong[]? Digests { get; init; }
+
+    /// <summary>The version of the joining replica's floor. With another floor, it needs the sources' weaker values, too.</summary>
+    public Carstamp OwnFloor { get; init; }
+
+    public bool IsComplete =>
+        Configuration.SourceEpoch == 0 || (Tally.IsEnough && (!IsSweep || _sources.Values.All(source => source.Complete)));
 
     /// <summary>What to ask of whom next; asking again is harmless.</summary>
     public IEnumerable<(string Source, FetchRequest Request)> Outstanding => IsComplete
         ? []
-        : _sources.Where(source => !source.Value.Complete).Select(source => (source.Key, RequestFor(source.Value)));
+        : _sources.Where(source => IsAsked(source.Value)).Select(source => (source.Key, RequestFor(source.Value)));
 
-    /// <summary>The state of each register as the complete sources know it together.</summary>
-    public IEnumerable<KeyValuePair<string, RegisterState>> Merged => _sources.Values
-        .Where(source => source.Complete)
-        .SelectMany(source => source.Registers)
-        .GroupBy(register => register.Key, register => register.Value, StringComparer.Ordinal)
-        .Select(register => KeyValuePair.Create(register.Key, RegisterState.Merge(register)));
+    /// <summary>What the sources know together.</summary>
+    public TransferredShard Merged { get; } = new();
+
+    private bool IsSweep => Configuration.SweepBefore is not null;
 
     /// <summary>Takes the answer to a request; false if it was refused, or answered before.</summary>
     public bool TryAdd(string name, FetchRequest request, FetchResponse response)
     {
-        if (!_sources.TryGetValue(name, out var source)
-            || source.Complete
-            || request != RequestFor(source)
-            || !Tally.Count(name, response))
-        {
+        if (!_sources.TryGetValue(name, out var source) || source.Complete || request != RequestFor(source) || !Suits(response))
             return false;
-        }
+        var floor = response.Floor?.Version ?? default;
+        var weakFollow = response.IsLast && !source.HasGivenStrong && (IsSweep || (floor != default && floor != OwnFloor));
+        if (!Tally.Count(name, weakFollow ? response with { IsLast = false } : response))
+            return false;
 
-        source.Registers.AddRange(response.Registers);
-        source.Complete = response.IsLast;
+        Merged.Add(response);
+        source.After = response.Registers is [.., var last] ? last.Key : source.After;
+        source.Leaf = weakFollow ? 0 : response.Next;
+        source.HasGivenStrong |= response.IsLast;
+        source.Complete = response.IsLast && !weakFollow;
         return true;
     }
 
-    private FetchRequest RequestFor(Source source) =>
-        new(Configuration.Epoch, Configuration.SourceEpoch, source.Registers.Count == 0 ? null : source.Registers[^1].Key, PageLimit, source.Incarnation);
+    /// <summary>All members of a sweep must get the same registers: none from a disk that may be older, or that is swept already.</summary>
+    private bool Suits(FetchResponse response) =>
+        !IsSweep || (response.Answer == FetchAnswer.Page && response.Floor?.Version.Time < Configuration.Origin);
+
+    /// <summary>
+    /// A source that gives its weaker values makes later ones over the new origin. A strong write of the old epoch would not bury those,
+    /// so a sweep asks for them only when all sources are sealed.
+    /// </summary>
+    private bool IsAsked(Source source) =>
+        !source.Complete && (!IsSweep || !source.HasGivenStrong || _sources.Values.All(other => other.HasGivenStrong));
+
+    private FetchRequest RequestFor(Source source) => new(
+        Configuration.Epoch,
+        Configuration.SourceEpoch,
+        source.After,
+        PageLimit,
+        source.Incarnation,
+        source.Leaf,
+        source.HasGivenStrong ? null : Digests,
+        !source.HasGivenStrong ? null : IsSweep ? Configuration.Origin : 0);
 
     private sealed class Source(ulong incarnation)
     {
         public ulong Incarnation => incarnation;
 
-        public List<KeyValuePair<string, RegisterState>> Registers { get; } = [];
+        public string? After { get; set; }
+
+        public int Leaf { get; set; }
+
+        public bool HasGivenStrong { get; set; }
 
         public bool Complete { get; set; }
     }

@@ -11,6 +11,8 @@ internal sealed partial class UpdateRound
         var mine = _mine!;
         if (merged.Current.Author == mine.Result.Author)
             Complete();
+        else if (merged.Current.Version > mine.Base && WasLeftOut(merged.Current))
+            StartOver(merged);
         else if (merged.Current.Version > mine.Base)
             Lose();
         else if (merged.Open is not { } open)
@@ -19,6 +21,18 @@ internal sealed partial class UpdateRound
             Finish(open, merged.Current);
         else
             ProposeAgain();
+    }
+
+    /// <summary>
+    /// Whether a sweep shows that our proposal was never chosen. It removes only changes with lower numbers than the floor's, so it
+    /// would have kept ours, and whatever was built on it.
+    /// </summary>
+    private bool WasLeftOut(Versioned current) => current.IsBlank && _mine!.Result.Author.Number >= current.Author.Number;
+
+    private void StartOver(RegisterState merged)
+    {
+        _mine = null;
+        OnPrepared(merged);
     }
 
     /// <summary>Nothing else was chosen on our base, nor anything newer completed: what we proposed is as good under the new ballot.</summary>

@@ -166,7 +166,7 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
     private void ProposeOwn(bool isGuarded)
     {
         var (value, steps, first) = (_known, 0, Proposer.Successor(_known.Version));
-        var author = Proposer.NextOperation();
+        var author = Proposer.NextOperation(after: _known.Author);
         foreach (var operation in operations)
         {
             var change = operation.Apply(value);

@@ -10,5 +10,8 @@ internal sealed record Versioned([property: Id(0)] Carstamp Version, [property: 
     /// <summary>What a register holds before the first write.</summary>
     public static Versioned Nothing { get; } = new(Carstamp.Zero, default, null);
 
+    /// <summary>Whether nobody wrote it: it stands for a register that a replica does not hold.</summary>
+    public bool IsBlank => Value is null && Version is { Writer: 0, Step: 0 };
+
     public override string ToString() => $"{Version} by {Author}";
 }

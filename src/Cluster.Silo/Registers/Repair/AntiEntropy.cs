@@ -1,3 +1,5 @@
+using Cluster.Silo.Registers.Convergent;
+
 namespace Cluster.Silo.Registers.Repair;
 
 /// <summary>
@@ -20,8 +22,9 @@ internal static class AntiEntropy
     }
 
     /// <summary>The registers, with their digests, of the leaves that differ.</summary>
-    public static IReadOnlyDictionary<string, ulong> DifferingLeaves(MerkleTree tree, TreeDigest other) =>
-        DifferingNodes(tree, other).SelectMany(tree.Leaf).ToDictionary(register => register.Key, register => register.Value, StringComparer.Ordinal);
+    public static IReadOnlyDictionary<string, ulong> DifferingLeaves<T>(ConvergentStore<T> store, TreeDigest other)
+        where T : class, IConvergent<T> =>
+        DifferingNodes(store.Tree, other).SelectMany(store.Leaf).ToDictionary(StringComparer.Ordinal);
 
     private static IEnumerable<int> DifferingNodes(MerkleTree tree, TreeDigest other) =>
         other.Nodes.Where(node => tree.Node(other.Level, node.Key) != node.Value).Select(node => node.Key);

@@ -11,9 +11,9 @@ namespace Cluster.Silo.Registers.Repair;
 /// another one of the same name.
 /// </remarks>
 /// <param name="name">This silo's name.</param>
-/// <param name="empty">The state of a register that nobody has changed.</param>
+/// <param name="store">Its registers.</param>
 /// <param name="hintLimit">How many registers may be owed to one replica before anti-entropy alone has to find them.</param>
-internal sealed class ConvergentReplica<T>(string name, T empty, int hintLimit)
+internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store, int hintLimit)
     where T : class, IConvergent<T>
 {
     private const int HintsPerTick = 32;
@@ -21,13 +21,19 @@ internal sealed class ConvergentReplica<T>(string name, T empty, int hintLimit)
     private readonly HintStore _hints = new(hintLimit);
     private readonly Dictionary<(string Replica, long Change), (string Register, Hint? Hint)> _unconfirmed = [];
     private readonly List<(string To, ConvergentMessage Message)> _out = [];
-    private readonly Dictionary<string, T> _merged = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, T> _merged = store.Unwritten;
     private readonly Dictionary<string, T> _news = new(StringComparer.Ordinal);
     private HashSet<(string Replica, long Change)> _waitedLong = [];
     private string[] _others = [];
     private long _changes;
 
-    public ConvergentStore<T> Store { get; } = new(empty);
+    /// <summary>A replica with a store of its own.</summary>
+    public ConvergentReplica(string name, T empty, int hintLimit)
+        : this(name, new ConvergentStore<T>(empty), hintLimit)
+    {
+    }
+
+    public ConvergentStore<T> Store => store;
 
     /// <summary>How many registers are owed to replicas that could not be reached.</summary>
     public int Owed => _others.Sum(_hints.Count);
@@ -157,8 +163,9 @@ internal sealed class ConvergentReplica<T>(string name, T empty, int hintLimit)
         {
             // A replica that has nothing yet differs in every leaf: it gets them a part at a time, in messages of a bearable size.
             var differing = theirs.Nodes.Where(node => Store.Tree.Node(theirs.Level, node.Key) != node.Value).Take(LeavesAtOnce).ToDictionary();
+            var registers = AntiEntropy.DifferingLeaves(Store, theirs with { Nodes = differing });
             if (differing.Count > 0)
-                _out.Add((from, new LeavesMessage([.. differing.Keys], AntiEntropy.DifferingLeaves(Store.Tree, theirs with { Nodes = differing }))));
+                _out.Add((from, new LeavesMessage([.. differing.Keys], registers)));
         }
         else if (AntiEntropy.Compare(Store.Tree, theirs) is { } ours)
         {
@@ -168,7 +175,7 @@ internal sealed class ConvergentReplica<T>(string name, T empty, int hintLimit)
 
     private void Answer(string from, LeavesMessage theirs)
     {
-        var ours = theirs.Leaves.SelectMany(Store.Tree.Leaf).ToDictionary(StringComparer.Ordinal);
+        var ours = theirs.Leaves.SelectMany(Store.Leaf).ToDictionary(StringComparer.Ordinal);
         string[] wanted = [.. theirs.Registers.Where(register => ours.GetValueOrDefault(register.Key) != register.Value).Select(register => register.Key)];
         _out.Add((from, new StatesMessage<T>(Store.Missing(theirs.Registers, ours), wanted)));
     }

@@ -4,30 +4,49 @@ namespace Cluster.Silo.Registers.Repair;
 
 /// <summary>One replica's registers of one convergent type, and the tree that tells how they differ from another replica's.</summary>
 /// <param name="empty">The state of a register that nobody has changed.</param>
-internal sealed class ConvergentStore<T>(T empty)
+internal class ConvergentStore<T>(T empty)
     where T : class, IConvergent<T>
 {
-    private readonly Dictionary<string, T> _registers = new(StringComparer.Ordinal);
-
     public MerkleTree Tree { get; } = new();
 
-    public IReadOnlyDictionary<string, T> Registers => _registers;
+    /// <summary>The states that were merged into this store, in no order.</summary>
+    public IEnumerable<KeyValuePair<string, T>> Registers => Table.Cells.Select(cell => KeyValuePair.Create(cell.Name, cell.Value));
 
-    public T this[string register] => _registers.GetValueOrDefault(register, empty);
+    /// <summary>Deltas that were merged and are not in the log yet.</summary>
+    public Dictionary<string, T> Unwritten { get; } = new(StringComparer.Ordinal);
+
+    protected LeafTable<T> Table { get; } = new(register => MerkleTree.LeafOf(Fingerprint.Of(register)));
+
+    public T this[string register] => Table.Find(register)?.Value ?? Underlying(register) ?? empty;
 
     /// <summary>Merges a delta or a whole state; false if it brought nothing new, and then there is nothing to write to the log either.</summary>
     public bool Merge(string register, T state)
     {
-        var before = this[register];
-        var merged = before.Merge(state);
-        if (ReferenceEquals(merged, before))
+        var cell = Table.Find(register);
+        var before = cell?.Value ?? Underlying(register);
+        var merged = (before ?? empty).Merge(state);
+        if (ReferenceEquals(merged, before ?? empty) || (before is null && WasRemoved(state)))
             return false;
-        _registers[register] = merged;
-        Tree.Set(register, merged.Digest);
+        Tree.Change(Fingerprint.Of(register), before?.Digest, merged.Digest);
+        Put(cell ?? Table.Add(register), merged);
         return true;
     }
+
+    /// <summary>The registers of a leaf of the tree, with their digests.</summary>
+    public IEnumerable<KeyValuePair<string, ulong>> Leaf(int leaf) =>
+        NamesIn(leaf).Select(register => KeyValuePair.Create(register, this[register].Digest));
 
     /// <summary>The states that a replica with these digests lacks in part; those it has beyond ours come back by its own comparison.</summary>
     public IReadOnlyDictionary<string, T> Missing(IReadOnlyDictionary<string, ulong> theirs, IReadOnlyDictionary<string, ulong> ours) =>
         ours.Where(register => theirs.GetValueOrDefault(register.Key) != register.Value).ToDictionary(register => register.Key, register => this[register.Key], StringComparer.Ordinal);
+
+    /// <summary>The state of a register that is kept elsewhere, and is part of the tree; null when there is none.</summary>
+    protected virtual T? Underlying(string register) => null;
+
+    /// <summary>Whether a state of a register that is not here belongs to a register that was removed.</summary>
+    protected virtual bool WasRemoved(T state) => false;
+
+    protected virtual IEnumerable<string> NamesIn(int leaf) => Table.InLeaf(leaf).Select(cell => cell.Name);
+
+    protected virtual void Put(LeafTable<T>.Cell cell, T state) => cell.Value = state;
 }

@@ -14,31 +14,27 @@ internal sealed class MerkleTree
     /// <summary>The level of the leaves; the root is level 0.</summary>
     public const int LeafLevel = 3;
 
-    private static readonly Dictionary<string, ulong> Empty = new(StringComparer.Ordinal);
+    public const int Leaves = Fanout * Fanout * Fanout;
 
-    private readonly ulong[][] _levels = [.. Enumerable.Range(0, LeafLevel + 1).Select(level => new ulong[LeavesAt(level)])];
-    private readonly Dictionary<string, ulong>?[] _leaves = new Dictionary<string, ulong>?[LeavesAt(LeafLevel)];
+    private ulong[][]? _levels;
 
-    public ulong Root => _levels[0][0];
+    public ulong Root => Node(0, 0);
 
-    /// <summary>Notes the digest of a register's state.</summary>
-    public void Set(string register, ulong digest)
+    /// <param name="name">The <see cref="Fingerprint"/> of a register's name.</param>
+    public static int LeafOf(ulong name) => (int)(name % Leaves);
+
+    /// <summary>Notes that the digest of a register's state has changed; null stands for no state.</summary>
+    /// <param name="name">The <see cref="Fingerprint"/> of the register's name.</param>
+    /// <param name="before">The digest that was noted last.</param>
+    /// <param name="after">The digest from now on.</param>
+    public void Change(ulong name, ulong? before, ulong? after)
     {
-        var hash = Fingerprint.Of(register);
-        var leaf = (int)(hash % (ulong)_leaves.Length);
         // A sum of hashes of (name, digest): the same for the same registers whatever the order of the changes.
-        var change = Fingerprint.Combine(hash, digest);
-        var registers = _leaves[leaf] ??= new Dictionary<string, ulong>(StringComparer.Ordinal);
-        if (registers.TryGetValue(register, out var old))
-            change -= Fingerprint.Combine(hash, old);
-        registers[register] = digest;
-        for (var (level, index) = (LeafLevel, leaf); level >= 0; level--, index /= Fanout)
+        var change = (after is { } added ? Fingerprint.Combine(name, added) : 0) - (before is { } old ? Fingerprint.Combine(name, old) : 0);
+        _levels ??= [.. Enumerable.Range(0, LeafLevel + 1).Select(level => new ulong[(int)Math.Pow(Fanout, level)])];
+        for (var (level, index) = (LeafLevel, LeafOf(name)); level >= 0; level--, index /= Fanout)
             _levels[level][index] += change;
     }
 
-    public ulong Node(int level, int index) => _levels[level][index];
-
-    public IReadOnlyDictionary<string, ulong> Leaf(int index) => _leaves[index] ?? Empty;
-
-    private static int LeavesAt(int level) => (int)Math.Pow(Fanout, level);
+    public ulong Node(int level, int index) => _levels?[level][index] ?? 0;
 }

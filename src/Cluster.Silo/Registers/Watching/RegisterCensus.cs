@@ -19,10 +19,9 @@ internal sealed class RegisterCensus(ReplicaHosts hosts, ReplicaStorage storage,
         {
             if (!convergent.Members(shard).Contains(hosts.Local))
                 continue;
-            convergent.Shard(shard).ForEach((key, state) =>
+            convergent.Shard(shard).ForEach(prefix, (key, state) =>
             {
-                var name = key.AsSpan(1);
-                if (name.StartsWith(prefix, StringComparison.Ordinal) && !ReservedNames.Has(name) && Exists(state, now))
+                if (!ReservedNames.Has(key.AsSpan(1)) && Exists(state, now))
                     names.Add(key);
             });
         }
@@ -65,5 +64,5 @@ internal sealed class RegisterCensus(ReplicaHosts hosts, ReplicaStorage storage,
     }
 
     private static Carstamp? DeletionIn(RegisterState state) =>
-        (state.Open?.Result ?? state.Current) is { Value: null } deletion ? deletion.Version : null;
+        (state.Open?.Result ?? state.Current) is { Value: null, IsBlank: false } deletion ? deletion.Version : null;
 }

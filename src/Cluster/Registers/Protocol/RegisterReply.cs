@@ -12,6 +12,7 @@ namespace Cluster.Registers.Protocol;
 /// <param name="VersionsBehind">How many newer versions a read may have missed; null where that was not measured.</param>
 /// <param name="Reason">Why there was no quorum, with the remedy, where the silo knows.</param>
 /// <param name="IsDenied">Whether access rules forbid the change. The kind is then NoQuorum, which earlier clients understand.</param>
+/// <param name="IsOverQuota">Whether the quota forbids the change. The kind is then NoQuorum, too.</param>
 [GenerateSerializer, Immutable, OmitDefaultMemberValues, Alias("Cluster.Registers.RegisterReply")]
 internal sealed record RegisterReply(
     [property: Id(0)] RegisterReplyKind Kind,
@@ -24,7 +25,8 @@ internal sealed record RegisterReply(
     [property: Id(7)] RegisterVersion? Seen = null,
     [property: Id(8)] long? VersionsBehind = null,
     [property: Id(9)] string? Reason = null,
-    [property: Id(10)] bool IsDenied = false)
+    [property: Id(10)] bool IsDenied = false,
+    [property: Id(20)] bool IsOverQuota = false)
 {
     public static RegisterReply Pending { get; } = new(RegisterReplyKind.Pending);
 

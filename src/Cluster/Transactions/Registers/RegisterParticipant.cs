@@ -188,6 +188,8 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
             // Unlike a conflict, this would end every further attempt in the same way.
             if (replies.FirstOrDefault(reply => reply.IsDenied) is { } denied)
                 Refusal = new AccessDeniedException(denied.Reason!);
+            else if (replies.FirstOrDefault(reply => reply.IsOverQuota) is { } full)
+                Refusal = new RegisterQuotaException($"The transaction wrote nothing. {full.Reason}");
         }
 
         return true;

@@ -137,7 +137,7 @@ internal sealed class EventualWorld
         var silos = Silos.Values.Select(node => (EventualSilo)node.Process!).ToArray();
         Agree(silos, silo => silo.Registers.Store, state => state.Value is null ? 0 : BitConverter.ToInt64(state.Value));
         Agree(silos, silo => silo.Counters.Store, state => state.Value);
-        var sum = silos[0].Counters.Store.Registers.Values.Sum(counter => counter.Value);
+        var sum = silos[0].Counters.Store.Registers.Sum(counter => counter.Value.Value);
         if (sum < Counted || sum > Attempted)
             throw new SimulationFailedException($"The counters show {sum}, yet {Counted} was acknowledged and {Attempted} tried.");
         return new SeedSummary()
@@ -151,8 +151,8 @@ internal sealed class EventualWorld
     private static void Agree<T>(EventualSilo[] silos, Func<EventualSilo, ConvergentStore<T>> store, Func<T, long> value)
         where T : class, IConvergent<T>
     {
-        var first = store(silos[0]).Registers;
-        foreach (var other in silos.Skip(1).Select(silo => store(silo).Registers))
+        var first = store(silos[0]).Registers.ToDictionary();
+        foreach (var other in silos.Skip(1).Select(silo => store(silo).Registers.ToDictionary()))
         {
             if (first.Count != other.Count || first.Any(register => !other.TryGetValue(register.Key, out var state) || value(state) != value(register.Value)))
                 throw new SimulationFailedException("The trees of two replicas agree and their values do not.");

@@ -1,0 +1,112 @@
+using System.Globalization;
+using Cluster.Registers.Protocol;
+using Cluster.Silo.Registers.Protocol;
+using Microsoft.Extensions.Options;
+
+namespace Cluster.Silo.Registers.Hosting;
+
+/// <summary>
+/// The memory that this silo's registers take: refuses writes beyond the quota, and finds the shards that are worth a sweep.
+/// Safe for use by many threads at once.
+/// </summary>
+internal sealed class RegisterSpace
+{
+    /// <summary>The rest is for the garbage collector, transfers, snapshots, and whatever else the silo runs.</summary>
+    private const double DefaultShare = 0.4;
+
+    /// <summary>A sweep stops its shard for a moment, so it waits until it frees this much, and a quarter of the shard.</summary>
+    private const long WorthASweep = 64 << 10;
+
+    /// <summary>Counting garbage looks at every register, and the master waits for the answer.</summary>
+    private const int CountedAtOnce = 16;
+
+    private static readonly TimeSpan SumAfter = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan CountAfter = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _gate = new();
+    private readonly ReplicaStorage _storage;
+    private readonly TimeProvider _time;
+    private readonly string _silo;
+    private readonly TimeSpan _removeAfter;
+    private readonly (long At, Carstamp Floor, long Bytes)[] _garbage = new (long, Carstamp, long)[RegisterShards.Count];
+    private long _bytes;
+    private long _summedAt;
+
+    public RegisterSpace(
+        ReplicaStorage storage, ReplicaHosts hosts, RegisterMetrics metrics, IOptions<ClusterRegistersOptions> options, TimeProvider time)
+    {
+        (_storage, _silo, _time, _removeAfter) = (storage, hosts.Local, time, options.Value.RemoveAfter);
+        Quota = options.Value.QuotaBytes ?? (long)(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes * DefaultShare);
+        metrics.ObserveSpace(() => Bytes, Quota);
+    }
+
+    public long Quota { get; }
+
+    /// <summary>About how much memory the registers take, as of a moment ago.</summary>
+    public long Bytes
+    {
+        get
+        {
+            if (_time.GetElapsedTime(_summedAt) > SumAfter && _storage.IsOpen)
+                (_bytes, _summedAt) = (_storage.Replicas.Bytes, _time.GetTimestamp());
+            return _bytes;
+        }
+    }
+
+    /// <summary>The reply to an operation that the quota forbids; null when it may go on.</summary>
+    public RegisterReply? Refuse(RegisterOp op)
+    {
+        if (op.IsRead || Bytes < Quota || ReservedNames.Has(op.Name) || !Grows(op))
+            return null;
+        var reason = string.Create(
+            CultureInfo.InvariantCulture,
+            $"The registers of silo {_silo} take {Bytes / 1048576.0:N0} MiB, and its quota is {Quota / 1048576.0:N0} MiB.");
+        var remedy = $"Delete registers, or raise {ClusterRegistersOptions.SectionName}:{nameof(ClusterRegistersOptions.QuotaBytes)}.";
+        return new RegisterReply(RegisterReplyKind.NoQuorum, Reason: $"{reason} {remedy}", IsOverQuota: true);
+    }
+
+    /// <summary>The shards in which enough is deleted or expired for a sweep.</summary>
+    public int[] Untidy()
+    {
+        var (before, counted, untidy) = (Garbage.TimeOf(_time.GetUtcNow() - _removeAfter), 0, new List<int>());
+        var isTight = Bytes > Quota * 0.9;
+        lock (_gate)
+        {
+            foreach (var shard in Enumerable.Range(0, RegisterShards.Count).OrderBy(shard => _garbage[shard].At))
+            {
+                var durable = _storage.Replicas.Shard(shard);
+                lock (durable.Gate)
+                {
+                    var replica = durable.Replica;
+                    var worth = isTight ? Math.Max(1, replica.Bytes / 32) : Math.Max(WorthASweep, replica.Bytes / 4);
+                    if (!replica.IsServing || replica.MortalBytes < worth)
+                        continue;
+                    if (_time.GetElapsedTime(_garbage[shard].At) > CountAfter && counted++ < CountedAtOnce)
+                        _garbage[shard] = (_time.GetTimestamp(), replica.Floor.Version, replica.GarbageBytes(before));
+                    if (_garbage[shard].Floor == replica.Floor.Version && _garbage[shard].Bytes >= worth)
+                        untidy.Add(shard);
+                }
+            }
+        }
+
+        return [.. untidy];
+    }
+
+    /// <summary>Whether an operation needs more memory than the register has on this silo.</summary>
+    private bool Grows(RegisterOp op)
+    {
+        var durable = _storage.Replicas.Shard(op.Shard);
+        lock (durable.Gate)
+        {
+            var registers = durable.Replica.Weak;
+            if (op.Convergent is { } change)
+                return change.Value is not null || (change.IsCounter && registers[(char)change.Type + op.Name].Counter is null);
+
+            // The commit of the last write may still be on its way.
+            var stored = op.IsWeak ? registers[registers.KeyOf(op.Name)].Value?.Value : Latest(durable.Replica.Peek(op.Name));
+            return op.Value?.Length > StoredValue.LengthOf(stored);
+        }
+
+        static byte[]? Latest(RegisterState state) => Promises.RegisterContent.Of(state.Open?.Result ?? state.Current).Stored;
+    }
+}

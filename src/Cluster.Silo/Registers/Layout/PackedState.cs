@@ -1,0 +1,98 @@
+using Cluster.Silo.Registers.Protocol;
+
+namespace Cluster.Silo.Registers.Layout;
+
+/// <summary>
+/// A <see cref="RegisterState"/>, as objects or as one array in the layout of the log. The array takes 120 bytes less, and the garbage
+/// collector does not look into it. Neither form is ever changed.
+/// </summary>
+internal readonly struct PackedState
+{
+    /// <summary>Each read of a packed state copies its value.</summary>
+    private const int LargestPackedValue = 2048;
+
+    [ThreadStatic]
+    private static ByteWriter? _writer;
+
+    private readonly object _held;
+
+    public PackedState(RegisterState state) => _held = state;
+
+    private PackedState(byte[] bytes) => _held = bytes;
+
+    /// <summary>See <see cref="RegisterState.Open"/>. A state with an accepted proposal is never packed.</summary>
+    public Proposal? Open => (_held as RegisterState)?.Open;
+
+    /// <summary>The decided value, without a copy.</summary>
+    public ValueView Current
+    {
+        get
+        {
+            if (_held is RegisterState state)
+                return new ValueView(state.Current);
+            var reader = new ByteReader((byte[])_held);
+            var version = reader.ReadCarstamp();
+            reader.ReadInt64();
+            var number = reader.ReadCompactInt64();
+            var isPresent = reader.TryReadBytes(out var value);
+            return new ValueView(version, number, isPresent, value);
+        }
+    }
+
+    /// <summary>The value of the open proposal, or else the decided one.</summary>
+    public ValueView Latest => Open is { } open ? new ValueView(open.Result) : Current;
+
+    /// <summary>Reads the layout of the log.</summary>
+    public static RegisterState Unpack(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new ByteReader(bytes);
+        return reader.ReadState();
+    }
+
+    public RegisterState Unpack() => _held as RegisterState ?? Unpack((byte[])_held);
+
+    /// <summary>The state as an array, where that pays.</summary>
+    public PackedState Pack() => _held is RegisterState { Accepted: null, Current.Value: null or { Length: <= LargestPackedValue } }
+        ? new PackedState(Bytes(_writer ??= new ByteWriter()).ToArray())
+        : this;
+
+    /// <summary>The decided value or deletion; null when there is none.</summary>
+    public (Carstamp Version, byte[]? Value)? Decided()
+    {
+        var current = Current;
+        if (current.IsBlank)
+            return null;
+        return (current.Version, _held is RegisterState state ? state.Current.Value : current.IsPresent ? current.Value.ToArray() : null);
+    }
+
+    /// <summary>The state in the layout of the log, valid until <paramref name="scratch"/> is used again.</summary>
+    public ReadOnlySpan<byte> Bytes(ByteWriter scratch)
+    {
+        if (_held is not RegisterState state)
+            return (byte[])_held;
+        scratch.Clear();
+        scratch.Write(state);
+        return scratch.Written;
+    }
+}
+
+/// <summary>A <see cref="Versioned"/> value whose bytes are not copied.</summary>
+internal readonly ref struct ValueView(Carstamp version, long madeAt, bool isPresent, ReadOnlySpan<byte> value)
+{
+    public ValueView(Versioned held)
+        : this(held.Version, held.Author.Number, held.Value is not null, held.Value)
+    {
+    }
+
+    public Carstamp Version => version;
+
+    /// <summary>See <see cref="OperationId.Number"/>.</summary>
+    public long MadeAt => madeAt;
+
+    public bool IsPresent => isPresent;
+
+    public ReadOnlySpan<byte> Value { get; } = value;
+
+    /// <summary>See <see cref="Versioned.IsBlank"/>.</summary>
+    public bool IsBlank => !isPresent && version is { Writer: 0, Step: 0 };
+}

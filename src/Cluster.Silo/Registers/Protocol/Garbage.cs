@@ -1,0 +1,28 @@
+using Cluster.Silo.Registers.Convergent;
+using Cluster.Silo.Registers.Hosting;
+using Cluster.Silo.Registers.Promises;
+
+namespace Cluster.Silo.Registers.Protocol;
+
+/// <summary>Says which registers a sweep removes. Times are microseconds since 1970.</summary>
+internal static class Garbage
+{
+    public static long TimeOf(DateTimeOffset time) => (time.UtcTicks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerMicrosecond;
+
+    /// <summary>Whether what a register holds is absent, or will be. A register in which a promise stands is not.</summary>
+    public static bool IsMortal(ReadOnlySpan<byte> held) => EndOf(held) is not null;
+
+    /// <summary>Whether a register was changed last before a time, and was deleted or had expired by then.</summary>
+    public static bool IsOver(ReadOnlySpan<byte> held, long changedAt, long before) => changedAt < before && EndOf(held) <= before / 1000;
+
+    /// <inheritdoc cref="IsOver(ReadOnlySpan{byte}, long, long)"/>
+    public static bool IsOver(LastWriterWins value, long before) =>
+        IsOver(value.Value, (value.Version.At.Physical - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerMicrosecond, before);
+
+    /// <summary>In milliseconds; null for never.</summary>
+    private static long? EndOf(ReadOnlySpan<byte> held)
+    {
+        var stored = RegisterContent.WithoutVersion(held);
+        return stored.IsEmpty ? long.MinValue : StoredValue.EndMilliseconds(stored);
+    }
+}

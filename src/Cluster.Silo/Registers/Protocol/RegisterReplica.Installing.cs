@@ -1,0 +1,85 @@
+using Cluster.Silo.Registers.Convergent;
+using Cluster.Silo.Registers.Repair;
+
+namespace Cluster.Silo.Registers.Protocol;
+
+/// <remarks>The two ends of a transfer: the pages that a source gives, and what the joining replica makes of them.</remarks>
+internal sealed partial class RegisterReplica
+{
+    private StateTransfer BeginTransfer(ReplicaConfiguration configuration)
+    {
+        SweepIfActivated(configuration.SourceEpoch);
+        return new StateTransfer(configuration) { Digests = TransferPages.Digests(_table), OwnFloor = Floor.Version };
+    }
+
+    private FetchResponse Page(FetchRequest request)
+    {
+        SweepIfActivated(request.SourceEpoch);
+        if (request.Leaf is null)
+        {
+            // A silo of an earlier release asks, and wants the registers in the order of their names.
+            KeyValuePair<string, RegisterState>[] registers =
+            [
+                .. _table.Names
+                    .Where(register => request.After is null || string.CompareOrdinal(register, request.After) > 0)
+                    .Order(StringComparer.Ordinal)
+                    .Take(request.Limit)
+                    .Select(register => KeyValuePair.Create(register, Peek(register))),
+            ];
+            return new FetchResponse(PageAnswer, Epoch, registers, IsLast: registers.Length < request.Limit, Recall);
+        }
+
+        // The asker must get all weaker values below the origin, so no further ones are made.
+        Weak.Raise(request.WeakOrigin ?? 0);
+        var (page, next) = TransferPages.Write(_table, request);
+        return new FetchResponse(PageAnswer, Epoch, [], IsLast: next == MerkleTree.Leaves, Recall, page, next, Floor);
+    }
+
+    /// <summary>Makes this replica hold what the sources hold, and nothing else: what they lack may have been removed.</summary>
+    private void TakeOver(StateTransfer transfer)
+    {
+        var (configuration, merged) = (transfer.Configuration, transfer.Merged);
+        if (configuration.SourceEpoch == 0)
+        {
+            BeginAnew();
+            return;
+        }
+
+        foreach (var register in _table.Names.Where(register => !IsOwn(register) && !merged.Registers.ContainsKey(register)).ToList())
+            Change(new InstalledEntry(register, RegisterState.Initial));
+        foreach (var (register, sent) in merged.Registers)
+        {
+            var own = _table.Find(register);
+            var state = own is not null && IsOwn(register) ? RegisterState.Merge([own, sent.Unpack()]) : sent.Unpack();
+            if (own is null || !state.IsSameAs(own))
+                Change(new InstalledEntry(register, state));
+
+            // The sources may have it only as a proposal. Weaker readers have seen it here, and must not see an older one.
+            if (own?.Current is { IsBlank: false } seen && seen.Version > state.Current.Version)
+                Change(new MergedEntry(Weak.KeyOf(register), ConvergentState.Of(seen.Version, seen.Value)));
+        }
+
+        if (merged.Floor.Value != Floor)
+            Forget(Weak.Values.Where(held => !merged.Weak.ContainsKey(held.Key) && !Weak.HasStrong(held.Key)), merged.Floor.Time);
+        foreach (var (key, value) in merged.Weak.Where(sent => !(Weak[sent.Key].Value?.Version >= sent.Value.Version)))
+            Change(new MergedEntry(key, ConvergentState.Of(value)));
+        SetFloor(merged.Floor);
+        var sweep = configuration.SweepBefore is { } before ? new SweepEntry(Epoch, configuration.Origin, before) : SweepEntry.None;
+        if (sweep != _sweep)
+            Change(sweep);
+
+        bool IsOwn(string register) => merged.IsOwn(_table.LeafOf(register));
+    }
+
+    /// <summary>Nothing is left of a shard that begins anew. Weaker readers see this replica's values until the next writes.</summary>
+    private void BeginAnew()
+    {
+        SetFloor(FloorEntry.None);
+        foreach (var (register, state) in _table.All.ToList())
+        {
+            Change(new InstalledEntry(register, RegisterState.Initial));
+            if (state.Decided() is var (version, value))
+                Change(new MergedEntry(Weak.KeyOf(register), ConvergentState.Of(version, value)));
+        }
+    }
+}

@@ -1,0 +1,103 @@
+using Cluster.Silo.Registers.Convergent;
+using Cluster.Silo.Registers.Layout;
+using Cluster.Silo.Registers.Repair;
+
+namespace Cluster.Silo.Registers.Protocol;
+
+/// <summary>The bytes of <see cref="FetchResponse.Packed"/>. A page holds whole leaves of the <see cref="MerkleTree"/>.</summary>
+internal static class TransferPages
+{
+    private const int PageBytes = 1 << 20;
+
+    private enum Kind : byte
+    {
+        /// <summary>The asker has this leaf already.</summary>
+        SameLeaf = 1,
+        Register = 2,
+        WeakValue = 3,
+    }
+
+    /// <summary>The digest of each leaf; null for an empty table.</summary>
+    public static ulong[]? Digests(RegisterTable table)
+    {
+        if (table.Count == 0)
+            return null;
+        var (digests, scratch) = (new ulong[MerkleTree.Leaves], new ByteWriter());
+        for (var leaf = 0; leaf < digests.Length; leaf++)
+            digests[leaf] = table.HasLeaf(leaf) ? table.DigestOf(leaf, scratch) : 0;
+        return digests;
+    }
+
+    /// <returns>The page, and the first leaf of the next.</returns>
+    public static (byte[] Page, int Next) Write(RegisterTable table, FetchRequest request)
+    {
+        var (page, scratch) = (new ByteWriter(), new ByteWriter());
+        var leaf = table.Bytes + table.Weak.Bytes == 0 ? MerkleTree.Leaves : request.Leaf!.Value;
+        for (; leaf < MerkleTree.Leaves && page.Length < PageBytes; leaf++)
+        {
+            if (request.WeakOrigin is not null)
+            {
+                foreach (var (key, value) in table.Weak.ValuesIn(leaf))
+                    Write(page, key, value);
+            }
+            else if (request.Digests?[leaf] is { } digest and not 0 && digest == table.DigestOf(leaf, scratch))
+            {
+                page.Write((byte)Kind.SameLeaf);
+                page.WriteCompact(leaf);
+            }
+            else if (table.HasLeaf(leaf))
+            {
+                foreach (var (register, state) in table.InLeaf(leaf))
+                    Write(page, register, state.Bytes(scratch));
+            }
+        }
+
+        return (page.Written.ToArray(), leaf);
+    }
+
+    /// <exception cref="FormatException">The bytes are no page that this version knows.</exception>
+    public static void Read(byte[] page, TransferredShard into)
+    {
+        var reader = new ByteReader(page);
+        while (!reader.IsAtEnd)
+        {
+            switch ((Kind)reader.ReadByte())
+            {
+                case Kind.SameLeaf:
+                    into.AddOwn(reader.ReadCompactInt32());
+                    break;
+                case Kind.Register:
+                    var register = reader.ReadString();
+                    reader.TryReadBytes(out var state);
+                    into.Add(register, state);
+                    break;
+                case Kind.WeakValue:
+                    var (key, over) = (reader.ReadString(), reader.ReadCarstamp());
+                    var at = new HybridTime(reader.ReadInt64(), reader.ReadCompactInt32(), reader.ReadInt64());
+                    into.Add(key, new LastWriterWins(new WeakVersion(over, at), reader.ReadBytes()));
+                    break;
+                case var kind:
+                    throw new FormatException($"A page of registers has a part of kind {(byte)kind}, which this version does not know.");
+            }
+        }
+    }
+
+    private static void Write(ByteWriter page, string register, ReadOnlySpan<byte> state)
+    {
+        page.Write((byte)Kind.Register);
+        page.Write(register);
+        page.WriteCompact(state.Length);
+        page.WriteBytes(state);
+    }
+
+    private static void Write(ByteWriter page, string key, LastWriterWins value)
+    {
+        page.Write((byte)Kind.WeakValue);
+        page.Write(key);
+        page.Write(value.Version.Over);
+        page.Write(value.Version.At.Physical);
+        page.WriteCompact(value.Version.At.Logical);
+        page.Write(value.Version.At.Actor);
+        page.Write(value.Value);
+    }
+}

@@ -1,0 +1,51 @@
+using Cluster.Silo.Registers.Convergent;
+using Cluster.Silo.Registers.Layout;
+
+namespace Cluster.Silo.Registers.Protocol;
+
+/// <summary>
+/// What the sources of a <see cref="StateTransfer"/> know together. Pages are merged as they come: those of a source that does not
+/// complete only make the quorum larger.
+/// </summary>
+internal sealed class TransferredShard
+{
+    private readonly Dictionary<string, PackedState> _registers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, LastWriterWins> _weak = new(StringComparer.Ordinal);
+    private readonly HashSet<int> _own = [];
+    private readonly ByteWriter _scratch = new();
+
+    /// <summary>The sources' floor, see <see cref="RegisterReplica.Floor"/>.</summary>
+    public FloorEntry Floor { get; private set; } = FloorEntry.None;
+
+    /// <summary>The registers that were sent.</summary>
+    public IReadOnlyDictionary<string, PackedState> Registers => _registers;
+
+    /// <summary>The weaker values that were sent, by their keys.</summary>
+    public IReadOnlyDictionary<string, LastWriterWins> Weak => _weak;
+
+    /// <summary>Whether a source has in this leaf just what the joining replica has, and so did not send it.</summary>
+    public bool IsOwn(int leaf) => _own.Contains(leaf);
+
+    public void Add(FetchResponse page)
+    {
+        if (page.Floor?.Version.Time > Floor.Time)
+            Floor = FloorEntry.Of(page.Floor);
+        foreach (var (register, state) in page.Registers)
+            Add(register, state);
+        if (page.Packed is { } packed)
+            TransferPages.Read(packed, this);
+    }
+
+    public void AddOwn(int leaf) => _own.Add(leaf);
+
+    public void Add(string register, ReadOnlySpan<byte> state)
+    {
+        if (!_registers.TryGetValue(register, out var known) || !known.Bytes(_scratch).SequenceEqual(state))
+            Add(register, PackedState.Unpack(state));
+    }
+
+    public void Add(string key, LastWriterWins value) => _weak[key] = _weak.GetValueOrDefault(key, value).Merge(value);
+
+    private void Add(string register, RegisterState state) => _registers[register] =
+        new PackedState(RegisterState.Merge(_registers.TryGetValue(register, out var known) ? [known.Unpack(), state] : [state])).Pack();
+}

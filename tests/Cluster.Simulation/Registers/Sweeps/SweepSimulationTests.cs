@@ -1,0 +1,35 @@
+using Cluster.Simulation.Engine;
+
+namespace Cluster.Simulation.Registers.Sweeps;
+
+/// <summary>The removal of deleted and expired registers over many schedules.</summary>
+public sealed class SweepSimulationTests(ITestOutputHelper output)
+{
+    [Fact]
+    public void Sweeps_UnderAllFaults_RepeatNoVersion_LoseNothing_AndBringNothingBack()
+    {
+        var summary = Seeds.Run(100, world => SweepWorld.Run(world), oneIn: 4);
+
+        output.WriteLine(summary.ToString());
+        Assert.All(["sweeps", "sweeps given up", "strong removed", "weaker removed"], what => Assert.True(summary[what] > 0, what));
+    }
+
+    [LongTheory]
+    [InlineData(SweepFault.ForgetsFloor, "version")]
+    [InlineData(SweepFault.SweepsFromQuorum, "version")]
+    [InlineData(SweepFault.RemovesBeforeActivation, "version")]
+    [InlineData(SweepFault.KeepsWhatSourcesLack, "version")]
+    [InlineData(SweepFault.ServesOldEpochs, "version")]
+    [InlineData(SweepFault.TrustsAnyFloor, "twice")]
+    [InlineData(SweepFault.SkipsWeakValues, "lost")]
+    [InlineData(SweepFault.MergesBelowFloor, "returned", 35)]
+    [InlineData(SweepFault.WritesBelowOrigin, "lost")]
+    internal void PlantedFault_IsFound(SweepFault fault, string symptom, int near = 1)
+    {
+        var found = Seeds.FindFailure(
+            300, world => SweepWorld.Run(world, fault), failure => failure.Message.Contains(symptom, StringComparison.Ordinal), near);
+
+        output.WriteLine($"{fault}: seed {found?.Seed}: {found?.Failure.Message}");
+        Assert.NotNull(found);
+    }
+}
