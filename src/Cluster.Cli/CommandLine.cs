@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using Cluster.Cli.Backup;
 using Cluster.Cli.Certificates;
 using Cluster.Cli.Connection;
 using Cluster.Cli.Jobs;
@@ -39,6 +40,9 @@ internal sealed class CommandLine
             new DownCommand(),
             new EnvCommand(),
             new CertificatesCommand(),
+            new BackupCommand(),
+            new RestoreCommand(),
+            new RecoverCommand(),
             new WordCountCommand(),
             new JobsCommand(),
             new JobCommand(),

@@ -44,7 +44,9 @@ catch (ClusterException e)
 }
 
 await app.WaitForShutdownAsync();
-return 0;
+
+// Not 0 when the silo stopped for a restore, and is to be started again.
+return Environment.ExitCode;
 
 async Task LeaveAsync()
 {

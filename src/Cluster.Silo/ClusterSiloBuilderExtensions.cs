@@ -4,6 +4,7 @@ using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Cluster.Security;
 using Cluster.Silo;
+using Cluster.Silo.Backup;
 using Cluster.Silo.Health;
 using Cluster.Silo.Membership;
 using Cluster.Silo.Messaging;
@@ -106,6 +107,7 @@ public static class ClusterSiloBuilderExtensions
         builder.AddClusterSql();
         builder.AddPushedEvents();
         builder.AddStreams();
+        builder.AddBackups();
         builder.AddGrainService<SiloLoads>();
         services.AddSingleton<ISiloLoadsClient, SiloLoadsClient>();
         return builder;

@@ -1,3 +1,4 @@
+using Cluster.Backup;
 using Cluster.Client;
 using Cluster.Data;
 using Cluster.Learning;
@@ -67,6 +68,7 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
     {
         ArgumentNullException.ThrowIfNull(grains);
         Grains = grains;
+        Backups = new ClusterBackups(grains);
         Data = new ClusterData(grains);
         Learning = new ClusterLearning(grains);
         Locks = new ClusterLocks(locks);
@@ -78,6 +80,9 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
         Streams = new ClusterStreams(grains);
         Transactions = new ClusterTransactions(transactions ?? new TransactionRunner(grains, registers, null, TimeProvider.System, NullLogger.Instance, locks.Id));
     }
+
+    /// <summary>Backup, restore and recovery of the cluster's state.</summary>
+    public ClusterBackups Backups { get; }
 
     /// <summary>Partitioned data processing: word count and jobs of your own.</summary>
     public ClusterData Data { get; }

@@ -15,6 +15,9 @@ namespace Cluster.Cli.Json;
 
 /// <summary>The JSON that the command writes: camel case, enumerations by name, text as it is rather than escaped.</summary>
 [JsonSerializable(typeof(ActionDocument))]
+[JsonSerializable(typeof(BackupDocument))]
+[JsonSerializable(typeof(RestoreDocument))]
+[JsonSerializable(typeof(RecoverDocument))]
 [JsonSerializable(typeof(CertificatesDocument))]
 [JsonSerializable(typeof(DownDocument))]
 [JsonSerializable(typeof(ErrorDocument))]

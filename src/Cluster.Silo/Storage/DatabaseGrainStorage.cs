@@ -61,6 +61,23 @@ internal sealed class DatabaseGrainStorage(
     /// </summary>
     public Task AdoptAsync(string stateName, GrainId grainId) => Task.Run(() => _rows.AdoptAsync(Key(stateName, grainId, new GrainState<object>())));
 
+    /// <summary>Connects for reading all states as of one moment.</summary>
+    public async Task<GrainRowSnapshot> OpenSnapshotAsync(CancellationToken cancellationToken) =>
+        new(database, await database.Source.OpenConnectionAsync(cancellationToken), cluster.ServiceId);
+
+    /// <summary>Writes documents, and replaces all other states where rows are given, in one transaction.</summary>
+    /// <param name="documents">They are written over whatever is there.</param>
+    /// <param name="eTag">The ETag that the first document must have; otherwise nothing changes, and the result is false.</param>
+    /// <param name="all">Rows that take the place of all states; null to keep those.</param>
+    public Task<bool> ReplaceAsync(
+        IReadOnlyList<(string State, GrainId Grain, string Json)> documents, string eTag, IEnumerable<GrainRow>? all)
+    {
+        var states = documents.Select(document => (
+            Key: Key(document.State, document.Grain, new GrainState<StoredDocument>()),
+            Payload: options.GrainStorageSerializer.Serialize(new StoredDocument { Json = document.Json }).ToArray())).ToList();
+        return Task.Run(() => _rows.ReplaceAsync(states[0].Key, int.Parse(eTag, CultureInfo.InvariantCulture), all, states));
+    }
+
     private static int? Version<T>(IGrainState<T> state) =>
         string.IsNullOrWhiteSpace(state.ETag) ? null : int.Parse(state.ETag, CultureInfo.InvariantCulture);
 

@@ -25,6 +25,9 @@ internal abstract class GrainDatabase(string name)
     /// <summary>Whether a failure may pass by itself, as while the database starts.</summary>
     public abstract bool IsTransient(DbException failure);
 
+    /// <summary>Begins a transaction whose reads all see one state of the database, and that keeps no writer waiting.</summary>
+    public abstract ValueTask<DbTransaction> BeginSnapshotAsync(DbConnection connection, CancellationToken cancellationToken);
+
     public async Task PingAsync(CancellationToken cancellationToken)
     {
         await using var connection = await Source.OpenConnectionAsync(cancellationToken);

@@ -8,11 +8,14 @@ namespace Cluster.Silo.Storage;
 internal sealed partial class GrainDatabaseUpgrade(
     IEnumerable<GrainDatabase> databases, TimeProvider time, ILogger<GrainDatabaseUpgrade> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
+    /// <summary>Leaves a stage before the log of registers opens, in which a restore takes effect.</summary>
+    public const int Stage = ServiceLifecycleStage.RuntimeStorageServices - 2;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     public void Participate(ISiloLifecycle observer) =>
-        observer.Subscribe(nameof(GrainDatabaseUpgrade), ServiceLifecycleStage.RuntimeStorageServices, UpgradeAllAsync);
+        observer.Subscribe(nameof(GrainDatabaseUpgrade), Stage, UpgradeAllAsync);
 
     private async Task UpgradeAllAsync(CancellationToken cancellationToken)
     {

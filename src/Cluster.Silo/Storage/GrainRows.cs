@@ -12,7 +12,7 @@ namespace Cluster.Silo.Storage;
 /// one to write gets the row, and a copy with an empty owner stays for the others, at the inverse address.
 /// </para>
 /// </summary>
-internal sealed class GrainRows(GrainDatabase database)
+internal sealed partial class GrainRows(GrainDatabase database)
 {
     private const string Columns =
         "GrainIdHash, GrainTypeHash, GrainTypeString, ServiceId, GrainIdN0, GrainIdN1, GrainIdExtensionString, PayloadBinary, ModifiedOn, Version, Owner";
@@ -74,9 +74,16 @@ internal sealed class GrainRows(GrainDatabase database)
     /// <summary>Writes a grain's first state. Gives its version, or null where another activation was faster.</summary>
     public async Task<int?> InsertAsync(GrainRowKey key, byte[] payload)
     {
-        // Drawn at random, so that an activation that read a state which was cleared since cannot take this one for it.
-        var version = RandomNumberGenerator.GetInt32(1, 1 << 30);
         await using var connection = await database.Source.OpenConnectionAsync();
+        return await InsertAsync(connection, key, payload);
+    }
+
+    /// <summary>Drawn at random, so that an activation that read a state which was cleared since cannot take this one for it.</summary>
+    private static int FirstVersion() => RandomNumberGenerator.GetInt32(1, 1 << 30);
+
+    private static async Task<int?> InsertAsync(DbConnection connection, GrainRowKey key, byte[] payload)
+    {
+        var version = FirstVersion();
         return await InsertAsync(connection, InsertFirst, key, key, payload, version)
             || await InsertAsync(connection, InsertFirst, key, key.AtAddressOfItsOwn(), payload, version) ? version : null;
     }

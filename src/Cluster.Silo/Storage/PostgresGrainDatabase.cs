@@ -1,3 +1,4 @@
+using System.Data;
 using System.Data.Common;
 using Npgsql;
 
@@ -31,6 +32,9 @@ internal sealed class PostgresGrainDatabase(string name, string connectionString
     }
 
     public override bool IsTransient(DbException failure) => failure.IsTransient;
+
+    public override ValueTask<DbTransaction> BeginSnapshotAsync(DbConnection connection, CancellationToken cancellationToken) =>
+        connection.BeginTransactionAsync(IsolationLevel.RepeatableRead, cancellationToken);
 
     public ValueTask DisposeAsync() => _source.DisposeAsync();
 

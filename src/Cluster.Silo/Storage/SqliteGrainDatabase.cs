@@ -28,6 +28,9 @@ internal sealed class SqliteGrainDatabase(string name, string connectionString) 
         await transaction.CommitAsync(cancellationToken);
     }
 
+    public override ValueTask<DbTransaction> BeginSnapshotAsync(DbConnection connection, CancellationToken cancellationToken) =>
+        new(((SqliteConnection)connection).BeginTransaction(deferred: true));
+
     public void Dispose() => _source.Dispose();
 
     public override bool IsTransient(DbException failure) => failure is SqliteException { SqliteErrorCode: Busy or Locked };

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Cluster.Backup;
 using Cluster.Data;
 using Cluster.Learning.Protocol;
 using Cluster.Locks.Protocol;
@@ -31,6 +32,12 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
 
     private static readonly FrozenDictionary<(string Interface, string Method), GuardedCall> Calls = new Dictionary<(string, string), GuardedCall>
     {
+        [Of<IBackupGrain>(nameof(IBackupGrain.ReadAsync))] = new("back up the cluster", Operators),
+        [Of<IBackupGrain>(nameof(IBackupGrain.BeginRestoreAsync))] = new("restore the cluster", Operators),
+        [Of<IBackupGrain>(nameof(IBackupGrain.WriteAsync))] = new("restore the cluster", Operators),
+        [Of<IBackupGrain>(nameof(IBackupGrain.RestoreAsync))] = new("restore the cluster", Operators),
+        [Of<IBackupGrain>(nameof(IBackupGrain.PlanRecoveryAsync))] = new("recover the cluster", Operators),
+        [Of<IBackupGrain>(nameof(IBackupGrain.RecoverAsync))] = new("recover the cluster", Operators),
         [Of<ILockShardGrain>(nameof(ILockShardGrain.BreakAsync))] = new("break the lock", Operators, "locks"),
         [Of<IRegisterGateway>(nameof(IRegisterGateway.ExecuteAsync))] = new("change the register", Developers, "registers"),
         [Of<IPartitionDrillGrain>(nameof(IPartitionDrillGrain.StartAsync))] = new("start a drill", Operators),

@@ -100,7 +100,9 @@ public sealed class EmbeddedCluster : IAsyncDisposable
     private static IHost Build(IEnumerable<KeyValuePair<string, string?>> settings, Action<HostApplicationBuilder> configure)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Configuration.AddInMemoryCollection(settings);
+
+        // Of two settings with one key, the later counts.
+        builder.Configuration.AddInMemoryCollection(settings.Reverse().DistinctBy(setting => setting.Key));
         builder.Logging.AddConsole().SetMinimumLevel(LogLevel.Warning);
         configure(builder);
         return builder.Build();

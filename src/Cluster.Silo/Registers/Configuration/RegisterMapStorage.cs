@@ -7,8 +7,8 @@ namespace Cluster.Silo.Registers.Configuration;
 /// <summary>Reads and writes the record of all configurations in the grain storage named <c>Default</c>, each write naming the ETag of what was read.</summary>
 internal sealed class RegisterMapStorage(IServiceProvider services)
 {
-    private const string StateName = "registers";
-    private static readonly GrainId Key = GrainId.Create("cluster-registers", "configurations");
+    public const string StateName = "registers";
+    public static readonly GrainId Key = GrainId.Create("cluster-registers", "configurations");
 
     /// <summary>The record is read every second, and seldom changes.</summary>
     private volatile Parsed? _last;

@@ -1,0 +1,114 @@
+using System.CommandLine;
+using Cluster.Backup;
+using Cluster.Cli.Json;
+
+namespace Cluster.Cli.Backup;
+
+/// <summary><c>cluster recover</c>: continues from the disks that are left.</summary>
+internal sealed class RecoverCommand : CliCommand
+{
+    private readonly Option<bool> _yes = new("--yes", "-y") { Description = "Do not ask." };
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only say what may be lost." };
+    private readonly RestartOptions _restart = new();
+
+    private readonly Option<string> _from = new("--from")
+    {
+        Description = "Where silos hold registers of different clusters: a silo whose registers count.",
+        HelpName = "SILO",
+    };
+
+    public RecoverCommand() : base("recover", "Continues from the disks of the running silos, and gives up all others. All silos restart.")
+    {
+        Add(_yes);
+        Add(_dryRun);
+        Add(_from);
+        _restart.AddTo(this);
+    }
+
+    public override IReadOnlyList<string> Examples => ["cluster recover --dry-run", "cluster recover"];
+
+    public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
+    {
+        RecoveryPlan plan;
+        Guid? recovery = null;
+        await using (var connection = await context.ConnectAsync(cancellationToken))
+        {
+            plan = await connection.Client.Backups.PlanRecoveryAsync(context.Arguments.GetValue(_from), cancellationToken);
+            foreach (var line in context.Json ? [] : Describe(plan))
+            {
+                context.WriteLine(line);
+            }
+
+            if (!context.Arguments.GetValue(_dryRun))
+            {
+                Confirm(context);
+                recovery = await connection.Client.Backups.RecoverAsync(plan, _restart.TokensAbove(context), cancellationToken);
+            }
+        }
+
+        var isDone = recovery is { } ordered && await _restart.WaitAsync(context, ordered, cancellationToken);
+        if (context.Json)
+        {
+            context.WriteDocument(RecoverDocument.From(plan, recovery is not null, isDone), CliJson.Documents.RecoverDocument);
+        }
+        else if (recovery is not null)
+        {
+            context.WriteLine(isDone ? "Recovered. Versions and fencing tokens are above all earlier ones." : "The recovery is ordered.");
+        }
+
+        return ExitCode.Ok;
+    }
+
+    private static IEnumerable<string> Describe(RecoveryPlan plan)
+    {
+        var all = plan.WholeShards + plan.MinorityShards + plan.LostShards;
+        yield return $"The cluster continues from the disks of: {string.Join(", ", plan.Survivors)}.";
+        if (plan.GivenUp.Count > 0)
+        {
+            yield return $"These disks are given up for good, also if they turn up later: {string.Join(", ", plan.GivenUp)}.";
+        }
+
+        if (plan.WholeShards > 0)
+        {
+            yield return $"{plan.WholeShards} of {all} shards of registers have a majority. "
+                + "They lose nothing, unless the disks are old copies.";
+        }
+
+        if (plan.MinorityShards > 0)
+        {
+            yield return $"{plan.MinorityShards} of {all} shards of registers have no majority. "
+                + "Acknowledged writes that their remaining replicas had missed are lost.";
+        }
+
+        if (plan.LostShards > 0)
+        {
+            yield return $"{plan.LostShards} of {all} shards of registers have no replica left. All their registers are lost.";
+        }
+
+        if (plan.WholeShards < all)
+        {
+            yield return "A transaction may be left half applied, and a saga may repeat steps or be gone. A backup has neither fault.";
+        }
+
+        yield return "All silos restart. Registers in memory are lost; versions and fencing tokens rise.";
+    }
+
+    private void Confirm(CommandContext context)
+    {
+        if (context.Arguments.GetValue(_yes))
+        {
+            return;
+        }
+
+        if (context.Json || !context.Terminal.IsInputInteractive)
+        {
+            throw new CommandFailedException(ExitCode.Usage, "Nobody can be asked here: give --yes to recover without being asked.");
+        }
+
+        context.Terminal.Error.Write("Recover? [y/N] ");
+        if (context.Terminal.Input.ReadLine()?.Trim().ToLowerInvariant() is not ("y" or "yes"))
+        {
+            throw new CommandFailedException(ExitCode.Cancelled, "Not recovered.");
+        }
+    }
+}

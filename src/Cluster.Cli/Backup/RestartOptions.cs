@@ -1,0 +1,98 @@
+using System.CommandLine;
+using System.Globalization;
+using Cluster.Backup;
+
+namespace Cluster.Cli.Backup;
+
+/// <summary>What <c>restore</c> and <c>recover</c> share: their options, and the wait for the silos' restart.</summary>
+internal sealed class RestartOptions
+{
+    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
+
+    private readonly Option<bool> _noWait = new("--no-wait") { Description = "Return as soon as the silos are ordered to restart." };
+
+    private readonly Option<int> _timeout = new("--timeout")
+    {
+        Description = "How long to wait for the restart; when it is up, the exit code is 4 and the work goes on.",
+        HelpName = "SECONDS",
+        DefaultValueFactory = _ => 600,
+        CustomParser = WholeNumber.InRange("--timeout", 1, 86_400),
+    };
+
+    private readonly Option<long> _tokensAbove = new("--tokens-above")
+    {
+        Description = "A fencing token that all later ones must exceed, such as the highest that a resource has seen.",
+        HelpName = "TOKEN",
+        CustomParser = result =>
+        {
+            if (!long.TryParse(result.Tokens[0].Value, NumberStyles.None, CultureInfo.InvariantCulture, out var token))
+            {
+                result.AddError($"--tokens-above {result.Tokens[0].Value} is not a fencing token; one looks like 1099511627777.");
+            }
+
+            return token;
+        },
+    };
+
+    public void AddTo(Command command)
+    {
+        command.Add(_tokensAbove);
+        command.Add(_noWait);
+        command.Add(_timeout);
+    }
+
+    public long TokensAbove(CommandContext context) => context.Arguments.GetValue(_tokensAbove);
+
+    /// <summary>Follows a restore that was ordered. Returns whether it is done: false only with <c>--no-wait</c>.</summary>
+    /// <exception cref="CommandFailedException">It was abandoned (exit code 1), or has not ended in time (exit code 4).</exception>
+    public async Task<bool> WaitAsync(CommandContext context, Guid restore, CancellationToken cancellationToken)
+    {
+        context.WriteNote("All silos stop now. Start them again where nothing does so by itself.");
+        if (context.Arguments.GetValue(_noWait))
+        {
+            return false;
+        }
+
+        var seconds = context.Arguments.GetValue(_timeout);
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(seconds), context.Terminal.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
+        var told = "No silo has answered since.";
+        try
+        {
+            while (true)
+            {
+                await Task.Delay(Pace, context.Terminal.Time, either.Token);
+                switch (await TryAskAsync(context, restore, either.Token))
+                {
+                    case { Stage: RestoreStage.Done }:
+                        return true;
+                    case { Stage: RestoreStage.Abandoned } abandoned:
+                        throw new CommandFailedException(ExitCode.Failed, $"The new state did not take effect. {abandoned.Reason}");
+                    case { Reason: { } reason } when reason != told:
+                        context.WriteNote(told = reason);
+                        break;
+                }
+            }
+        }
+        catch (OperationCanceledException) when (either.IsCancellationRequested)
+        {
+            throw cancellationToken.IsCancellationRequested
+                ? new CommandFailedException(ExitCode.Cancelled, "Stopped waiting. The silos restart with the new state all the same.")
+                : new CommandFailedException(ExitCode.Unknown, $"Not done within {seconds} s; it goes on. {told} See 'cluster logs silo'.");
+        }
+    }
+
+    /// <summary>Connects anew each time: the silos that an earlier connection knew are gone.</summary>
+    private static async Task<RestoreStatus?> TryAskAsync(CommandContext context, Guid restore, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var connection = await context.ConnectAsync(cancellationToken);
+            return await connection.Client.Backups.GetStatusAsync(restore, cancellationToken);
+        }
+        catch (Exception restarting) when (restarting is ClusterException or CommandFailedException { ExitCode: ExitCode.NoCluster })
+        {
+            return null;
+        }
+    }
+}

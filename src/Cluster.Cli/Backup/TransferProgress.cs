@@ -1,0 +1,18 @@
+namespace Cluster.Cli.Backup;
+
+/// <summary>Tells on stderr how many bytes have travelled, at most once a second.</summary>
+internal sealed class TransferProgress(CommandContext context, string verb) : IProgress<long>
+{
+    private static readonly TimeSpan Pace = TimeSpan.FromSeconds(1);
+
+    private long _toldAt = context.Terminal.Time.GetTimestamp();
+
+    public void Report(long value)
+    {
+        if (context.Terminal.Time.GetElapsedTime(_toldAt) >= Pace)
+        {
+            _toldAt = context.Terminal.Time.GetTimestamp();
+            context.WriteNote($"{ByteSize.Format(value)} {verb}");
+        }
+    }
+}

@@ -1,0 +1,49 @@
+using Cluster.Backup;
+
+namespace Cluster.Cli.Json;
+
+/// <summary>A backup file and what it holds.</summary>
+internal sealed record BackupDocument(
+    string File,
+    DateTimeOffset TakenAt,
+    string ClusterId,
+    long Registers,
+    long TransactionalGrains,
+    long Sagas,
+    long GrainStates,
+    IReadOnlyList<string> AbsentSilos,
+    long Bytes,
+    string Checksum)
+{
+    public static BackupDocument From(string file, BackupSummary backup) => new(
+        file,
+        backup.TakenAt,
+        backup.ClusterId,
+        backup.Registers,
+        backup.TransactionalGrains,
+        backup.Sagas,
+        backup.GrainStates,
+        backup.AbsentSilos,
+        backup.Bytes,
+        backup.Checksum);
+}
+
+/// <summary>A restore that was ordered.</summary>
+/// <param name="IsDone">False with <c>--no-wait</c>.</param>
+internal sealed record RestoreDocument(BackupDocument Backup, bool IsDone);
+
+/// <summary>What a recovery keeps and loses.</summary>
+/// <param name="IsOrdered">False with <c>--dry-run</c>.</param>
+/// <param name="IsDone">False with <c>--no-wait</c>, too.</param>
+internal sealed record RecoverDocument(
+    IReadOnlyList<string> Survivors,
+    IReadOnlyList<string> GivenUp,
+    int WholeShards,
+    int MinorityShards,
+    int LostShards,
+    bool IsOrdered,
+    bool IsDone)
+{
+    public static RecoverDocument From(RecoveryPlan plan, bool isOrdered, bool isDone) =>
+        new(plan.Survivors, plan.GivenUp, plan.WholeShards, plan.MinorityShards, plan.LostShards, isOrdered, isDone);
+}

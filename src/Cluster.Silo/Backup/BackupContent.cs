@@ -1,0 +1,149 @@
+using System.Buffers.Binary;
+using Cluster.Backup;
+using Cluster.Registers.Protocol;
+using Cluster.Silo.Registers.Convergent;
+using Cluster.Silo.Registers.Durability;
+using Cluster.Silo.Registers.Layout;
+using Cluster.Silo.Registers.Promises;
+using Cluster.Silo.Registers.Protocol;
+using Cluster.Silo.Storage;
+
+namespace Cluster.Silo.Backup;
+
+/// <summary>
+/// The records of a <see cref="BackupFile"/>. Each has its length before it, and a length of zero ends them. Kinds and layouts are part of
+/// users' files: new ones get new numbers, and raise <see cref="BackupFile.Format"/>.
+/// </summary>
+internal abstract record BackupContent
+{
+    private enum Kind : byte
+    {
+        Floor = 1,
+        Register = 2,
+        Convergent = 3,
+        Row = 4,
+        LockShard = 5,
+    }
+
+    /// <summary>Whether a register holds something that a user would miss, as opposed to what an idle cluster writes by itself.</summary>
+    public static bool IsData(string name, byte[]? value) =>
+        (!ReservedNames.Has(name) || name.StartsWith(ReservedNames.Participants, StringComparison.Ordinal)
+            || name.StartsWith(ReservedNames.Sagas, StringComparison.Ordinal))
+        && RegisterContent.Of(new Versioned(default, default, value)) is not { Stored: null, Pending: null };
+
+    /// <summary>The same for a row. The platform's rows of format 1 name no owner.</summary>
+    public static bool IsData(GrainRow row) => row.Payload is not null && (row.State, row.Owner?.Split('/')[0]) is not
+        (("locks", "lockshard" or null or "") or ("registers", null or "") or ("scaling", "scaling")
+            or (_, "cluster-registers" or "registers-mark"));
+
+    /// <summary>The records of a file whose checksum was verified.</summary>
+    public static IEnumerable<BackupContent> ReadAll(string path)
+    {
+        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1 << 16) { Position = BackupFile.HeadBytes };
+        var head = new byte[sizeof(int)];
+        while (true)
+        {
+            file.ReadExactly(head);
+            var record = new byte[BinaryPrimitives.ReadInt32LittleEndian(head)];
+            if (record.Length == 0)
+                yield break;
+            file.ReadExactly(record);
+            yield return Decode(record);
+        }
+    }
+
+    public abstract void Encode(ByteWriter writer);
+
+    private static BackupContent Decode(byte[] record)
+    {
+        var reader = new ByteReader(record);
+        switch ((Kind)reader.ReadByte())
+        {
+            case Kind.Floor:
+                return new Floor(reader.ReadInt64(), reader.ReadInt64());
+            case Kind.Register:
+                return new Register(reader.ReadString(), reader.ReadBytes());
+            case Kind.Convergent:
+                var (shard, key, state) = ConvergentCodec.DecodeRecord(record.AsSpan(1));
+                return new Convergent(shard, key, state);
+            case Kind.Row:
+                return new Row(new GrainRow(
+                    reader.ReadString(),
+                    reader.ReadBoolean() ? reader.ReadString() : null,
+                    reader.ReadCompactInt32(),
+                    reader.ReadCompactInt32(),
+                    reader.ReadInt64(),
+                    reader.ReadInt64(),
+                    reader.ReadString(),
+                    reader.ReadBytes()));
+            case Kind.LockShard:
+                return new LockShard(reader.ReadCompactInt32(), reader.ReadString());
+            default:
+                throw new ClusterException($"The backup has a record of kind {record[0]}, which this version does not know.");
+        }
+    }
+
+    /// <summary>The first record.</summary>
+    /// <param name="Time">No version in the backup has a later time.</param>
+    /// <param name="FirstEpoch">When the map of its registers was founded, in milliseconds; 0 or 1 for maps of 0.1.0.</param>
+    public sealed record Floor(long Time, long FirstEpoch) : BackupContent
+    {
+        public override void Encode(ByteWriter writer)
+        {
+            writer.Write((byte)Kind.Floor);
+            writer.Write(Time);
+            writer.Write(FirstEpoch);
+        }
+    }
+
+    /// <summary>A strong register, with its value as replicas store it. Versions are not kept: a restore gives new ones.</summary>
+    public sealed record Register(string Name, byte[]? Value) : BackupContent
+    {
+        public override void Encode(ByteWriter writer)
+        {
+            writer.Write((byte)Kind.Register);
+            writer.Write(Name);
+            writer.Write(Value);
+        }
+    }
+
+    /// <summary>A counter, set or map, or a weaker write that stands over the strong value of its register.</summary>
+    public sealed record Convergent(int Shard, string Key, ConvergentState State) : BackupContent
+    {
+        public override void Encode(ByteWriter writer)
+        {
+            writer.Write((byte)Kind.Convergent);
+            writer.WriteBytes(ConvergentCodec.EncodeRecord(Shard, Key, State));
+        }
+    }
+
+    /// <summary>A row of grain storage.</summary>
+    public sealed record Row(GrainRow Value) : BackupContent
+    {
+        public override void Encode(ByteWriter writer)
+        {
+            writer.Write((byte)Kind.Row);
+            writer.Write(Value.State);
+            writer.Write(Value.Owner is not null);
+            if (Value.Owner is { } owner)
+                writer.Write(owner);
+            writer.WriteCompact(Value.TypeHash);
+            writer.WriteCompact(Value.IdHash);
+            writer.Write(Value.N0);
+            writer.Write(Value.N1);
+            writer.Write(Value.Extension);
+            writer.Write(Value.Payload);
+        }
+    }
+
+    /// <summary>A copy of the record of a shard of locks, from its row or its register.</summary>
+    public sealed record LockShard(int Shard, string Json) : BackupContent
+    {
+        public override void Encode(ByteWriter writer)
+        {
+            writer.Write((byte)Kind.LockShard);
+            writer.WriteCompact(Shard);
+            writer.Write(Json);
+        }
+    }
+}

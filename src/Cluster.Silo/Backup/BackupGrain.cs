@@ -1,0 +1,132 @@
+using System.Data.Common;
+using System.IO.Pipelines;
+using Cluster.Backup;
+using Cluster.Messaging.Hosting;
+using Orleans.Placement;
+
+namespace Cluster.Silo.Backup;
+
+/// <summary>Keeps one backup or upload between the calls of its client, and ends it when the client falls silent.</summary>
+[GrainType("backup"), Immovable, PreferLocalPlacement]
+internal sealed class BackupGrain(BackupSource source, RestoreSeed seed, MessageLimit limit, TimeProvider time)
+    : Grain, IBackupGrain, IDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private readonly CancellationTokenSource _ending = new();
+    private Stream? _download;
+    private Task _writing = Task.CompletedTask;
+    private FileStream? _upload;
+    private bool _hasStaged;
+    private long _sent;
+    private long _calledAt;
+
+    private Guid Id => this.GetPrimaryKey();
+
+    private int PieceBytes => Math.Min(1 << 20, limit.PieceBytes);
+
+    public override Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        _calledAt = time.GetTimestamp();
+        this.RegisterGrainTimer(() => time.GetElapsedTime(_calledAt) > Patience ? EndAsync() : Task.CompletedTask, Patience, Patience / 6);
+        return Task.CompletedTask;
+    }
+
+    public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
+    {
+        await _ending.CancelAsync();
+        await _writing;
+        if (_upload is not null)
+            await _upload.DisposeAsync();
+        if (_hasStaged)
+            await Task.Run(() => seed.DiscardAsync(Id), CancellationToken.None);
+    }
+
+    public Task<byte[]> ReadAsync(long offset) => RunAsync(async () =>
+    {
+        if (offset != _sent)
+            throw Interrupted();
+        _download ??= BeginBackup();
+        var piece = new byte[PieceBytes];
+        var length = await _download.ReadAsync(piece);
+        _sent += length;
+        return piece[..length];
+    });
+
+    public Task<int> BeginRestoreAsync(bool replace) => RunAsync(async () =>
+    {
+        await seed.CheckAsync(replace);
+        (_hasStaged, _upload) = (true, seed.Stage(Id).CreateBackup());
+        return PieceBytes;
+    });
+
+    public Task WriteAsync(long offset, byte[] piece) =>
+        RunAsync(async () => await (_upload?.Position == offset ? _upload.WriteAsync(piece) : throw Interrupted()));
+
+    public Task RestoreAsync(bool replace, long tokensAbove, CancellationToken cancellationToken) => RunAsync(async () =>
+    {
+        await using (var upload = _upload ?? throw Interrupted())
+            upload.Flush(flushToDisk: true);
+        _upload = null;
+        await seed.RestoreAsync(Id, replace, tokensAbove, cancellationToken);
+    });
+
+    public Task<RecoveryPlan> PlanRecoveryAsync(string? from) => RunAsync(() => seed.PlanRecoveryAsync(from));
+
+    public Task RecoverAsync(RecoveryPlan plan, long tokensAbove, CancellationToken cancellationToken)
+    {
+        _hasStaged = true;
+        return RunAsync(() => seed.RecoverAsync(Id, plan, tokensAbove, cancellationToken));
+    }
+
+    public Task<RestoreStatus> GetStatusAsync(Guid restore) => RunAsync(() => seed.GetStatusAsync(restore));
+
+    public Task EndAsync()
+    {
+        DeactivateOnIdle();
+        return Task.CompletedTask;
+    }
+
+    public void Dispose() => _ending.Dispose();
+
+    private static ClusterException Interrupted() => new(
+        $"The transfer was interrupted: its silo has ended, or heard nothing for {Patience.TotalSeconds:0} s. Try again.");
+
+    /// <summary>The pipe lets the silo write only a little ahead of what the client has taken, and passes a failure on.</summary>
+    private Stream BeginBackup()
+    {
+        var pipe = new Pipe(new PipeOptions(
+            pauseWriterThreshold: 4 * PieceBytes, resumeWriterThreshold: 2 * PieceBytes, useSynchronizationContext: false));
+        _writing = Task.Run(async () =>
+        {
+            var written = source.WriteAsync(pipe.Writer.AsStream(), _ending.Token);
+            await written.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await pipe.Writer.CompleteAsync(written.IsCanceled ? Interrupted() : written.Exception?.InnerException);
+        });
+        return pipe.Reader.AsStream();
+    }
+
+    private Task<bool> RunAsync(Func<Task> work) => RunAsync(async () =>
+    {
+        await work();
+        return true;
+    });
+
+    /// <summary>Runs a call off the grain's scheduler, and names failures in a way that every client can read.</summary>
+    private async Task<T> RunAsync<T>(Func<Task<T>> work)
+    {
+        try
+        {
+            return await Task.Run(work);
+        }
+        catch (Exception failure) when (failure is DbException or IOException or UnauthorizedAccessException || BackupHosts.IsLost(failure))
+        {
+            var what = failure is DbException ? "Grain storage failed" : BackupHosts.IsLost(failure) ? "A silo was lost" : "A disk failed";
+            throw new ClusterException($"{what}, and nothing was changed. {failure.Message}");
+        }
+        finally
+        {
+            _calledAt = time.GetTimestamp();
+        }
+    }
+}

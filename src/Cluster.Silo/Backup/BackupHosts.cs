@@ -1,0 +1,72 @@
+using Cluster.Backup;
+using Orleans.Metadata;
+using Orleans.Runtime.Services;
+
+namespace Cluster.Silo.Backup;
+
+/// <summary>A silo that has answered.</summary>
+internal sealed record BackupSilo(IBackupHost Host, BackupHostStatus Status);
+
+/// <summary>Finds the backup hosts of all silos.</summary>
+internal sealed class BackupHosts(
+    IServiceProvider services,
+    IClusterMembershipService membership,
+    IClusterManifestProvider manifests,
+    GrainInterfaceTypeResolver interfaces) : GrainServiceClient<IBackupHost>(services)
+{
+    /// <summary>The silos that are not known to be dead.</summary>
+    public IReadOnlyList<ClusterMember> Members =>
+        [.. membership.CurrentSnapshot.Members.Values.Where(member => member.Status != SiloStatus.Dead)];
+
+    /// <summary>Reads membership anew.</summary>
+    public async Task RefreshAsync() => await membership.Refresh();
+
+    /// <summary>Asks all members. Returns those that answer, and the names of the others.</summary>
+    /// <exception cref="ClusterException">A silo is of an earlier release.</exception>
+    public async Task<(IReadOnlyList<BackupSilo> Silos, IReadOnlyList<string> Silent)> AskAsync()
+    {
+        var members = Members.OrderBy(member => member.Name, StringComparer.Ordinal).ToList();
+        var needed = interfaces.GetGrainInterfaceType(typeof(IBackupGrain));
+        var old = members.FindAll(member =>
+            manifests.Current.Silos.TryGetValue(member.SiloAddress, out var manifest) && !manifest.Interfaces.ContainsKey(needed));
+        if (old.Count > 0)
+        {
+            throw new ClusterException(
+                $"Silos of an earlier version cannot take part in a backup, restore or recovery: "
+                + $"{Join(old.Select(member => member.Name))}. Upgrade them first.");
+        }
+
+        var answers = await Task.WhenAll(members.Select(TryAskAsync));
+        return ([.. answers.OfType<BackupSilo>()], [.. members.Where((_, index) => answers[index] is null).Select(member => member.Name)]);
+    }
+
+    /// <summary>Asks all members, which must all answer: one that missed a restore would go on with the state from before.</summary>
+    /// <exception cref="ClusterException">A silo does not answer, or is of an earlier release.</exception>
+    public async Task<IReadOnlyList<BackupSilo>> AskAllAsync()
+    {
+        var (silos, silent) = await AskAsync();
+        return silent.Count == 0 ? silos : throw new ClusterException(
+            $"These silos are starting, stopping or out of reach: {Join(silent)}. Nothing was changed. Try again when they run or are "
+            + "declared dead. Where a machine is gone for good, start a silo of its name with an empty folder.");
+    }
+
+    public static string Join(IEnumerable<string> names) => string.Join(", ", names);
+
+    /// <summary>Failures of the way to another silo.</summary>
+    public static bool IsLost(Exception failure) => failure is TimeoutException or OrleansException;
+
+    private async Task<BackupSilo?> TryAskAsync(ClusterMember member)
+    {
+        if (member.Status != SiloStatus.Active)
+            return null;
+        try
+        {
+            var host = GetGrainService(member.SiloAddress);
+            return new BackupSilo(host, await host.DescribeAsync());
+        }
+        catch (Exception failure) when (IsLost(failure))
+        {
+            return null;
+        }
+    }
+}

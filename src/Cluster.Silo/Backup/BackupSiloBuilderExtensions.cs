@@ -1,0 +1,21 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cluster.Silo.Backup;
+
+internal static class BackupSiloBuilderExtensions
+{
+    public static void AddBackups(this ISiloBuilder builder)
+    {
+        var services = builder.Services;
+        if (services.Any(service => service.ServiceType == typeof(RestoreAgent)))
+            return;
+        services.AddSingleton<BackupHosts>();
+        services.AddSingleton<BackupSource>();
+        services.AddSingleton<FrozenReplicas>();
+        services.AddSingleton<RestoreOrders>();
+        services.AddSingleton<RestoreSeed>();
+        services.AddSingleton<RestoreAgent>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<RestoreAgent>());
+        builder.AddGrainService<BackupHost>();
+    }
+}

@@ -1,0 +1,87 @@
+namespace Cluster.Silo.Backup;
+
+/// <summary>
+/// The replicas of all silos at one moment. Each silo holds back its answers before it copies its replicas, and none answers again until
+/// all have copied theirs. So nothing in a copy, or in a snapshot of the database taken before the release, can depend on a change that the
+/// copies lack. A silo that takes no part cannot complete a write alone, since every quorum has a held member.
+/// </summary>
+internal sealed class ClusterCut : IAsyncDisposable
+{
+    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
+
+    private readonly Guid _id = Guid.NewGuid();
+    private readonly IReadOnlyList<BackupSilo> _silos;
+    private readonly CancellationTokenSource _ending = new();
+    private readonly Task _renewing;
+    private volatile bool _isHeld = true;
+    private bool _isLeftHeld;
+
+    public ClusterCut(IReadOnlyList<BackupSilo> silos, TimeProvider time)
+    {
+        _silos = silos;
+        _renewing = RenewAsync(time);
+    }
+
+    /// <summary>Holds and copies the replicas, and tells which they were.</summary>
+    public Task<BackupHostStatus[]> FreezeAsync() => Task.WhenAll(_silos.Select(silo => silo.Host.FreezeAsync(_id)));
+
+    /// <summary>Lets the silos answer again. False when the copies are not of one moment, because a hold has ended early.</summary>
+    public Task<bool> ReleaseAsync()
+    {
+        _isHeld = false;
+        return KeepAsync(TimeSpan.Zero);
+    }
+
+    /// <summary>Holds the answers for a last, longer time, which disposing does not end. False when a hold has ended early.</summary>
+    public async Task<bool> LeaveHeldAsync(TimeSpan hold)
+    {
+        await StopRenewingAsync();
+        return _isLeftHeld = await KeepAsync(hold);
+    }
+
+    /// <summary>Merges the copies that some silos have of a shard.</summary>
+    public async Task<ShardContent> ReadAsync(int shard, string[] holders)
+    {
+        var hosts = _silos.Where(silo => holders.Contains(silo.Status.Name));
+        return ShardContent.Merge(await Task.WhenAll(hosts.Select(silo => ReadAsync(silo.Host, shard))));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopRenewingAsync();
+        _ending.Dispose();
+
+        // A silo that misses this drops its copy when the lease ends.
+        if (!_isLeftHeld)
+            await Task.WhenAll(_silos.Select(silo => silo.Host.DropAsync(_id))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task<ReadOnlyMemory<byte>> ReadAsync(IBackupHost host, int shard)
+    {
+        using var bytes = new MemoryStream();
+        while (await host.ReadAsync(_id, shard, (int)bytes.Length) is { Length: > 0 } piece)
+            bytes.Write(piece);
+        return bytes.GetBuffer().AsMemory(0, (int)bytes.Length);
+    }
+
+    private async Task<bool> KeepAsync(TimeSpan hold) =>
+        !(await Task.WhenAll(_silos.Select(silo => silo.Host.KeepAsync(_id, hold)))).Contains(false);
+
+    private async Task RenewAsync(TimeProvider time)
+    {
+        while (true)
+        {
+            await Task.Delay(Pace, time, _ending.Token);
+
+            // A lease that has ended is noticed by the call that needs it.
+            Task renewal = KeepAsync(_isHeld ? FrozenReplicas.HoldFor : TimeSpan.Zero);
+            await renewal.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task StopRenewingAsync()
+    {
+        await _ending.CancelAsync();
+        await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+}

@@ -1,0 +1,142 @@
+using System.Collections.Concurrent;
+using Cluster.Messaging.Hosting;
+using Cluster.Registers.Protocol;
+using Cluster.Silo.Registers.Hosting;
+using Cluster.Silo.Registers.Protocol;
+
+namespace Cluster.Silo.Backup;
+
+/// <summary>
+/// This silo's part of a <see cref="ClusterCut"/>: copies of its durable replicas, and a hold on their answers. Both are leases, so a
+/// coordinator that dies leaves nothing behind. Safe for use by many threads at once.
+/// </summary>
+internal sealed class FrozenReplicas(
+    ILocalSiloDetails local, ReplicaStorage storage, ConvergentReplicas convergent, MessageLimit limit, TimeProvider time)
+{
+    /// <summary>How long answers are held without word from the coordinator.</summary>
+    public static readonly TimeSpan HoldFor = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan KeepFor = TimeSpan.FromSeconds(30);
+
+    private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<Guid, Cut> _cuts = new();
+
+    public async Task<BackupHostStatus> DescribeAsync()
+    {
+        var standings = await Task.WhenAll(Enumerable.Range(0, RegisterShards.Durable).Select(storage.Replicas.StandAsync));
+        return new BackupHostStatus(
+            new ReplicaMember(local.Name, storage.Replicas.Incarnation),
+            storage.Map.Latest?.ToString(),
+            Array.ConvertAll(standings, standing => standing.Complete == standing.Epoch ? standing.Epoch : 0));
+    }
+
+    /// <summary>Holds back the replicas' answers and copies their states.</summary>
+    public async Task<BackupHostStatus> FreezeAsync(Guid id)
+    {
+        var cut = new Cut(time.CreateTimer(_ => Release(id, isUnbroken: false), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan),
+            time.CreateTimer(_ => Drop(id), null, KeepFor, Timeout.InfiniteTimeSpan));
+        lock (_gate)
+        {
+            _cuts[id] = cut;
+            storage.Replicas.Held = Task.WhenAll(storage.Replicas.Held, cut.Released.Task);
+            cut.Hold.Change(HoldFor, Timeout.InfiniteTimeSpan);
+        }
+
+        cut.Epochs = storage.Replicas.Epochs;
+        var status = await DescribeAsync();
+        cut.Shards = [.. Enumerable.Range(0, RegisterShards.Durable).Select(Freeze)];
+        return status;
+    }
+
+    /// <summary>Keeps the copies, and holds the answers for so much longer; zero releases them.</summary>
+    /// <returns>
+    /// Whether the hold has lasted until now, or until it was released. A release also fails if a replica began another epoch meanwhile:
+    /// silos that were not held may have decided something under it.
+    /// </returns>
+    public bool Keep(Guid id, TimeSpan hold)
+    {
+        lock (_gate)
+        {
+            if (!_cuts.TryGetValue(id, out var cut))
+                return false;
+            cut.Life.Change(KeepFor, Timeout.InfiniteTimeSpan);
+            if (hold == TimeSpan.Zero)
+                Release(id, storage.Replicas.Epochs.SequenceEqual(cut.Epochs));
+            else
+                cut.Hold.Change(hold, Timeout.InfiniteTimeSpan);
+            return cut.IsUnbroken ?? true;
+        }
+    }
+
+    /// <summary>Returns a piece of a frozen shard, see <see cref="ShardContent.Encode"/>. An empty piece is the end.</summary>
+    public byte[] Read(Guid id, int shard, int offset)
+    {
+        if (_cuts.GetValueOrDefault(id) is not { Shards: { } shards } cut)
+            throw new ClusterException($"{local.Name} has lost touch with the silo that reads its registers. Try again.");
+        if (offset == 0)
+            cut.Encoded = ShardContent.Encode(shards[shard]);
+        return cut.Encoded.Slice(offset, Math.Min(cut.Encoded.Length - offset, limit.PieceBytes)).ToArray();
+    }
+
+    /// <summary>Releases the answers and forgets the copies.</summary>
+    public void Drop(Guid id)
+    {
+        lock (_gate)
+        {
+            Release(id, isUnbroken: false);
+            if (!_cuts.TryRemove(id, out var cut))
+                return;
+            cut.Hold.Dispose();
+            cut.Life.Dispose();
+        }
+    }
+
+    /// <summary>
+    /// The silo stops for a recovery. What is held now is never acknowledged, nor is anything later: it is not in the new state.
+    /// </summary>
+    public void RefuseForGood()
+    {
+        var refusal = new IOException("The silo stops for a recovery.");
+        lock (_gate)
+        {
+            storage.Replicas.Held = Task.FromException(refusal);
+            foreach (var cut in _cuts.Values)
+                cut.Released.TrySetException(refusal);
+        }
+    }
+
+    private FrozenShard Freeze(int shard)
+    {
+        // No register has an empty name.
+        var floor = storage.Replicas.Peek(shard, "").Current.Version.Time;
+        return new FrozenShard(storage.Replicas.Freeze(shard), convergent.Shard(shard).Capture(), floor);
+    }
+
+    private void Release(Guid id, bool isUnbroken)
+    {
+        lock (_gate)
+        {
+            if (_cuts.TryGetValue(id, out var cut) && cut.Released.TrySetResult())
+                cut.IsUnbroken = isUnbroken;
+        }
+    }
+
+    private sealed class Cut(ITimer hold, ITimer life)
+    {
+        public ITimer Hold => hold;
+
+        public ITimer Life => life;
+
+        public TaskCompletionSource Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>Null while answers are held.</summary>
+        public bool? IsUnbroken { get; set; }
+
+        public IReadOnlyList<long> Epochs { get; set; } = [];
+
+        public FrozenShard[]? Shards { get; set; }
+
+        /// <summary>The shard that is being read.</summary>
+        public ReadOnlyMemory<byte> Encoded { get; set; }
+    }
+}

@@ -1,0 +1,75 @@
+using System.Globalization;
+using System.Text.Json;
+using Cluster.Locks.Protocol;
+using Cluster.Registers.Protocol;
+using Cluster.Silo.Locks;
+using Cluster.Silo.Locks.Protocol;
+using Cluster.Silo.Registers.Hosting;
+using Cluster.Silo.Storage;
+using Orleans.Storage;
+
+namespace Cluster.Silo.Backup;
+
+/// <summary>
+/// The records of the shards of locks are not restored as they were. Each shard gets a new one whose epoch is above all that are known.
+/// </summary>
+internal static class LockEpochs
+{
+    /// <summary>More epochs than a shard takes between the reading of its row and the end of the silos.</summary>
+    private const int Unnoted = 32;
+
+    /// <summary>The copy in a register; null for registers of other things.</summary>
+    public static BackupContent.LockShard? FromRegister(string name, byte[]? stored) =>
+        name.StartsWith(ReservedNames.Locks, StringComparison.Ordinal) && StoredValue.Unwrap(stored, default) is { } value
+            ? new(int.Parse(name.AsSpan(ReservedNames.Locks.Length), CultureInfo.InvariantCulture), LockShardRegister.Decode(value))
+            : null;
+
+    /// <summary>The copies that grain storage has now.</summary>
+    public static async Task<List<BackupContent.LockShard>> ReadRowsAsync(IGrainStorage storage)
+    {
+        var copies = new List<BackupContent.LockShard>();
+        for (var shard = 0; shard < LockShards.Count; shard++)
+        {
+            if (await new JsonRow(storage, LockShardRow.StateName, LockShardRow.GrainOf(shard)).ReadAsync() is { Json: { } json })
+                copies.Add(new(shard, json));
+        }
+
+        return copies;
+    }
+
+    /// <summary>The new records, by shard.</summary>
+    /// <param name="restored">The copies in the backup, or on the surviving disks.</param>
+    /// <param name="present">The copies that grain storage has now.</param>
+    /// <param name="sinceBackup">The age of the backup; zero for a recovery.</param>
+    /// <param name="sinceFounding">The age of the map that the backup or the disks belong to. They may be copies of any later time.</param>
+    /// <param name="tokensAbove">A token that the operator knows.</param>
+    public static string[] Raise(
+        IEnumerable<BackupContent.LockShard> restored,
+        IEnumerable<BackupContent.LockShard> present,
+        TimeSpan sinceBackup,
+        TimeSpan sinceFounding,
+        long tokensAbove)
+    {
+        // The margin is a multiple of the root of this age, and so the sum of one for each. Thus a restore into a new cluster lands above
+        // an earlier recovery of the old one, and above an earlier restore of the same file.
+        var age = TimeSpan.FromSeconds(Math.Pow(Root(sinceBackup) + Root(sinceFounding), 2));
+        var (old, known) = (restored.ToLookup(copy => copy.Shard, copy => copy.Json), present.ToLookup(copy => copy.Shard, Epoch));
+        return [.. Enumerable.Range(0, LockShards.Count).Select(shard =>
+        {
+            var record = JsonSerializer.Deserialize<LockShardRecord>(LockRestore.Raise(old[shard], age, tokensAbove))!;
+            return JsonSerializer.Serialize(record with { Epoch = Math.Max(record.Epoch, known[shard].DefaultIfEmpty().Max() + Unnoted) });
+        })];
+
+        static double Root(TimeSpan age) => Math.Sqrt(Math.Max(0, age.TotalSeconds));
+    }
+
+    /// <summary>The rows of the new records.</summary>
+    public static IEnumerable<(string State, GrainId Grain, string Json)> Rows(string[] records) =>
+        records.Select((json, shard) => (LockShardRow.StateName, LockShardRow.GrainOf(shard), json));
+
+    private static long Epoch(BackupContent.LockShard copy)
+    {
+        var record = JsonSerializer.Deserialize<LockShardRecord>(copy.Json)!;
+        return (record.Kept ?? record).Epoch;
+    }
+}

@@ -1,0 +1,204 @@
+using System.Data.Common;
+using Cluster.Silo.Registers.Configuration;
+using Cluster.Silo.Registers.Hosting;
+using Cluster.Silo.Storage;
+using Cluster.Silo.Storage.Log;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Cluster.Silo.Backup;
+
+/// <summary>
+/// Carries out a <see cref="RestoreOrder"/> on this silo. A running silo stops. A starting one waits until all others have stopped and the
+/// seed has switched grain storage to the new state, in one transaction. Only then does it open its log: a new, empty one if the one that
+/// it has belongs to a map from before. So no activation or cache ever sees both states.
+/// </summary>
+internal sealed partial class RestoreAgent(
+    RestoreOrders orders,
+    FrozenReplicas frozen,
+    ReplicaStorage storage,
+    ILocalSiloDetails local,
+    IHostApplicationLifetime lifetime,
+    IOptions<ClusterRegistersOptions> options,
+    TimeProvider time,
+    IFatalErrorHandler fatal,
+    ILogger<RestoreAgent> logger) : SiloLoop(fatal)
+{
+    /// <summary>EX_TEMPFAIL of sysexits.h. Supervisors start a program again that did not end with 0.</summary>
+    public const int RestartExitCode = 75;
+
+    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WaitingPace = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Lets the answer reach the client that gave the order.</summary>
+    private static readonly TimeSpan StopAfter = TimeSpan.FromMilliseconds(500);
+
+    private readonly SemaphoreSlim _wake = new(0);
+    private long _startedAfter;
+    private Guid? _stopsFor;
+
+    public void Wake() => _wake.Release();
+
+    public override void Participate(ISiloLifecycle lifecycle)
+    {
+        if (!orders.IsSupported)
+            return;
+        base.Participate(lifecycle);
+        lifecycle.Subscribe(nameof(RestoreOrder), GrainDatabaseUpgrade.Stage + 1, PrepareAsync, ReportEndAsync);
+    }
+
+    public override void Dispose()
+    {
+        base.Dispose();
+        _wake.Dispose();
+    }
+
+    protected override async Task RunAsync(CancellationToken stopping)
+    {
+        // A silo that was cut off and declared dead may find an order only after it took effect.
+        RestoreOrder? order;
+        while ((order = await TryReadAsync().WaitAsync(stopping)) is null || !(order.IsPending || order.Applied > _startedAfter))
+            await _wake.WaitAsync(LookEvery, stopping);
+
+        _stopsFor = order.Id;
+        LogStopping(logger);
+        if (order.IsRecovery)
+            frozen.RefuseForGood();
+        await Task.Delay(StopAfter, time, stopping);
+        Environment.ExitCode = RestartExitCode;
+        lifetime.StopApplication();
+    }
+
+    private async Task<RestoreOrder?> TryReadAsync()
+    {
+        try
+        {
+            return (await orders.ReadAsync()).Order;
+        }
+#pragma warning disable CA1031 // The health check of storage reports an outage. An order waits for this silo, however long that takes.
+        catch (Exception failure)
+#pragma warning restore CA1031
+        {
+            LogUnreadable(logger, failure);
+            return null;
+        }
+    }
+
+    private async Task ReportEndAsync(CancellationToken cancellationToken)
+    {
+        if (_stopsFor is { } id)
+            await ReportEndAsync(id);
+    }
+
+    private Task ReportEndAsync(Guid id) => orders.ChangeAsync(id, order => order with { Ended = [.. order.Ended.Union([local.Name])] });
+
+    private async Task PrepareAsync(CancellationToken cancellationToken)
+    {
+        var (order, eTag) = await orders.ReadAsync();
+        for (var told = ""; order is { IsPending: true }; (order, eTag) = await orders.ReadAsync())
+        {
+            if (await StepAsync(order, eTag!) is not { } awaited)
+                continue;
+            if (awaited != told)
+                LogWaiting(logger, told = awaited);
+            await Task.Delay(WaitingPace, time, cancellationToken);
+        }
+
+        _startedAfter = order?.Applied ?? 0;
+        if (order is { Applied: > 0 })
+            Switch(order);
+        StagedState.DeleteAll(storage.Folder);
+    }
+
+    /// <summary>Does what this starting silo can do for an order; otherwise returns the silos that it waits for.</summary>
+    private async Task<string?> StepAsync(RestoreOrder order, string eTag)
+    {
+        var givenUp = options.Value.GivenUp?.Split(',', StringSplitOptions.TrimEntries) ?? [];
+        var running = order.Silos.Except(order.Ended).Except(givenUp).ToList();
+        var staged = new StagedState(storage.Folder, order.Id);
+        if (running.Contains(local.Name))
+        {
+            // The process before this one was killed. Its lock on the folder shows whether it has ended.
+            RequireFolderFree();
+            await ReportEndAsync(order.Id);
+        }
+        else if (order.Seed == local.Name ? !staged.IsWaiting : givenUp.Contains(order.Seed))
+        {
+            await AbandonAsync(order, $"{order.Seed} had the new state on its disk, and has lost it or was given up.");
+        }
+        else if (order.Seed == local.Name && running.Count == 0)
+        {
+            await ApplyAsync(order, eTag, staged);
+        }
+        else
+        {
+            return BackupHosts.Join(running.Count > 0 ? running : [order.Seed]);
+        }
+
+        return null;
+    }
+
+    private async Task ApplyAsync(RestoreOrder order, string eTag, StagedState staged)
+    {
+        try
+        {
+            await orders.Storage.ReplaceAsync(
+                [
+                    (RestoreOrder.StateName, RestoreOrder.Grain, (order with { Applied = order.Floor }).ToString()),
+                    (RegisterMapStorage.StateName, RegisterMapStorage.Key, staged.Map.ToString()),
+                    .. LockEpochs.Rows(staged.LockRecords),
+                ],
+                eTag,
+                order.IsRecovery ? null : staged.Rows);
+        }
+        catch (DbException refusal) when (!refusal.IsTransient)
+        {
+            await AbandonAsync(order, $"The database of grain storage refused the new state: {refusal.Message}");
+        }
+    }
+
+    private Task AbandonAsync(RestoreOrder order, string reason)
+    {
+        LogAbandoned(logger, reason);
+        return orders.ChangeAsync(order.Id, pending => pending with { Abandoned = reason });
+    }
+
+    /// <summary>Gives up a log from before the last restore, however late its disk turns up. A crash at any point repeats this.</summary>
+    private void Switch(RestoreOrder order)
+    {
+        var staged = new StagedState(storage.Folder, order.Id);
+        var isSeed = order.Abandoned is null && staged.IsWaiting;
+        var isOld = new KeptMap(storage.Folder).Latest is { } kept && (kept.Identity?.FirstEpoch ?? 0) < order.Applied;
+        if (isOld || (isSeed && Directory.Exists(storage.Folder)))
+        {
+            RequireFolderFree();
+            var aside = StagedState.SetAside(storage.Folder, time.GetUtcNow());
+            LogSetAside(logger, aside);
+        }
+
+        if (isSeed)
+            staged.PutInPlace();
+    }
+
+    private void RequireFolderFree() => new PhysicalLogDirectory(storage.Folder).Dispose();
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "A restore or recovery was ordered. This silo stops; start it again")]
+    private static partial void LogStopping(ILogger logger);
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Whether a restore was ordered cannot be read")]
+    private static partial void LogUnreadable(ILogger logger, Exception failure);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "A restore or recovery waits for these silos to restart: {Silos}. Name any that is gone in Cluster:Registers:GivenUp")]
+    private static partial void LogWaiting(ILogger logger, string silos);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "A restore or recovery is abandoned, and the state from before stays. {Reason}")]
+    private static partial void LogAbandoned(ILogger logger, string reason);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "This silo's registers are from before a restore or recovery. They were moved to {Folder}, which may be deleted")]
+    private static partial void LogSetAside(ILogger logger, string folder);
+}

@@ -1,0 +1,157 @@
+using Cluster.Backup;
+using Cluster.Silo.Registers.Hosting;
+using Cluster.Silo.Registers.Protocol;
+using Orleans.Storage;
+
+namespace Cluster.Silo.Backup;
+
+/// <summary>Stages a new state of the cluster on this silo's disk, from a backup or from the surviving replicas, and orders it.</summary>
+internal sealed class RestoreSeed(
+    BackupHosts hosts, BackupSource source, RestoreOrders orders, ReplicaStorage storage, ILocalSiloDetails local, TimeProvider time)
+{
+    /// <summary>Silos that the order does not reach at once find it well within this time.</summary>
+    private static readonly TimeSpan HoldUntilStopped = TimeSpan.FromSeconds(25);
+
+    /// <summary>Maps of 0.1.0 do not tell when they were founded, but it was not before this.</summary>
+    private static readonly DateTimeOffset FirstRelease = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    public StagedState Stage(Guid id) => new(storage.Folder, id);
+
+    /// <exception cref="ClusterException">A restore cannot begin now.</exception>
+    public async Task<IReadOnlyList<BackupSilo>> CheckAsync(bool mayReplace)
+    {
+        RefuseSecond((await orders.ReadAsync()).Order);
+        var silos = await hosts.AskAllAsync();
+        return mayReplace || !await HasDataAsync(silos) ? silos : throw new ClusterException(
+            "The cluster holds data, or may on a silo that does not run, and a restore replaces all of it. Nothing was changed. "
+            + "Give --replace to do so.");
+    }
+
+    /// <summary>Restores the backup that was written to the stage.</summary>
+    public async Task RestoreAsync(Guid id, bool mayReplace, long tokensAbove, CancellationToken cancellationToken)
+    {
+        var staged = Stage(id);
+        BackupSummary summary;
+        await using (var file = File.OpenRead(staged.BackupPath))
+            summary = await BackupFile.VerifyAsync(file, $"The backup that reached {local.Name}", cancellationToken);
+        var floor = await BuildAsync(staged, summary.TakenAt, tokensAbove, cancellationToken);
+        await CheckAsync(mayReplace);
+        await OrderAsync(new RestoreOrder(id, local.Name, floor, IsRecovery: false), cancellationToken);
+    }
+
+    public async Task<RecoveryPlan> PlanRecoveryAsync(string? from)
+    {
+        var silos = (await CheckAsync(mayReplace: true)).Select(silo => silo.Status).ToList();
+        return CutPlan.ForRecovery(silos, from).Describe(silos);
+    }
+
+    /// <summary>No write is acknowledged from the cut until the silos stop, so none is lost that the surviving disks held.</summary>
+    public async Task RecoverAsync(Guid id, RecoveryPlan agreed, long tokensAbove, CancellationToken cancellationToken)
+    {
+        await using var cut = new ClusterCut(await CheckAsync(mayReplace: true), time);
+        var frozen = await cut.FreezeAsync();
+        var plan = CutPlan.ForRecovery(frozen, agreed.Survivors[0]);
+        var found = plan.Describe(frozen);
+        if (found.GivenUp.Except(agreed.GivenUp).Any() || found.WholeShards < agreed.WholeShards || found.LostShards > agreed.LostShards)
+            throw new ClusterException("The silos have changed since the recovery was planned. Nothing was changed; plan it again.");
+
+        var staged = Stage(id);
+        await using (var file = staged.CreateBackup())
+            await source.WriteAsync(file, cut, plan, rows: null, time.GetUtcNow(), cancellationToken);
+
+        var floor = await BuildAsync(staged, time.GetUtcNow(), tokensAbove, cancellationToken);
+        if (!await cut.LeaveHeldAsync(HoldUntilStopped))
+            throw new ClusterException("A silo has gone on serving while its registers were read. Nothing was changed; try again.");
+        await OrderAsync(new RestoreOrder(id, local.Name, floor, IsRecovery: true), cancellationToken);
+    }
+
+    /// <summary>Deletes what was staged, unless an order names it.</summary>
+    public async Task DiscardAsync(Guid id)
+    {
+        if ((await orders.ReadAsync()).Order?.Id != id)
+            Stage(id).Delete();
+    }
+
+    public async Task<RestoreStatus> GetStatusAsync(Guid id)
+    {
+        var (order, _) = await orders.ReadAsync();
+        if (order?.Id != id || order.Abandoned is not null)
+            return new(RestoreStage.Abandoned, order?.Id == id ? order.Abandoned : "It was not ordered, or a later one has replaced it.");
+        if (order.IsPending)
+            return new(RestoreStage.Restarting, $"These silos have to stop and start again: {BackupHosts.Join(order.Silos)}.");
+
+        var (silos, silent) = await hosts.AskAsync();
+        var away = order.Silos.Except(silos.Select(silo => silo.Status.Name)).Union(silent).ToList();
+        if (away.Count > 0)
+            return new(RestoreStage.Replicating, $"These silos do not run yet: {BackupHosts.Join(away)}.");
+        var awaited = (await Task.WhenAll(silos.Select(silo => silo.Host.AwaitsAsync()))).FirstOrDefault(reason => reason is not null);
+        return new(awaited is null ? RestoreStage.Done : RestoreStage.Replicating, awaited);
+    }
+
+    private static void RefuseSecond(RestoreOrder? order)
+    {
+        if (order is { IsPending: true })
+            throw new ClusterException("Another restore or recovery was ordered, and the silos are about to restart. Wait for its end.");
+    }
+
+    private async Task<bool> HasDataAsync(IReadOnlyList<BackupSilo> silos)
+    {
+        var members = silos.SelectMany(silo => silo.Status.ParseMap()?.MemberNames ?? []);
+        if (members.Except(silos.Select(silo => silo.Status.Name)).Any()
+            || (await Task.WhenAll(silos.Select(silo => silo.Host.HasDataAsync()))).Contains(true))
+        {
+            return true;
+        }
+
+        await using var rows = await orders.Storage.OpenSnapshotAsync(CancellationToken.None);
+        return await rows.ReadAsync(withPayloads: false).AnyAsync(BackupContent.IsData);
+    }
+
+    /// <summary>
+    /// Returns the floor. What the backup and the cluster know gives a bound for it; the clock covers what was lost with the disks.
+    /// </summary>
+    private async Task<long> BuildAsync(StagedState staged, DateTimeOffset asOf, long tokensAbove, CancellationToken cancellationToken)
+    {
+        var head = BackupContent.ReadAll(staged.BackupPath).OfType<BackupContent.Floor>().First();
+        var known = (await hosts.AskAllAsync()).Select(silo => CutPlan.Highest(silo.Status.ParseMap()))
+            .Append(head.Time)
+            .Append((await orders.ReadAsync()).Order?.Floor ?? 0);
+        var now = time.GetUtcNow();
+        var floor = Math.Max(now.ToUnixTimeMilliseconds(), known.Max()) + ConfigurationRecovery.Ahead;
+        var present = await LockEpochs.ReadRowsAsync(orders.Storage);
+        var founded = head.FirstEpoch > 1 ? DateTimeOffset.FromUnixTimeMilliseconds(head.FirstEpoch) : FirstRelease;
+        await staged.BuildAsync(
+            local.Name, floor, copies => LockEpochs.Raise(copies, present, now - asOf, now - founded, tokensAbove), cancellationToken);
+        return floor;
+    }
+
+    private async Task OrderAsync(RestoreOrder order, CancellationToken cancellationToken)
+    {
+        var silos = await hosts.AskAllAsync();
+        var (last, eTag) = await orders.ReadAsync();
+        RefuseSecond(last);
+        if (last?.Floor >= order.Floor)
+            throw new ClusterException("Another restore or recovery was ordered meanwhile. Nothing was changed; try again.");
+        cancellationToken.ThrowIfCancellationRequested();
+        try
+        {
+            await orders.WriteAsync(order with { Silos = [.. silos.Select(silo => silo.Status.Name)], Applied = last?.Applied ?? 0 }, eTag);
+
+            // A silo that has joined meanwhile may have looked for an order too early. One that joins later finds it as it becomes active.
+            await hosts.RefreshAsync();
+            var members = hosts.Members.Select(member => member.Name).ToList();
+            await orders.ChangeAsync(order.Id, ordered => ordered with { Silos = [.. ordered.Silos.Union(members)] });
+        }
+        catch (InconsistentStateException)
+        {
+            throw new ClusterException("Another restore or recovery was ordered at the same moment. Wait for its end.");
+        }
+        catch (Exception failure)
+        {
+            throw new OutcomeUnknownException($"It is not known whether the silos will restart with the new state: {failure.Message}");
+        }
+
+        // A silo that misses this finds the order by itself.
+        await Task.WhenAll(silos.Select(silo => silo.Host.WakeAsync())).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+}

@@ -1,0 +1,152 @@
+using System.Globalization;
+using System.Text.Json;
+using Cluster.Registers.Protocol;
+using Cluster.Silo.Registers.Configuration;
+using Cluster.Silo.Registers.Durability;
+using Cluster.Silo.Registers.Hosting;
+using Cluster.Silo.Registers.Protocol;
+using Cluster.Silo.Storage;
+using Cluster.Silo.Storage.Log;
+using Cluster.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Cluster.Silo.Backup;
+
+/// <summary>
+/// A new state of the cluster, waiting beside a silo's register folder: the backup file, a log with all its registers, a map that names
+/// this log as their only replica, and new records for the locks. Nothing reads it before a <see cref="RestoreOrder"/> names it.
+/// </summary>
+/// <param name="registerFolder">The silo's register folder.</param>
+/// <param name="id">The restore.</param>
+internal sealed class StagedState(string registerFolder, Guid id)
+{
+    private const int SyncAfterBytes = 4 << 20;
+
+    private readonly string _folder = Path.Combine(Beside(registerFolder, ".restore"), id.ToString("N"));
+
+    public string BackupPath => Path.Combine(_folder, "backup");
+
+    /// <summary>Whether it was built, and has not been put in place.</summary>
+    public bool IsWaiting => File.Exists(LocksPath) && Directory.Exists(LogPath);
+
+    public RegisterMap Map => new KeptMap(LogPath).Latest!;
+
+    public string[] LockRecords => JsonSerializer.Deserialize<string[]>(File.ReadAllText(LocksPath))!;
+
+    public IEnumerable<GrainRow> Rows => BackupContent.ReadAll(BackupPath).OfType<BackupContent.Row>().Select(row => row.Value);
+
+    private string LogPath => Path.Combine(_folder, "log");
+
+    private string LocksPath => Path.Combine(_folder, "locks.json");
+
+    /// <summary>Moves a silo's register folder out of the way, and returns where to. It is never deleted.</summary>
+    public static string SetAside(string registerFolder, DateTimeOffset now)
+    {
+        var replaced = Directory.CreateDirectory(Beside(registerFolder, ".replaced")).FullName;
+        var to = Path.Combine(replaced, now.ToString("yyyyMMdd-HHmmss-fff", CultureInfo.InvariantCulture));
+        Directory.Move(registerFolder, to);
+        FolderSync.Flush(replaced);
+        FolderSync.Flush(Path.GetDirectoryName(registerFolder)!);
+        return to;
+    }
+
+    /// <summary>Deletes what restores have left beside a silo's register folder.</summary>
+    public static void DeleteAll(string registerFolder) => Delete(Beside(registerFolder, ".restore"));
+
+    public FileStream CreateBackup()
+    {
+        Directory.CreateDirectory(_folder);
+        return new FileStream(BackupPath, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Read);
+    }
+
+    /// <summary>Builds the log and the map from the backup file. All is on the disk when it returns.</summary>
+    /// <param name="silo">This silo's name.</param>
+    /// <param name="floor">The first epoch of the map.</param>
+    /// <param name="raiseLocks">Gives the new records of the locks for the copies in the file.</param>
+    /// <param name="cancellationToken">Stops building.</param>
+    public async Task BuildAsync(
+        string silo, long floor, Func<List<BackupContent.LockShard>, string[]> raiseLocks, CancellationToken cancellationToken)
+    {
+        var locks = new List<BackupContent.LockShard>();
+        var log = WriteAheadLog.Open(new PhysicalLogDirectory(LogPath), new WriteAheadLogOptions(), (_, _) => { }, NullLogger.Instance);
+        await using (log)
+        {
+            var (appends, unsynced) = (new HashSet<Task>(), 0);
+            foreach (var (stream, record) in LogRecords(floor, locks))
+            {
+                appends.Add(log.AppendAsync(stream, record, cancellationToken));
+                if ((unsynced += record.Length) < SyncAfterBytes)
+                    continue;
+                await Task.WhenAll(appends).WaitAsync(cancellationToken);
+                (appends, unsynced) = ([], 0);
+            }
+
+            await Task.WhenAll(appends);
+        }
+
+        new KeptMap(LogPath).Keep(MapOf(new ReplicaMember(silo, log.Recovered.Identity), floor));
+        await using (var file = new FileStream(LocksPath, FileMode.CreateNew))
+        {
+            await JsonSerializer.SerializeAsync(file, raiseLocks(locks), cancellationToken: cancellationToken);
+            file.Flush(flushToDisk: true);
+        }
+
+        foreach (var folder in (string[])[".", "..", "../..", "../../.."])
+            FolderSync.Flush(Path.GetFullPath(folder, _folder));
+    }
+
+    /// <summary>Makes the log the silo's own. Its former folder must be out of the way.</summary>
+    public void PutInPlace()
+    {
+        Directory.Move(LogPath, registerFolder);
+        FolderSync.Flush(Path.GetDirectoryName(registerFolder)!);
+        FolderSync.Flush(_folder);
+    }
+
+    public void Delete() => Delete(_folder);
+
+    /// <summary>The shards in memory begin with nothing; the master gives them their members.</summary>
+    private static RegisterMap MapOf(ReplicaMember seed, long floor)
+    {
+        var members = Enumerable.Repeat<IReadOnlyList<ReplicaMember>>([seed], RegisterShards.Count).ToList();
+        var map = RegisterMap.Found(members, new Dictionary<string, string>(), DateTimeOffset.FromUnixTimeMilliseconds(floor));
+        return map with
+        {
+            Shards = [.. map.Shards.Select((first, shard) => first with { IsActive = !RegisterShards.IsInMemory(shard), Origin = floor })],
+        };
+    }
+
+    private static string Beside(string registerFolder, string name) =>
+        Path.Combine(Path.GetDirectoryName(registerFolder)!, name, Path.GetFileName(registerFolder));
+
+    private static void Delete(string folder)
+    {
+        if (Directory.Exists(folder))
+            Directory.Delete(folder, recursive: true);
+    }
+
+    private IEnumerable<(byte Stream, byte[] Record)> LogRecords(long floor, List<BackupContent.LockShard> locks)
+    {
+        var raised = new RaisedVersions(floor);
+        foreach (var content in BackupContent.ReadAll(BackupPath))
+        {
+            switch (content)
+            {
+                case BackupContent.Register register:
+                    yield return Strong(RegisterShards.Of(register.Name), new StoredEntry(register.Name, raised.Of(register)));
+                    break;
+                case BackupContent.Convergent(var shard, var key, var state):
+                    yield return (DurableReplicas.ConvergentStream, ConvergentCodec.EncodeRecord(shard, key, raised.Of(state)));
+                    break;
+                case BackupContent.LockShard copy:
+                    locks.Add(copy);
+                    break;
+            }
+        }
+
+        for (var shard = 0; shard < RegisterShards.Durable; shard++)
+            yield return Strong(shard, new EpochEntry(floor, floor));
+
+        static (byte, byte[]) Strong(int shard, JournalEntry entry) => (DurableReplicas.Stream, JournalCodec.Encode(shard, entry));
+    }
+}

@@ -1,0 +1,102 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+
+namespace Cluster.Backup;
+
+/// <summary>
+/// The frame of a backup file: the signature, the format's number, records that only silos understand, the summary, its length, and the
+/// SHA-256 of all that.
+/// </summary>
+internal static class BackupFile
+{
+    /// <summary>Rises when an earlier version could not restore what this one writes.</summary>
+    public const byte Format = 1;
+
+    private const int TailBytes = sizeof(int) + SHA256.HashSizeInBytes;
+
+    public static ReadOnlySpan<byte> Signature => "Cluster backup\n"u8;
+
+    /// <summary>Where the records begin.</summary>
+    public static int HeadBytes => Signature.Length + 1;
+
+    /// <summary>What follows the records, without the checksum.</summary>
+    public static byte[] Tail(BackupSummary summary)
+    {
+        using var bytes = new MemoryStream();
+        using var writer = new BinaryWriter(bytes);
+        writer.Write(summary.TakenAt.UtcTicks);
+        writer.Write(summary.ClusterId);
+        writer.Write(summary.Registers);
+        writer.Write(summary.TransactionalGrains);
+        writer.Write(summary.Sagas);
+        writer.Write(summary.GrainStates);
+        writer.Write(string.Join('\n', summary.AbsentSilos));
+        writer.Write((int)bytes.Length);
+        return bytes.ToArray();
+    }
+
+    /// <summary>Reads the first bytes of a file, and tells whether they are a backup's.</summary>
+    public static bool HasSignature(Stream file)
+    {
+        Span<byte> first = stackalloc byte[Signature.Length];
+        return file.ReadAtLeast(first, first.Length, throwOnEndOfStream: false) == first.Length && first.SequenceEqual(Signature);
+    }
+
+    /// <summary>Reads the whole file and checks it against its checksum.</summary>
+    /// <param name="file">The file.</param>
+    /// <param name="name">What messages call it.</param>
+    /// <param name="cancellationToken">Stops reading.</param>
+    /// <exception cref="ClusterException">The file is no backup, is damaged, or has a later format.</exception>
+    public static async Task<BackupSummary> VerifyAsync(Stream file, string name, CancellationToken cancellationToken)
+    {
+        if (!file.CanSeek)
+            throw new ClusterException($"{name} is a pipe or a device. A backup is read twice: save it to a file first.");
+        file.Position = 0;
+        if (!HasSignature(file))
+            throw new ClusterException($"{name} is not a backup of a cluster. Give a file that 'cluster backup' wrote.");
+        if (file.ReadByte() is var format and > Format)
+            throw new ClusterException($"{name} has format {format}, and this version reads up to {Format}. Use a later version.");
+        if (file.Length < HeadBytes + TailBytes)
+            throw Damaged(name);
+
+        var checksum = await HashAsync(file, file.Length - SHA256.HashSizeInBytes, cancellationToken).ConfigureAwait(false);
+        var tail = new byte[TailBytes];
+        file.Position = file.Length - TailBytes;
+        await file.ReadExactlyAsync(tail, cancellationToken).ConfigureAwait(false);
+        if (!tail.AsSpan(sizeof(int)).SequenceEqual(checksum))
+            throw Damaged(name);
+
+        file.Position = file.Length - TailBytes - BinaryPrimitives.ReadInt32LittleEndian(tail);
+        using var reader = new BinaryReader(file, System.Text.Encoding.UTF8, leaveOpen: true);
+        return new BackupSummary
+        {
+            TakenAt = new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero),
+            ClusterId = reader.ReadString(),
+            Registers = reader.ReadInt64(),
+            TransactionalGrains = reader.ReadInt64(),
+            Sagas = reader.ReadInt64(),
+            GrainStates = reader.ReadInt64(),
+            AbsentSilos = reader.ReadString().Split('\n', StringSplitOptions.RemoveEmptyEntries),
+            Bytes = file.Length,
+            Checksum = Convert.ToHexStringLower(checksum),
+        };
+    }
+
+    private static async Task<byte[]> HashAsync(Stream file, long length, CancellationToken cancellationToken)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var buffer = new byte[1 << 20];
+        file.Position = 0;
+        for (var left = length; left > 0; left -= buffer.Length)
+        {
+            var part = buffer.AsMemory(0, (int)Math.Min(left, buffer.Length));
+            await file.ReadExactlyAsync(part, cancellationToken).ConfigureAwait(false);
+            hash.AppendData(part.Span);
+        }
+
+        return hash.GetHashAndReset();
+    }
+
+    private static ClusterException Damaged(string name) =>
+        new($"{name} is damaged or cut short: it does not match its checksum. Nothing was changed. Use another copy or an older backup.");
+}

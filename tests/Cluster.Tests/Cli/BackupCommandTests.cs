@@ -1,0 +1,77 @@
+using Cluster.Cli;
+using Cluster.Cli.Connection;
+using Cluster.Tests.Backup;
+using Cluster.Tests.Hosting;
+using Cluster.Tests.Security;
+
+namespace Cluster.Tests.Cli;
+
+/// <summary><c>backup</c>, <c>restore</c> and <c>recover</c> against a silo in this process.</summary>
+public sealed class BackupCommandTests : IAsyncLifetime
+{
+    private FakeAppHost _appHost = null!;
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync() => _appHost = await FakeAppHost.StartAsync();
+
+    public ValueTask DisposeAsync() => _appHost.DisposeAsync();
+
+    [LongFact]
+    public async Task Commands_RefuseWhatWouldLoseData_AndRestoreWaitsForTheRestart()
+    {
+        await using var cluster = await RestartingCluster.StartAsync(1);
+        await cluster.Client.Registers.Get<int>("kept").WriteAsync(1, cancellationToken: Token);
+        var backup = (await RunAsync(() => cluster.Client, "backup", "monday", "--json")).Document;
+        var file = backup.GetProperty("file").GetString()!;
+        await File.WriteAllBytesAsync($"{file}.cut", (await File.ReadAllBytesAsync(file, Token))[..^1], Token);
+        await File.WriteAllTextAsync($"{file}.txt", "notes", Token);
+
+        Assert.Equal(1, backup.GetProperty("registers").GetInt64());
+        Assert.Contains(backup.GetProperty("checksum").GetString()!, (await RunAsync(() => null!, "backup", "monday", "--verify")).Output);
+        await AssertRefusedAsync(ExitCode.Failed, "is not a backup", "backup", "monday.txt");
+        await AssertRefusedAsync(ExitCode.Failed, "There is no folder", "backup", "nowhere/monday");
+        await AssertRefusedAsync(ExitCode.Failed, "damaged or cut short", "restore", "monday.cut", "--replace");
+        await AssertRefusedAsync(ExitCode.Failed, "Give --replace", "restore", "monday");
+        await AssertRefusedAsync(ExitCode.Failed, "tokens end", "restore", "monday", "--replace", "--tokens-above", $"{long.MaxValue}");
+        await AssertRefusedAsync(ExitCode.Usage, "give --yes", "recover");
+        var plan = (await RunAsync(() => cluster.Client, "recover", "--dry-run", "--json")).Document;
+        Assert.Equal((64, false), (plan.GetProperty("wholeShards").GetInt32(), plan.GetProperty("isOrdered").GetBoolean()));
+        Assert.Empty(Directory.GetFiles(Path.GetDirectoryName(file)!, "*.tmp"));
+
+        var restoring = RunAsync(() => cluster.Client, "restore", "monday", "--replace", "--json");
+        await cluster.OrderedAsync();
+        await cluster.StartAsync(await cluster.StopAsync());
+        await cluster.ConnectAsync();
+        Assert.True((await restoring).Document.GetProperty("isDone").GetBoolean());
+
+        async Task AssertRefusedAsync(int exitCode, string message, params string[] args)
+        {
+            var run = await RunAsync(() => cluster.Client, args);
+            Assert.True(run.ExitCode == exitCode && run.Error.Contains(message, StringComparison.Ordinal), run.ToString());
+        }
+    }
+
+    [LongFact]
+    public async Task Commands_UnderAccessRules_AreForOperators()
+    {
+        using var certificates = new TestCertificates();
+        await using var cluster = new EmbeddedCluster();
+        await cluster.StartSiloAsync("one", settings: new(certificates.Issue("silo"))
+        {
+            ["Cluster:Access:billing"] = "developer",
+            ["Cluster:Access:ada"] = "operator",
+        });
+        var billing = await cluster.StartClientAsync(settings: certificates.Issue("billing"));
+        var ada = await cluster.StartClientAsync(settings: certificates.Issue("ada"));
+
+        Assert.Equal(ExitCode.Ok, (await RunAsync(() => ada, "backup", "monday")).ExitCode);
+        foreach (var args in (string[][])[["backup", "tuesday"], ["restore", "monday", "--replace"], ["recover", "--yes"]])
+            Assert.Contains("This takes the role operator", (await RunAsync(() => billing, args)).Error);
+        var plan = await ada.Backups.PlanRecoveryAsync(cancellationToken: Token);
+        await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Backups.RecoverAsync(plan, cancellationToken: Token));
+    }
+
+    private Task<CliRun> RunAsync(Func<ClusterClient> client, params string[] args) =>
+        CliRun.RunAsync(_appHost.Folder, args, (_, _, _) => Task.FromResult(new ClusterConnection(client())));
+}
