@@ -37,7 +37,7 @@ internal sealed class BackupHost(
 
         // Counters, sets and weaker writes reach a new replica by comparison.
         var held = Shards.Where(shard => convergent.Members(shard).Contains(local.Name));
-        var behind = held.Count(shard => convergent.Shard(shard).Read("").Staleness is null);
+        var behind = held.Count(shard => convergent.Shard(shard).Read(ConvergentShard.ValueKey(shard, "")).Staleness is null);
         return behind == 0 ? null : $"{local.Name} has yet to compare {behind} shards with their other replicas.";
     });
 

@@ -35,6 +35,10 @@ internal abstract class SiloLoop(IFatalErrorHandler fatal) : ILifecycleParticipa
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
         }
+        catch (IOException) when (_stopping.IsCancellationRequested)
+        {
+            // A last write was refused, as when the silo stops for a recovery. The replica has logged it, and the silo ends anyway.
+        }
         catch (Exception failure)
         {
             fatal.OnFatalException(this, $"{GetType().Name} has failed", failure);
