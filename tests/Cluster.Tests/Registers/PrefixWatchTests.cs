@@ -22,7 +22,7 @@ public sealed class PrefixWatchTests(RegisterCluster cluster)
         await Get("prefix/a").WriteAsync(1, cancellationToken: Token);
         await Get("prefix/gone").WriteAsync(1, cancellationToken: Token);
         await Get("prefix/gone").DeleteAsync(cancellationToken: Token);
-        await using var watch = cluster.Other.Registers.WatchPrefixAsync<int>("prefix/", durability).GetAsyncEnumerator(Token);
+        await using var watch = cluster.Other.Registers.WatchPrefixAsync<int>("prefix/", durability, Token).GetAsyncEnumerator(Token);
         Assert.Equal(("Written prefix/a 1", "Listed  0"), (await NextAsync(watch), await NextAsync(watch)));
 
         await Get("prefixed").WriteAsync(9, cancellationToken: Token);
@@ -71,7 +71,7 @@ public sealed class PrefixWatchTests(RegisterCluster cluster)
     [Fact]
     public async Task Watch_OfATransactionsWrite_ReportsIt()
     {
-        await using var watch = Registers.WatchPrefixAsync<int>("transacted/").GetAsyncEnumerator(Token);
+        await using var watch = Registers.WatchPrefixAsync<int>("transacted/", cancellationToken: Token).GetAsyncEnumerator(Token);
         Assert.Equal("Listed  0", await NextAsync(watch));
 
         await cluster.Client.Transactions.RunAsync(
@@ -89,7 +89,7 @@ public sealed class PrefixWatchTests(RegisterCluster cluster)
     public async Task Watch_AbovePlatformRegisters_LeavesThemOut()
     {
         await Registers.GetReserved<int>("$fences/hidden-1").WriteAsync(1, cancellationToken: Token);
-        await using var watch = Registers.WatchPrefixAsync<int>("$fence").GetAsyncEnumerator(Token);
+        await using var watch = Registers.WatchPrefixAsync<int>("$fence", cancellationToken: Token).GetAsyncEnumerator(Token);
         Assert.Equal("Listed  0", await NextAsync(watch));
 
         await Registers.GetReserved<int>("$fences/hidden-2").WriteAsync(1, cancellationToken: Token);
@@ -104,7 +104,7 @@ public sealed class PrefixWatchTests(RegisterCluster cluster)
     public async Task Watch_OfAValueOfAnotherType_NamesTheRegister()
     {
         await Registers.Get<string>("mixed/text").WriteAsync("x", cancellationToken: Token);
-        await using var watch = Registers.WatchPrefixAsync<int>("mixed/").GetAsyncEnumerator(Token);
+        await using var watch = Registers.WatchPrefixAsync<int>("mixed/", cancellationToken: Token).GetAsyncEnumerator(Token);
 
         var failure = await Assert.ThrowsAsync<RegisterTypeException>(() => NextAsync(watch));
         Assert.Contains("'mixed/text'", failure.Message, StringComparison.Ordinal);

@@ -33,7 +33,7 @@ public sealed class RegisterLeaseTests : INearRegisters
     [Fact]
     public async Task Lease_RenewedAndDisposed_ShowsWatchersOnlyItsWritesAndItsEnd()
     {
-        await using var watch = _registers.WatchPrefixAsync<string>("leased/").GetAsyncEnumerator(Token);
+        await using var watch = _registers.WatchPrefixAsync<string>("leased/", cancellationToken: Token).GetAsyncEnumerator(Token);
         await using var single = _registers.Get<string>("leased/a").WatchAsync(cancellationToken: Token).GetAsyncEnumerator(Token);
         Assert.Equal("Listed  ", await NextAsync(watch));
         await using var lease = _owner.CreateLease(Hour);
