@@ -36,6 +36,13 @@ internal abstract class GrainDatabase(string name)
         await command.ExecuteScalarAsync(cancellationToken);
     }
 
+    /// <summary>Records a format that needs no script. Silos that do not know it refuse to start from then on.</summary>
+    public async Task RaiseFormatAsync(int format, CancellationToken cancellationToken)
+    {
+        await using var connection = await Source.OpenConnectionAsync(cancellationToken);
+        await ExecuteAsync(connection, null, $"UPDATE ClusterStorage SET Format = {format} WHERE Format < {format}", cancellationToken);
+    }
+
     /// <summary>Applies the scripts of the formats that the database does not have yet, within a transaction that keeps others from doing the same.</summary>
     protected async Task UpgradeAsync(DbConnection connection, DbTransaction transaction, CancellationToken cancellationToken)
     {
@@ -45,7 +52,7 @@ internal abstract class GrainDatabase(string name)
         recorded.CommandText = "SELECT COALESCE(MAX(Format), 0) FROM ClusterStorage";
         var found = Convert.ToInt32(await recorded.ExecuteScalarAsync(cancellationToken), CultureInfo.InvariantCulture);
         StorageFormat.ThrowIfNewer(found, $"The {Kind} database of grain storage '{Name}'");
-        if (found == StorageFormat.Current)
+        if (found >= StorageFormat.Current)
             return;
 
         for (var format = found + 1; format <= StorageFormat.Current; format++)

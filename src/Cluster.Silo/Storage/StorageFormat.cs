@@ -5,20 +5,25 @@ namespace Cluster.Silo.Storage;
 /// What has no format recorded is of format 1, or new.
 /// </summary>
 /// <remarks>
-/// 1: the first release. 2: rows of grain states name their owner.
+/// 1: the first release. 2: rows of grain states name their owner. 3: shards of registers have a floor of versions.
 /// </remarks>
 internal static class StorageFormat
 {
+    /// <summary>What a silo records as it starts. Silos of earlier releases still work beside it.</summary>
     public const int Current = 2;
+
+    /// <summary>Recorded in grain storage before the first shard gets a floor, which happens only when all silos know it.</summary>
+    public const int WithFloors = 3;
 
     /// <param name="found">The format that is recorded.</param>
     /// <param name="what">What has it, as the subject of a sentence.</param>
     public static void ThrowIfNewer(int found, string what)
     {
-        if (found > Current)
+        if (found > WithFloors)
         {
             throw new ClusterException(
-                $"{what} has storage format {found}, which a later version of Cluster wrote; this version knows the formats up to {Current}. " +
+                $"{what} has storage format {found}, which a later version of Cluster wrote; " +
+                $"this version knows the formats up to {WithFloors}. " +
                 "Start the silo with that later version, or give it other storage.");
         }
     }

@@ -175,6 +175,22 @@ public abstract partial class GrainStorageContract
         Assert.Contains("Start the silo with that later version", refused.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Upgrade_AfterTheFormatWasRaised_LeavesItRaised()
+    {
+        await OpenAsync();
+        var database = NewDatabase();
+        await database.UpgradeAsync(CancellationToken.None);
+
+        await database.RaiseFormatAsync(StorageFormat.WithFloors, CancellationToken.None);
+        await database.UpgradeAsync(CancellationToken.None);
+
+        await using var connection = await database.Source.OpenConnectionAsync(TestContext.Current.CancellationToken);
+        await using var format = connection.CreateCommand();
+        format.CommandText = "SELECT COUNT(*) FROM ClusterStorage WHERE Format = 3";
+        Assert.Equal(1L, await format.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+    }
+
     private static async Task ExecuteAsync(GrainDatabase database, string sql)
     {
         await using var connection = await database.Source.OpenConnectionAsync();

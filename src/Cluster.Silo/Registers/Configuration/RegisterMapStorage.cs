@@ -1,3 +1,4 @@
+using Cluster.Registers.Protocol;
 using Cluster.Silo.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;
@@ -25,7 +26,16 @@ internal sealed class RegisterMapStorage(IServiceProvider services)
 
     /// <summary>Replaces the record that was read, and gives the new ETag.</summary>
     /// <exception cref="InconsistentStateException">There is another record by now.</exception>
-    public Task<string?> WriteAsync(RegisterMap map, string? eTag) => Row.WriteAsync(map.ToString(), eTag);
+    public async Task<string?> WriteAsync(RegisterMap map, string? eTag)
+    {
+        // A silo of an earlier release that joined now would know no floor, and give out versions again.
+        if (HasFloors(map) && services.GetServices<GrainDatabase>().FirstOrDefault(database => database.Name == "Default") is { } grains)
+            await grains.RaiseFormatAsync(StorageFormat.WithFloors, CancellationToken.None);
+        return await Row.WriteAsync(map.ToString(), eTag);
+    }
+
+    private static bool HasFloors(RegisterMap map) =>
+        map.Shards.Any(shard => shard.SweepBefore is not null) || map.Shards.Take(RegisterShards.Durable).Any(shard => shard.Origin > 0);
 
     private sealed record Parsed(string Json, RegisterMap Map);
 }
