@@ -10,7 +10,9 @@ namespace Cluster.Registers.Watching;
 internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider time, string prefix, RegisterDurability durability)
 {
     private const int ReadsAtOnce = 512;
-    private const int Ways = 16;
+
+    /// <summary>Orleans keeps a key with its first gateway: only an unused key leads to a silo that joined later.</summary>
+    private const int Ways = 8192;
 
     /// <summary>No silo has this name: the answer only says which there are.</summary>
     private const string AnySilo = "";
@@ -23,7 +25,7 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
     private readonly PrefixFollower _follower = new(prefix, durability);
     private readonly Dictionary<string, Route> _routes = new(StringComparer.Ordinal);
     private readonly long _began = time.GetTimestamp();
-    private int _ways = Random.Shared.Next(Ways);
+    private int _ways = Random.Shared.Next(16);
     private string? _obstacle;
 
     private TimeSpan Now => time.GetElapsedTime(_began);
