@@ -68,7 +68,9 @@ internal static partial class MemoryShortage
                 Exit(WorkerExit.ContainerFull);
             }
 
+#pragma warning disable RS0030 // A thread of its own: a timer needs the thread pool, which a busy query can hold up.
             Thread.Sleep(Pace);
+#pragma warning restore RS0030
         }
     }
 
