@@ -100,7 +100,7 @@ internal sealed class BackupGrain(BackupSource source, RestoreSeed seed, Message
         _writing = Task.Run(async () =>
         {
             var written = source.WriteAsync(pipe.Writer.AsStream(), _ending.Token);
-            await written.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await written.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             await pipe.Writer.CompleteAsync(written.IsCanceled ? Interrupted() : written.Exception?.InnerException);
         });
         return pipe.Reader.AsStream();

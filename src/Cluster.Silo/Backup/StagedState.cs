@@ -145,7 +145,10 @@ internal sealed class StagedState(string registerFolder, Guid id)
         }
 
         for (var shard = 0; shard < RegisterShards.Durable; shard++)
+        {
+            yield return Strong(shard, new FloorEntry(floor, 0));
             yield return Strong(shard, new EpochEntry(floor, floor));
+        }
 
         static (byte, byte[]) Strong(int shard, JournalEntry entry) => (DurableReplicas.Stream, JournalCodec.Encode(shard, entry));
     }

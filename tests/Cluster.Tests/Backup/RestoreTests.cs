@@ -37,6 +37,7 @@ public sealed class RestoreTests : IDisposable
         Assert.Equal(0, (await Note(cluster.Client, "later").ReadAsync()).Number);
         Assert.Equal(1, (await Number(cluster.Client, "strong").WatchAsync(old, Token).FirstAsync(Token)).Value);
         Assert.False((await Number(cluster.Client, "later").ReadAsync(cancellationToken: Token)).Exists);
+        Assert.False((await Number(cluster.Client, "later").WatchAsync(removed.Version, Token).FirstAsync(Token)).Exists);
         Assert.True((await Number(cluster.Client, "later").WriteAsync(2, cancellationToken: Token)).Version > removed.Version);
         Assert.True(await WriteTenTimesAsync(cluster.Client) > old);
         Assert.False((await Number(cluster.Client, "strong").CompareAndSetAsync(old, -1, cancellationToken: Token)).Succeeded);
