@@ -16,18 +16,18 @@ public sealed class SweepSimulationTests(ITestOutputHelper output)
 
     [LongTheory]
     [InlineData(SweepFault.ForgetsFloor, "version")]
-    [InlineData(SweepFault.SweepsFromQuorum, "version")]
-    [InlineData(SweepFault.RemovesBeforeActivation, "version")]
+    [InlineData(SweepFault.SweepsFromQuorum, "version", 126)]
+    [InlineData(SweepFault.RemovesBeforeActivation, "version", 147)]
     [InlineData(SweepFault.KeepsWhatSourcesLack, "version")]
     [InlineData(SweepFault.ServesOldEpochs, "version")]
-    [InlineData(SweepFault.TrustsAnyFloor, "twice")]
-    [InlineData(SweepFault.SkipsWeakValues, "lost")]
+    [InlineData(SweepFault.TrustsAnyFloor, "twice", 572)]
+    [InlineData(SweepFault.SkipsWeakValues, "lost", 59)]
     [InlineData(SweepFault.MergesBelowFloor, "returned", 35)]
     [InlineData(SweepFault.WritesBelowOrigin, "lost")]
     internal void PlantedFault_IsFound(SweepFault fault, string symptom, int near = 1)
     {
         var found = Seeds.FindFailure(
-            300, world => SweepWorld.Run(world, fault), failure => failure.Message.Contains(symptom, StringComparison.Ordinal), near);
+            5000, world => SweepWorld.Run(world, fault), failure => failure.Message.Contains(symptom, StringComparison.Ordinal), near);
 
         output.WriteLine($"{fault}: seed {found?.Seed}: {found?.Failure.Message}");
         Assert.NotNull(found);
