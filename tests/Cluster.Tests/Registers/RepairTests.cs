@@ -10,7 +10,7 @@ public sealed class RepairTests
     public void AntiEntropy_OverAnyTwoReplicas_FindsWhatDiffersAndMakesThemEqual() =>
         Gen.Select(Gen.Int[0, 200], Gen.Int[0, 2], Gen.Long[1, 9]).Array[0, 60].Sample(changes =>
         {
-            var (a, b) = (new ConvergentStore<GrowOnlyCounter>(GrowOnlyCounter.Empty), new ConvergentStore<GrowOnlyCounter>(GrowOnlyCounter.Empty));
+            var (a, b) = (new PlainStore<GrowOnlyCounter>(GrowOnlyCounter.Empty), new PlainStore<GrowOnlyCounter>(GrowOnlyCounter.Empty));
             foreach (var (register, side, amount) in changes)
             {
                 var name = $"counter-{register}";
@@ -30,7 +30,7 @@ public sealed class RepairTests
     [Fact]
     public void AntiEntropy_WithOneOfManyRegistersDifferent_ComparesFewNodes()
     {
-        var (a, b) = (new ConvergentStore<GrowOnlyCounter>(GrowOnlyCounter.Empty), new ConvergentStore<GrowOnlyCounter>(GrowOnlyCounter.Empty));
+        var (a, b) = (new PlainStore<GrowOnlyCounter>(GrowOnlyCounter.Empty), new PlainStore<GrowOnlyCounter>(GrowOnlyCounter.Empty));
         for (var register = 0; register < 20_000; register++)
         {
             a.Merge($"r{register}", GrowOnlyCounter.Empty.Add(1, 1));

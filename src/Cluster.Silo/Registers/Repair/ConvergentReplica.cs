@@ -29,7 +29,7 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
 
     /// <summary>A replica with a store of its own.</summary>
     public ConvergentReplica(string name, T empty, int hintLimit)
-        : this(name, new ConvergentStore<T>(empty), hintLimit)
+        : this(name, new PlainStore<T>(empty), hintLimit)
     {
     }
 

@@ -4,7 +4,7 @@ namespace Cluster.Silo.Registers.Repair;
 
 /// <summary>One replica's registers of one convergent type, and the tree that tells how they differ from another replica's.</summary>
 /// <param name="empty">The state of a register that nobody has changed.</param>
-internal class ConvergentStore<T>(T empty)
+internal abstract class ConvergentStore<T>(T empty)
     where T : class, IConvergent<T>
 {
     public MerkleTree Tree { get; } = new();
