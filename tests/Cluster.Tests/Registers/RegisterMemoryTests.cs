@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Protocol;
 using Cluster.Tests.Locks;
@@ -14,7 +15,8 @@ public sealed class RegisterMemoryTests(ITestOutputHelper output)
     [LongFact]
     public void Register_WrittenOrReplayed_TakesAtMost400BytesBesideNameAndValue_AsTheQuotaCounts()
     {
-        var written = Measure(Write);
+        Measure(Write);
+        var written = Write();
         Measure(() => new RegisterReplica(1, written.Capture()));
         GC.KeepAlive(written);
     }
@@ -35,16 +37,32 @@ public sealed class RegisterMemoryTests(ITestOutputHelper output)
         return harness["silo-1"];
     }
 
-    private RegisterReplica Measure(Func<RegisterReplica> make)
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static (long Heap, long Counted) Hold(Func<RegisterReplica> make)
     {
-        var before = GC.GetTotalMemory(forceFullCollection: true);
         var replica = make();
-        var bytes = (GC.GetTotalMemory(forceFullCollection: true) - before) / Count;
-
-        output.WriteLine($"{bytes - NameAndValue} bytes beside name and value; the quota counts {replica.Bytes / Count - NameAndValue}.");
+        var heap = GC.GetTotalMemory(forceFullCollection: true);
         Assert.Equal(Count, replica.Weak.All("").Count());
-        Assert.InRange(bytes, NameAndValue, NameAndValue + 400);
-        Assert.InRange(replica.Bytes / Count, bytes * 0.8, bytes * 1.3);
-        return replica;
+        return (heap, replica.Bytes);
+    }
+
+    /// <summary>Timers still release what earlier tests left, so the heap must be the same before and after a measurement.</summary>
+    private void Measure(Func<RegisterReplica> make)
+    {
+        for (var attempt = 0; attempt < 20; attempt++)
+        {
+            var before = GC.GetTotalMemory(forceFullCollection: true);
+            var (heap, counted) = Hold(make);
+            if (Math.Abs(GC.GetTotalMemory(forceFullCollection: true) - before) > 20 * Count)
+                continue;
+
+            var bytes = (heap - before) / Count;
+            output.WriteLine($"{bytes - NameAndValue} bytes beside name and value; the quota counts {counted / Count - NameAndValue}.");
+            Assert.InRange(bytes, NameAndValue, NameAndValue + 400);
+            Assert.InRange(counted / Count, bytes * 0.8, bytes * 1.3);
+            return;
+        }
+
+        Assert.Fail("The heap did not come to rest in 20 attempts.");
     }
 }
