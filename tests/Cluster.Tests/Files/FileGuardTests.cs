@@ -51,7 +51,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
             "free/.clu*/x.csv",
             "free/own/x.csv",
             "free/tls/../.cluster/x.csv",
-            "free/work/x.csv",
+            "free/spill/x.csv",
             "free/tls/silo.pem",
             "free/tls/issuer.key",
             "free/appsettings.json",
@@ -87,8 +87,8 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
     [InlineData("FROM '.cluster/x.csv'")]
     [InlineData("FROM '.cluster/x.xlsx'")]
     [InlineData("FROM '.cluster/stores.json'")]
-    [InlineData("FROM 'w*/x.csv'")]
-    [InlineData("FROM 'work'")]
+    [InlineData("FROM 'sp*/x.csv'")]
+    [InlineData("FROM 'spill'")]
     public async Task Query_ThatNamesTheSilosFilesInAnotherWay_IsRefused(string text)
     {
         var query = SqlQuery.FromText(text);

@@ -30,7 +30,7 @@ public sealed class GuardedSilos : IAsyncLifetime
         string[] closed =
         [
             "outside/x.csv", "opener/x.csv", "open/data/registers/x.csv", "free/.cluster/x.csv", "free/.cluster/stores.json",
-            "free/.cluster/x.xlsx", "free/work/x.csv", "free/tls/silo.pem", "free/tls/issuer.key",
+            "free/.cluster/x.xlsx", "free/spill/x.csv", "free/tls/silo.pem", "free/tls/issuer.key",
         ];
         Array.ForEach(open, name => Write(name, "n\n1\n"));
 
@@ -55,7 +55,7 @@ public sealed class GuardedSilos : IAsyncLifetime
         _hosts.Add(Build("free/.cluster", new()
         {
             ["CLUSTER_DATA"] = In("free/.cluster"),
-            ["Cluster:Data:WorkFolder"] = In("free/work"),
+            ["Cluster:Data:WorkFolder"] = In("free/spill"),
             ["Cluster:Tls:Mode"] = "Off",
             ["Cluster:Tls:CertificateFile"] = In("free/tls/silo.pem"),
         }));
