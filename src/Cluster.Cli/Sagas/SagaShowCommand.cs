@@ -30,7 +30,9 @@ internal sealed class SagaShowCommand : CliCommand
         }
 
         var now = context.Terminal.Time.GetUtcNow();
-        context.WriteLine($"{saga.Id}: {saga.Kind} {saga.Version}, {saga.State.ToString().ToLowerInvariant()} {(saga.IsFinal ? "after" : "for")} {Duration.Format((saga.EndedAt ?? now) - saga.StartedAt)}{(saga.Silo is { } silo ? $", on {silo}" : "")}");
+        var age = $"{(saga.IsFinal ? "after" : "for")} {Duration.Format((saga.EndedAt ?? now) - saga.StartedAt)}";
+        var place = saga.Silo is { } silo ? $", on {silo}" : "";
+        context.WriteLine($"{saga.Id}: {saga.Kind} {saga.Version}, {saga.State.ToString().ToLowerInvariant()} {age}{place}");
         if (saga.Failure is { } failure)
             context.WriteLine(saga.State == SagaState.Terminated ? failure : $"Turned back: {failure}");
         if (saga.Problem is { } problem)

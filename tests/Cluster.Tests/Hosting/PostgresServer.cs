@@ -51,7 +51,10 @@ internal sealed class PostgresServer : IAsyncDisposable
 
         await OwnAsync(folder);
         string[] arguments =
-            ["-D", data, "-p", $"{port}", "-h", address, "-k", folder.Path, "-F", .. settings.SelectMany(setting => new[] { "-c", setting })];
+        [
+            "-D", data, "-p", $"{port}", "-h", address, "-k", folder.Path, "-F",
+            .. settings.SelectMany(setting => new[] { "-c", setting }),
+        ];
         var server = new PostgresServer(folder, Path.Combine(binaries, "postgres"), arguments, address, port, networkNamespace);
         await Eventually.TrueAsync(server.AnswersAsync, "PostgreSQL answers");
         return server;
@@ -104,7 +107,8 @@ internal sealed class PostgresServer : IAsyncDisposable
         AppDomain.CurrentDomain.ProcessExit += (_, _) => folder.Dispose();
         await OwnAsync(folder);
         using var initdb = Start(
-            null, Path.Combine(FindBinaries()!, "initdb"), "-D", folder.File("data"), "-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-sync");
+            null, Path.Combine(FindBinaries()!, "initdb"),
+            "-D", folder.File("data"), "-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-sync");
         await WaitAsync(initdb);
         return folder.File("data");
     }
@@ -116,7 +120,8 @@ internal sealed class PostgresServer : IAsyncDisposable
     {
         try
         {
-            await using var connection = new NpgsqlConnection($"Host={_address};Port={_port};Username=postgres;Database=postgres;Pooling=false");
+            await using var connection =
+                new NpgsqlConnection($"Host={_address};Port={_port};Username=postgres;Database=postgres;Pooling=false");
             await connection.OpenAsync();
             return true;
         }
