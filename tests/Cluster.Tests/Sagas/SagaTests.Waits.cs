@@ -147,6 +147,20 @@ public sealed partial class SagaTests
     }
 
     [Fact]
+    public async Task Terminate_AfterAStepWasSkipped_SaysThatItMayBeInEffect()
+    {
+        var (id, script) = New();
+        script.On("one", (_, token) => Task.Delay(Timeout.Infinite, token)).On("pivot", (_, token) => Task.Delay(Timeout.Infinite, token));
+        var saga = await Sagas.StartAsync("scripted", id, new Play { Script = id }, Token);
+        await saga.SkipAsync("one", "done by hand", cancellationToken: Token);
+        await AtAsync(saga, "pivot");
+
+        await saga.TerminateAsync("it hangs", cancellationToken: Token);
+
+        Assert.EndsWith("may be in effect: one, pivot.", (await saga.GetStatusAsync(Token)).Failure, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Terminate_OfACompletedSagaWhoseMessageNobodyTakes_DropsOnlyTheMessage()
     {
         var (id, script) = New();
@@ -189,6 +203,38 @@ public sealed partial class SagaTests
 
         await AtAsync(saga, "verdict");
     }
+
+    [Fact]
+    public async Task Start_RepeatedAfterACrashBeforeTheIndexListedASleepingSaga_ListsItFirst()
+    {
+        var saga = await StoreUnlistedSleeperAsync();
+
+        await Sagas.StartAsync("waiting", saga.Id, new Waits(), Token);
+
+        Assert.True(await IsListedAsync(saga));
+    }
+
+    [Fact]
+    public async Task Status_OfASleepingSagaThatACrashLeftUnlisted_ListsIt()
+    {
+        var saga = await StoreUnlistedSleeperAsync();
+
+        await AtAsync(saga, "nap");
+
+        await Eventually.TrueAsync(() => IsListedAsync(saga), "its shard knows the saga, and so will wake it");
+    }
+
+    /// <summary>What a silo leaves when it dies right after the first write of a saga that begins with a wait.</summary>
+    private async Task<SagaHandle> StoreUnlistedSleeperAsync()
+    {
+        var (model, saga) = (await StartWaitingAsync(new Waits { Nap = Months }), Sagas.Get(New().Id));
+        await AtAsync(model, "nap");
+        await Record(saga).WriteAsync((await StoredAsync(model)).Value!, cancellationToken: Token);
+        return saga;
+    }
+
+    private async Task<bool> IsListedAsync(SagaHandle saga) =>
+        (await Sagas.FindAsync(new SagaFilter { Text = saga.Id, State = SagaState.Running }, cancellationToken: Token)).Total == 1;
 
     private static async Task Refuses<TException>(string text, Task call)
         where TException : Exception =>

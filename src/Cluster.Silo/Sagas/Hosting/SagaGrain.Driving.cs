@@ -13,6 +13,7 @@ internal sealed partial class SagaGrain
     private readonly List<(long Write, TaskCompletionSource<bool> Signal)> _waiting = [];
     private RegisterVersion _version;
     private bool _isListed;
+    private Task? _listing;
 
     /// <summary>Moves the saga on. Called after everything that the driver was told.</summary>
     private void Pump()
@@ -126,6 +127,9 @@ internal sealed partial class SagaGrain
 
         return false;
     }
+
+    /// <summary>Lists a saga that another activation stored: that one may have died before it did so, and then no shard wakes it.</summary>
+    private Task ListAsync(SagaRecord record) => _listing ??= RecordInIndexAsync(record);
 
     private async Task RecordInIndexAsync(SagaRecord record)
     {

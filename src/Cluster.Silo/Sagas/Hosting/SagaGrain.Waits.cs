@@ -16,6 +16,9 @@ internal sealed partial class SagaGrain
     private ITimer? _alarm;
     private bool _wasCalled;
 
+    /// <summary>Whether the shard has called, and so lists the saga. Listing it again would make the shard forget that it sleeps.</summary>
+    private bool _wasResumed;
+
     /// <summary>Until when the saga needs no activation; null when it needs one now.</summary>
     private DateTimeOffset? SleepsUntil =>
         _driver is { IsIdle: true, Wanted.DueAt: { } due } && due > Now + WakeAhead ? due - WakeAhead : null;
@@ -141,7 +144,7 @@ internal sealed partial class SagaGrain
         {
             Pump();
         }
-        else if (SleepsUntil is not null && !_wasCalled)
+        else if (SleepsUntil is not null && !_wasCalled && _listing is not { IsCompleted: false })
         {
             DelayDeactivation(TimeSpan.Zero);
             DeactivateOnIdle();

@@ -78,9 +78,15 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             await LoadAsync(cancellationToken);
             if (Known is { } known)
             {
-                return known.Kind == start.Kind
-                    ? known.Incarnation == start.Request
-                    : throw new ArgumentException($"The saga {Id} exists and is a '{known.Kind}'. Choose another identity.", nameof(start));
+                if (known.Kind != start.Kind)
+                {
+                    throw new ArgumentException(
+                        $"The saga {Id} exists and is a '{known.Kind}'. Choose another identity.", nameof(start));
+                }
+
+                if (!_isListed && !known.IsSettled)
+                    await ListAsync(known).WaitAsync(cancellationToken);
+                return known.Incarnation == start.Request;
             }
 
             if (_driver is null)
@@ -152,6 +158,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
 
     public async Task<DateTimeOffset?> ResumeAsync(CancellationToken cancellationToken)
     {
+        _wasResumed = true;
         await RefreshAsync(cancellationToken);
         await LoadAsync(cancellationToken);
 
@@ -250,6 +257,11 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         {
             logger.TakenOver(Id, record.Kind, record.State.ToString());
             services.Telemetry.TakenOver();
+        }
+        else if (!_wasResumed)
+        {
+            // An idle saga writes no claim, after which it would be listed.
+            _ = ObserveAsync(ListAsync(record));
         }
 
         Drive(_definition, record, isNew: false);

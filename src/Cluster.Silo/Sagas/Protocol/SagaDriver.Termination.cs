@@ -48,11 +48,13 @@ internal sealed partial class SagaDriver
 
     private string Remains()
     {
-        var (done, unknown) = (Names(SagaStepState.Done), Names(SagaStepState.Failed));
+        // A skip takes the operator's word: the step's attempts may have happened, and a skipped compensation may not have.
+        var done = Names(SagaStepState.Done);
+        var unknown = Names(SagaStepState.Failed, SagaStepState.Skipped, SagaStepState.CompensationSkipped);
         return $"Steps that stay done: {(done.Length == 0 ? "none" : done)}."
             + (unknown.Length == 0 ? "" : $" Steps that may be in effect: {unknown}.");
 
-        string Names(SagaStepState state) => string.Join(
-            ", ", _wanted.Steps.Where(step => step.State == state && step.Kind == SagaStepKind.Action).Select(step => step.Name));
+        string Names(params SagaStepState[] states) => string.Join(
+            ", ", _wanted.Steps.Where(step => states.Contains(step.State) && step.Kind == SagaStepKind.Action).Select(step => step.Name));
     }
 }
