@@ -122,25 +122,28 @@ public sealed class Register<T>
     /// Gives what the register holds, and then again after each change, by strong reads: never an older value after a newer one, and never a stop while
     /// a newer one is there. Changes that follow each other quickly may be told as one, by the last of them. Goes on over another silo when one dies, from
     /// the version that was told last, for as long as it takes. Renewals of a lease are not reported.
+    /// A register in memory that is lost with a majority of its replicas is reported as absent, at <see cref="RegisterVersion.None"/>.
     /// </summary>
     /// <param name="after">Begin with what is newer than this version, told by an earlier watch.</param>
     /// <param name="cancellationToken">Ends the stream.</param>
     public async IAsyncEnumerable<RegisterValue<T>> WatchAsync(
         RegisterVersion? after = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var (known, seen) = (after, after);
+        var known = after;
         RegisterReply? before = null;
         while (true)
         {
             // The silo waits for another version than the one seen last, which may be older than the one to begin after.
             var op = _registers.ReadOp(Name, Durability, null);
-            op = seen is { } version ? op with { Kind = RegisterOpKind.Watch, Expected = version } : op;
+            op = (before?.Version ?? after) is { } version ? op with { Kind = RegisterOpKind.Watch, Expected = version } : op;
             var reply = await _registers.TrySendAsync(op, cancellationToken).ConfigureAwait(false);
-            seen = reply?.Version ?? seen;
-            if (reply is null || reply.Version <= known)
+            if (reply is null)
                 continue;
-            var isNews = before is null || IsChange(before, reply);
-            (known, before) = (reply.Version, reply);
+
+            // A strong read finds an older version only when the register was lost, as one in memory is with a majority of its replicas.
+            var isNew = known is null || reply.Version > known || reply.Version < before?.Version;
+            var isNews = isNew && (before is null || IsChange(before, reply));
+            (known, before) = (isNew ? reply.Version : known, reply);
             if (isNews)
                 yield return _registers.Value<T>(reply, null);
         }

@@ -58,11 +58,20 @@ public sealed class RegisterLease : IAsyncDisposable
 
     /// <summary>Stops renewing one register, and deletes it if this lease still has it. The lease keeps its other registers.</summary>
     /// <inheritdoc cref="ManualLease.DeleteAsync"/>
-    public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default)
+    public async Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default)
     {
+        // A new entry is not renewed. It stays if the deletion fails, so that disposal tries again.
+        var entry = new Entry();
         lock (_gate)
-            _entries.Remove(ClusterRegisters.Checked(name));
-        return _lease.DeleteAsync(name, cancellationToken);
+            _entries[ClusterRegisters.Checked(name)] = entry;
+        var isDeleted = await _lease.DeleteAsync(name, cancellationToken).ConfigureAwait(false);
+        lock (_gate)
+        {
+            if (_entries.GetValueOrDefault(name) == entry)
+                _entries.Remove(name);
+        }
+
+        return isDeleted;
     }
 
     /// <summary>Throws when the lease is lost at this moment, even if this process was paused and has not noticed yet.</summary>

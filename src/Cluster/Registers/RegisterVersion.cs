@@ -48,13 +48,13 @@ public readonly record struct RegisterVersion : IComparable<RegisterVersion>
     /// <summary>
     /// How many strong writes lie between an earlier strong version of the same register and this one, this one included: 1 for the very next. A write by a transaction counts twice or more, for what it
     /// promises and what it keeps. Null when that is not known: one of the two is of a weaker write,
-    /// or deleted registers were removed from the register's shard between the two.
+    /// deleted registers were removed from the register's shard between the two, or the register was lost and is at <see cref="None"/>.
     /// </summary>
-    /// <exception cref="ArgumentException">The other version is a later one.</exception>
+    /// <exception cref="ArgumentException">The other version is a later one, and this one is not <see cref="None"/>.</exception>
     public long? ChangesSince(RegisterVersion earlier)
     {
         if (earlier > this)
-            throw new ArgumentException($"Version {earlier} is later than {this}.", nameof(earlier));
+            return this == None ? null : throw new ArgumentException($"Version {earlier} is later than {this}.", nameof(earlier));
         return IsStrong && earlier.IsStrong && (Time, Writer) == (earlier.Time, earlier.Writer) ? Step - earlier.Step : null;
     }
 

@@ -1,5 +1,6 @@
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
+using Cluster.Registers.Watching;
 using Cluster.Silo.Registers.Protocol;
 using Cluster.Silo.Registers.Watching;
 
@@ -132,6 +133,33 @@ public sealed class PrefixWatchTests(RegisterCluster cluster)
         Assert.Equal(RegisterShards.Durable, listings);
         Assert.Equal(["a", "b", "b"], peeks);
         Assert.Equal((true, false), (feed.Age(), feed.Age()));
+    }
+
+    [Theory]
+    [InlineData(new[] { "open 3600", "read", "open 10" }, 10)]
+    [InlineData(new[] { "open 3600", "read", "decided 10" }, 10)]
+    [InlineData(new[] { "open 10", "open 3600", "read" }, 10)]
+    [InlineData(new[] { "decided 10", "read", "open 3600", "open never" }, 10)]
+    [InlineData(new[] { "open 10", "read", "decided never" }, null)]
+    public void Follower_HintedAtCompetingProposalsOfOneVersion_ReadsWhenTheChosenOneExpires(string[] events, int? seconds)
+    {
+        var (follower, version) = (new PrefixFollower("", default), new RegisterVersion(0, 0, 1));
+        var cursor = new PrefixCursor(default, 0, new long[RegisterShards.Durable]);
+        foreach (var words in events.Select(text => text.Split(' ')))
+        {
+            if (words is [var state, var time])
+            {
+                TimeSpan? lasts = int.TryParse(time, out var number) ? TimeSpan.FromSeconds(number) : null;
+                var hint = new PrefixHint("a", version, HasValue: true, IsOpen: state == "open", lasts);
+                follower.Hear("silo", new PrefixNews(cursor, [], [], [hint]), default);
+            }
+            else
+            {
+                Assert.True(follower.Read(Assert.Single(follower.Take(1, default)), version, [1]));
+            }
+        }
+
+        Assert.Equal(seconds, (int?)follower.NextRead?.TotalSeconds);
     }
 
     internal static async Task<string> NextAsync<T>(IAsyncEnumerator<PrefixEvent<T>> watch)

@@ -93,6 +93,18 @@ public sealed class RegisterLeaseTests : INearRegisters
     }
 
     [Fact]
+    public async Task Disposal_AfterADeletionThatWasCancelled_DeletesTheRegister()
+    {
+        var lease = _owner.CreateLease(Hour);
+        await lease.WriteAsync("left over", "x", Token);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => lease.DeleteAsync("left over", new CancellationToken(true)));
+
+        await lease.DisposeAsync();
+
+        Assert.False((await ReadAsync("left over")).Exists);
+    }
+
+    [Fact]
     public async Task Lease_WhoseRenewalTookEffectUnanswered_GoesOn()
     {
         await using var lease = _owner.CreateLease(Hour);

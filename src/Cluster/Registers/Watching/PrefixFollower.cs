@@ -125,9 +125,12 @@ internal sealed class PrefixFollower(string prefix, RegisterDurability durabilit
     private void Hear(Replica replica, PrefixHint hint, TimeSpan now)
     {
         var reported = ShardOf(hint.Name).GetValueOrDefault(hint.Name);
+
+        // Competing proposals have the same version. Until one is decided, the earliest expiry counts.
+        var expiry = now + hint.Lasts;
         if (hint.HasValue && hint.Version == reported?.Version)
         {
-            if (now + hint.Lasts is { } expiry && reported.Expiry is null)
+            if (!hint.IsOpen || reported.Expiry is null || expiry < reported.Expiry)
                 Expire(hint.Name, reported, expiry);
             return;
         }
@@ -139,7 +142,7 @@ internal sealed class PrefixFollower(string prefix, RegisterDurability durabilit
         if (hint.IsOpen)
             replica.Open[hint.Name] = hint.Version;
         Want(hint.Name);
-        if (now + hint.Lasts is { } ends)
+        if (expiry is { } ends && ends < (_wanted[hint.Name]?.GetValueOrDefault(hint.Version, TimeSpan.MaxValue) ?? TimeSpan.MaxValue))
             (_wanted[hint.Name] ??= [])[hint.Version] = ends;
     }
 
