@@ -34,6 +34,55 @@ public sealed class SweepTests
     }
 
     [Fact]
+    public void StrongWrite_BegunDuringASweep_BuriesAnEarlierWeakerWrite()
+    {
+        var proposer = _harness.AddProposer();
+        _harness.RunUntilDone(proposer.Write(Value));
+        var (sweep, weak) = (Sweep(before: 0), _harness["silo-1"].Weak);
+        var earlier = new WeakVersion(weak.Over(weak["vr"], default), new HybridTime(1, 0, 1));
+        weak.Merge("vr", ConvergentState.Of(new LastWriterWins(earlier, Value)));
+
+        // The proposer still leads under the old configuration.
+        var write = proposer.Write(Value);
+        _harness.RunRound();
+        proposer.Configure(sweep);
+        _harness.RunUntilDone(write);
+        _harness.RunRound();
+
+        Assert.Equal(new WeakVersion(write.Result!.Version, default), weak["vr"].Value!.Version);
+    }
+
+    [Fact]
+    public void Session_ThatSawAWriteFromAcrossASweep_IsNotAnsweredByAReplicaThatMissedIt()
+    {
+        var proposer = _harness.AddProposer();
+        _harness.RunUntilDone(proposer.Write(Value));
+        var next = Activate(Sweep(before: 0).Next(Members));
+        var write = proposer.Write(Value);
+        _harness.RunRound();
+        _harness.Cut.Add("silo-3");
+        proposer.Configure(next);
+        _harness.RunUntilDone(write);
+        _harness.RunRound();
+
+        var (seen, missed) = (new WeakVersion(write.Result!.Version, default), _harness["silo-3"].Weak);
+        Assert.True(seen < missed.Floor);
+        Assert.True(_harness["silo-1"].Weak.HasReached("vr", seen));
+        Assert.False(missed.HasReached("vr", seen));
+        Assert.True(missed.HasReached("vremoved", seen));
+    }
+
+    [Fact]
+    public void Transfer_OfASweptShard_IsRefusedToAnEarlierRelease()
+    {
+        var sweep = Sweep(before: 0);
+
+        var page = _harness["silo-1"].Fetch(new FetchRequest(sweep.Epoch + 1, sweep.Epoch, After: null, Limit: 10)).Response;
+
+        Assert.Equal(FetchAnswer.Incomplete, page.Answer);
+    }
+
+    [Fact]
     public void Sweep_KeepsWhatLivesOrWasDeletedLately_AndTheTreeOfWhatIsLeft()
     {
         var expiring = StoredValue.Wrap([1], DateTimeOffset.UnixEpoch.AddSeconds(2));
@@ -123,12 +172,13 @@ public sealed class SweepTests
         return calls.Length > 0;
     }
 
-    private ReplicaConfiguration Sweep(long before)
+    private ReplicaConfiguration Sweep(long before) => Activate(_harness.Configuration.Sweeping(before));
+
+    private ReplicaConfiguration Activate(ReplicaConfiguration configuration)
     {
-        var sweep = _harness.Configuration.Sweeping(before);
         foreach (var member in Members)
-            _harness[member.Name].Install(Transfer(member.Name, sweep));
-        return sweep.Activate();
+            _harness[member.Name].Install(Transfer(member.Name, configuration));
+        return configuration.Activate();
     }
 
     private StateTransfer Transfer(string to, ReplicaConfiguration configuration)

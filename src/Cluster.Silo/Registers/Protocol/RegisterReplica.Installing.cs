@@ -17,7 +17,11 @@ internal sealed partial class RegisterReplica
         SweepIfActivated(request.SourceEpoch);
         if (request.Leaf is null)
         {
-            // A silo of an earlier release asks, and wants the registers in the order of their names.
+            // A silo of an earlier release asks. It knows no floor, so as a voter it would bring removed registers and versions back.
+            if (Floor.Version != Carstamp.Zero)
+                return new FetchResponse(FetchAnswer.Incomplete, Epoch, [], IsLast: false);
+
+            // It wants the registers in the order of their names.
             KeyValuePair<string, RegisterState>[] registers =
             [
                 .. _table.Names

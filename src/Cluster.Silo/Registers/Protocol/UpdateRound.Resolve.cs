@@ -3,6 +3,13 @@ namespace Cluster.Silo.Registers.Protocol;
 internal sealed partial class UpdateRound
 {
     /// <summary>
+    /// Whether our proposal was made before this epoch's sweep, which decided every proposal that a member held. So none holds ours, and
+    /// it is made anew at the origin: below that, it would not bury the weaker writes that were made since the sweep began.
+    /// </summary>
+    private bool PrecedesSweep =>
+        Proposer.Configuration is { SweepBefore: not null, Origin: var origin } && _mine!.Result.Version.Time < origin;
+
+    /// <summary>
     /// Our proposal failed to be accepted by a quorum, yet some replica may hold it and somebody may have it chosen. A quorum that has
     /// promised our new ballot shows whether it was chosen, can still be, or is over.
     /// </summary>
@@ -11,7 +18,7 @@ internal sealed partial class UpdateRound
         var mine = _mine!;
         if (merged.Current.Author == mine.Result.Author)
             Complete();
-        else if (merged.Current.Version > mine.Base && WasLeftOut(merged.Current))
+        else if (merged.Current.Version > mine.Base ? WasLeftOut(merged.Current) : PrecedesSweep)
             StartOver(merged);
         else if (merged.Current.Version > mine.Base)
             Lose();

@@ -51,8 +51,9 @@ internal sealed class WeakStore(RegisterTable strong) : ConvergentStore<Converge
         return isRemoved ? ConvergentState.Of(new LastWriterWins(Floor, null)) : state;
     }
 
-    /// <summary>Whether a session that has seen a version of a value may be answered. What lies below the floor is all here.</summary>
-    public bool HasReached(string key, WeakVersion seen) => seen <= Floor || this[key].Value?.Version >= seen;
+    /// <summary>Whether a session that has seen a version of a value may be answered.</summary>
+    /// <remarks>The floor speaks only for values that are not here: a write that was under way during a sweep can end below it.</remarks>
+    public bool HasReached(string key, WeakVersion seen) => (this[key].Value?.Version ?? Floor) >= seen;
 
     /// <summary>The strong version that a weaker write is made over: above what is here, and above what the session has seen.</summary>
     public Carstamp Over(ConvergentState state, Carstamp seen)
