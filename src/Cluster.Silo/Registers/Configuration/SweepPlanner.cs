@@ -34,9 +34,9 @@ internal sealed class SweepPlanner(TimeSpan removeAfter, TimeProvider time)
                 Continue(changes, shard, configuration, planner);
         }
 
-        // A silo of an earlier release knows no floor, neither as a replica nor as the master.
-        var areAllNew = planner.Present.Count == silos && planner.Present.All(silo => silo.Untidy is not null && !silo.IsLeaving);
-        if (isCalm && areAllNew && !(_failedAt is { } at && time.GetElapsedTime(at) < PauseAfterFailure))
+        // A silo of an earlier release knows no floor, neither as a replica nor as the master. One with a full disk cannot take part.
+        var areAllAble = planner.Present.Count == silos && planner.Present.All(silo => silo.Untidy is not null && !silo.IsLeaving);
+        if (isCalm && areAllAble && !(_failedAt is { } at && time.GetElapsedTime(at) < PauseAfterFailure))
             Begin(changes, map, planner);
     }
 

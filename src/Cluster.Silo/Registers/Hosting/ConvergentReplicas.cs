@@ -105,7 +105,13 @@ internal sealed class ConvergentReplicas : SiloLoop
 
     public ConvergentState Peek(int shard, string key) => Shard(shard).Peek(key);
 
-    public Task MergeAsync(int shard, string key, ConvergentState state) => Shard(shard).Merge(key, state);
+    /// <inheritdoc cref="DurableReplicas.HasRoom"/>
+    public bool HasRoom(int shard) => _storage.Replicas.HasRoom(shard);
+
+    /// <summary>Fails instead of waiting for a full disk: the other silos go on writing, and the calls would pile up.</summary>
+    public Task MergeAsync(int shard, string key, ConvergentState state) => HasRoom(shard)
+        ? Shard(shard).Merge(key, state)
+        : Task.FromException(new IOException($"The disk of {_storage.Folder} is full."));
 
     public void Receive(string from, ConvergentItem[] items)
     {

@@ -104,7 +104,7 @@ internal sealed partial class RegisterFront(
     /// <summary>What programs in this silo ask for and its replicas can do alone: without a message, and what needs no disk without a thread, too.</summary>
     public Task<RegisterReply>? TryExecute(RegisterOp op)
     {
-        if (!op.IsWeak || !weak.HasReplica(op.Shard))
+        if (!op.IsWeak || !weak.CanServe(op.Shard))
             return null;
         var began = time.GetTimestamp();
         if (!WeakOps.IsImmediate(op))
@@ -208,12 +208,12 @@ internal sealed partial class RegisterFront(
         for (var index = 0; index < ops.Length; index++)
         {
             var op = ops[index];
-            var isHome = homes is null || homes[op.Shard] == hosts.Local || (op.IsWeak && weak.HasReplica(op.Shard));
-            if (!isHome)
+            var home = homes is null ? hosts.Local : op.IsWeak ? weak.SiloFor(op.Shard, homes[op.Shard]) : homes[op.Shard];
+            if (home != hosts.Local)
             {
                 var call = new RegisterCall(op, now + op.Timeout);
-                if (!forwards.TryGetValue(homes![op.Shard], out var calls))
-                    forwards.Add(homes[op.Shard], calls = []);
+                if (!forwards.TryGetValue(home, out var calls))
+                    forwards.Add(home, calls = []);
                 calls.Add(call);
                 others.Add(replies[index] = call.Reply);
             }

@@ -53,9 +53,12 @@ internal sealed class RegisterSpace
         }
     }
 
-    /// <summary>The reply to an operation that the quota forbids; null when it may go on.</summary>
+    /// <summary>The reply to an operation that the quota or a full disk forbids; null when it may go on.</summary>
     public RegisterReply? Refuse(RegisterOp op)
     {
+        // A strong write goes on without this silo's replica. A weaker one would reach no other before it is in this log.
+        if (op.IsWeak && !op.IsRead && !_storage.Replicas.HasRoom(op.Shard))
+            return new RegisterReply(RegisterReplyKind.NoQuorum, Reason: $"The disk of silo {_silo} is full. Free some space on it.");
         if (op.IsRead || Bytes < Quota || ReservedNames.Has(op.Name) || !Grows(op))
             return null;
         var reason = string.Create(

@@ -99,8 +99,11 @@ internal sealed class ReplicaServices(
             storage.Map.Latest?.Revision ?? 0,
             configurations.Latest is null ? RegisterFolder.Neighbours(storage.Folder) : null,
             [.. standings.Select(standing => standing.Outdated)],
-            space.Untidy());
+            IsFull ? null : space.Untidy());
     }
+
+    /// <summary>A sweep needs every member, and would stop its shard until it is given up.</summary>
+    private bool IsFull => storage.Replicas.IsFull || configurations.Latest?.Revision > storage.Map.Latest?.Revision;
 
     /// <summary>Whether a replica can record that it refuses earlier epochs: the map is kept, and the log has room.</summary>
     private bool CanSeal(int shard, long epoch)

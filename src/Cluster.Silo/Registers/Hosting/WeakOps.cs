@@ -15,8 +15,18 @@ internal sealed class WeakOps(
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Whether this silo has a replica of the shard.</summary>
-    public bool HasReplica(int shard) => replicas.Members(shard).Contains(hosts.Local);
+    /// <summary>Whether this silo has a replica of the shard that takes changes. One on a full disk falls ever further behind.</summary>
+    public bool CanServe(int shard) => HasReplica(shard) && replicas.HasRoom(shard);
+
+    /// <summary>The silo that carries out a weaker operation which a client has sent to this one.</summary>
+    public string SiloFor(int shard, string home)
+    {
+        if (CanServe(shard))
+            return hosts.Local;
+        if (home != hosts.Local || !HasReplica(shard))
+            return home;
+        return replicas.Members(shard).Intersect(hosts.Names).FirstOrDefault(silo => silo != home && !hosts.IsUnreachable(silo), home);
+    }
 
     /// <summary>Whether an operation is done at once, without waiting for a disk or another silo.</summary>
     public static bool IsImmediate(RegisterOp op) => op.Convergent is not null
@@ -227,6 +237,8 @@ internal sealed class WeakOps(
         await tell(host);
         return true;
     });
+
+    private bool HasReplica(int shard) => replicas.Members(shard).Contains(hosts.Local);
 
     private ConvergentState Peek(RegisterOp op) => replicas.Peek(op.Shard, ConvergentShard.ValueKey(op.Shard, op.Name));
 

@@ -17,7 +17,7 @@ namespace Cluster.Silo.Registers.Messages;
 /// <param name="Revision">The revision of that map; 0 when there is none.</param>
 /// <param name="Neighbours">Other silos that have written to logs beside its own; told as long as it has no map.</param>
 /// <param name="Outdated">For each shard the last epoch in which its replica cannot go on; null from earlier releases.</param>
-/// <param name="Untidy">The shards whose replicas are worth a sweep; null from releases that know no sweeps.</param>
+/// <param name="Untidy">The shards whose replicas are worth a sweep; null from earlier releases, and while its disk is full.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.ReplicaHostStatus")]
 internal sealed record ReplicaHostStatus(
     [property: Id(0)] string Name,
