@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Cluster.Registers;
 
 namespace Cluster.Programs.Cli;
 
@@ -70,6 +71,49 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         var (exitCode, _, error) = await _cluster.RunAsync("status");
         Assert.Equal(3, exitCode);
         Assert.Contains("cluster up", error);
+    }
+
+    [LongestFact]
+    public async Task Backup_RestoredIntoANewClusterAndRecovered_RestartsTheSilos_AndRaisesVersionsAndTokens()
+    {
+        _cluster.Variables["Cluster__Locks__Lease"] = "00:00:03";
+        _cluster.Variables["Cluster__Locks__Authority"] = "00:00:02";
+        await UpAsync(silos: 1);
+        await _cluster.DocumentAsync("register", "set", "color", "red");
+        await _cluster.DocumentAsync("backup", "monday.backup");
+        var version = (await _cluster.DocumentAsync("register", "set", "color", "blue")).GetProperty("version").GetString()!;
+        var token = await TakeTokenAsync();
+        await _cluster.DocumentAsync("down");
+        await NothingIsLeftAsync();
+        Directory.Delete(Path.Combine(_folder, ".cluster"), recursive: true);
+        await UpAsync(silos: 3);
+
+        foreach (var command in (string[][])[["restore", "monday.backup"], ["recover", "--yes"]])
+        {
+            Assert.True((await _cluster.DocumentAsync(command)).GetProperty("isDone").GetBoolean());
+
+            var restored = await _cluster.DocumentAsync("register", "get", "color");
+            var (newVersion, newToken) = (restored.GetProperty("version").GetString()!, await TakeTokenAsync());
+            Assert.Equal("red", restored.GetProperty("value").GetString());
+            Assert.True(RegisterVersion.Parse(newVersion) > RegisterVersion.Parse(version), $"{newVersion} follows {version}");
+            Assert.True(newToken > token, $"{newToken} follows {token}");
+            (version, token) = (newVersion, newToken);
+        }
+
+        var silos = (await _cluster.DocumentAsync("status")).GetProperty("resources").EnumerateArray()
+            .Where(resource => resource.GetProperty("name").GetString()!.StartsWith("silo-", StringComparison.Ordinal));
+        Assert.Equal([2, 2, 2], silos.Select(silo => silo.GetProperty("restarts").GetInt32()));
+
+        Task UpAsync(int silos) => _cluster.DocumentAsync(
+            "up", "--detach", "--embedded", "--no-tour", "--silos", $"{silos}",
+            "--project", ClusterCommand.Built("AppHost", "AppHost.dll"));
+
+        async Task<long> TakeTokenAsync()
+        {
+            var (exitCode, output, error) = await _cluster.RunAsync("lock", "run", "one", "--", "sh", "-c", "echo $CLUSTER_FENCING_TOKEN");
+            Assert.True(exitCode == 0, error);
+            return long.Parse(output);
+        }
     }
 
     [LongestTheory]
