@@ -27,4 +27,8 @@ internal static partial class StreamLog
 
     [LoggerMessage(8, LogLevel.Warning, "Stream {Stream}: it runs and cannot be reached; trying again.")]
     public static partial void ResumeFailed(this ILogger logger, Exception exception, string stream);
+
+    [LoggerMessage(9, LogLevel.Warning, "Stream {Stream}: a sink has epoch {Published}, but grain storage has {Epoch}, "
+        + "as after a restore. The stream reads on from there, and writes the results since then again.")]
+    public static partial void SinksAhead(this ILogger logger, string stream, long published, long epoch);
 }

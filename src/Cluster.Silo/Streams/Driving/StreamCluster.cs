@@ -100,6 +100,11 @@ internal sealed class StreamCluster(
             last = Math.Max(last, await PublisherOf(output).LastPublishedAsync(stopping));
         }
 
+        if (Record.Run > 0 && last > Record.Epoch)
+        {
+            services.Logger.SinksAhead(stream.Plan.Name, last, Record.Epoch);
+        }
+
         return last;
     });
 

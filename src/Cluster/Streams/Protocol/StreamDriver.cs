@@ -18,7 +18,7 @@ internal interface IStreamSilos
     /// <summary>The parts of all sources, without positions.</summary>
     Task<IReadOnlyList<AssignedPart>> FindPartsAsync();
 
-    /// <summary>The last epoch that the sinks have from an earlier stream of this name, or 0.</summary>
+    /// <summary>The last epoch that the sinks have, from this stream or an earlier one of its name; or 0.</summary>
     Task<long> LastPublishedAsync();
 
     /// <summary>Hands an epoch's results to the sinks, again and again until they have them. False when another driver has taken over.</summary>
@@ -52,7 +52,11 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     /// <summary>After so many epochs an attempt has got on.</summary>
     private const int EpochsOfSuccess = 10;
 
+    /// <summary>A silo may still hold its state of the sinks' last epoch, and must not take that for the stored state.</summary>
+    private const long EpochsPastSinks = 1_000_000;
+
     private readonly HashSet<string> _assigned = [];
+    private bool _hasAskedSinks = record.Run == 0;
     private StreamRecord _saved = record;
     private int[] _owners = [];
     private Task _left = Task.CompletedTask;
@@ -99,6 +103,11 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             return Next.End;
         }
 
+        if (!await PassSinksAsync().ConfigureAwait(false))
+        {
+            return Next.End;
+        }
+
         var shares = KeyGroups.Share(Record.State.ToDictionary(stored => stored.Silo, IReadOnlyList<int> (stored) => stored.Groups), active);
         _owners = [.. Enumerable.Range(0, KeyGroups.Count).Select(group => shares.Index().First(share => share.Item.Contains(group)).Index)];
         _watermark = Record.Watermark;
@@ -120,6 +129,18 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         return answers.Select(answer => answer.Error).FirstOrDefault(error => error is not null) is { } failure
             ? await FailAsync(failure).ConfigureAwait(false)
             : answers.All(answer => answer.IsOpen) ? Next.Epoch : Next.Run;
+    }
+
+    /// <summary>
+    /// After a restore the record is older than what the sinks have, and they would drop each new epoch up to their last one. The stream
+    /// goes on above it. A driver that merely was replaced finds the same, and cannot save.
+    /// </summary>
+    private async Task<bool> PassSinksAsync()
+    {
+        var published = _hasAskedSinks ? 0 : await silos.LastPublishedAsync().ConfigureAwait(false);
+        _hasAskedSinks = true;
+        return published <= Record.Epoch
+            || await SaveAsync(Record with { Epoch = published + EpochsPastSinks, Results = [] }).ConfigureAwait(false);
     }
 
     private async Task<Next> EndEpochAsync()
