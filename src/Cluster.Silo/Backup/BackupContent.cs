@@ -36,6 +36,9 @@ internal abstract record BackupContent
         (("locks", "lockshard" or null or "") or ("registers", null or "") or ("scaling", "scaling")
             or (_, "cluster-registers" or "registers-mark"));
 
+    /// <summary>Whether a state is a counter, set or map. One that nothing was ever added to looks absent, and is not passed on.</summary>
+    public static bool IsSpreadByComparison(ConvergentState state) => state.Value is null && state.Digest != ConvergentState.Empty.Digest;
+
     /// <summary>The records of a file whose checksum was verified.</summary>
     public static IEnumerable<BackupContent> ReadAll(string path)
     {

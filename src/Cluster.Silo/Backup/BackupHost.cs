@@ -16,7 +16,7 @@ internal sealed class BackupHost(
     FrozenReplicas frozen,
     RestoreAgent agent,
     ReplicaStorage storage,
-    ConvergentReplicas convergent,
+    ConvergentReplicas replicas,
     IServiceProvider services) : GrainService(id, silo, loggers), IBackupHost
 {
     private static IEnumerable<int> Shards => Enumerable.Range(0, RegisterShards.Durable);
@@ -25,9 +25,11 @@ internal sealed class BackupHost(
 
     public Task<bool> HasDataAsync() => Task.Run(() => Shards.Any(shard =>
         storage.Replicas.Freeze(shard).Any(register => BackupContent.IsData(register.Key, ShardContent.Newest(register.Value).Value))
-        || convergent.Shard(shard).Capture().Count > 0));
+        || replicas.Shard(shard).Capture().Count > 0));
 
-    public Task<string?> AwaitsAsync() => Task.Run(async () =>
+    public Task<long[]> ReadLockEpochsAsync() => Task.Run(() => LockEpochs.ReadRegisters(storage.Replicas));
+
+    public Task<string?> AwaitsAsync(int[] convergent) => Task.Run(async () =>
     {
         // Not through the service of health checks, which would log each answer.
         var check = ActivatorUtilities.CreateInstance<RegisterHealthCheck>(services);
@@ -35,17 +37,17 @@ internal sealed class BackupHost(
         if (health.Status != HealthStatus.Healthy)
             return health.Description;
 
-        // Counters, sets and weaker writes reach a new replica by comparison.
-        var held = Shards.Where(shard => convergent.Members(shard).Contains(local.Name));
-        var behind = held.Count(shard => convergent.Shard(shard).Read(ConvergentShard.ValueKey(shard, "")).Staleness is null);
-        return behind == 0 ? null : $"{local.Name} has yet to compare {behind} shards with their other replicas.";
+        // They are not part of a transfer, and reach a new replica in many rounds of comparison. None is ever removed.
+        var behind = Shards.Count(shard => replicas.Members(shard).Contains(local.Name) && CountConvergent(shard) < convergent[shard]);
+        return behind == 0 ? null : $"{local.Name} is fetching the counters, sets and maps of {behind} shards.";
     });
 
     public Task<BackupHostStatus> FreezeAsync(Guid cut) => Task.Run(() => frozen.FreezeAsync(cut));
 
     public Task<bool> KeepAsync(Guid cut, TimeSpan hold) => Task.FromResult(frozen.Keep(cut, hold));
 
-    public Task<byte[]> ReadAsync(Guid cut, int shard, int offset) => Task.Run(() => frozen.Read(cut, shard, offset));
+    public Task<byte[]> ReadAsync(Guid cut, int shard, bool isHolder, int offset) =>
+        Task.Run(() => frozen.Read(cut, shard, isHolder, offset));
 
     public Task DropAsync(Guid cut)
     {
@@ -57,5 +59,12 @@ internal sealed class BackupHost(
     {
         agent.Wake();
         return Task.CompletedTask;
+    }
+
+    private int CountConvergent(int shard)
+    {
+        var durable = storage.Replicas.Shard(shard);
+        lock (durable.Gate)
+            return durable.Replica.Weak.Registers.Count(held => BackupContent.IsSpreadByComparison(held.Value));
     }
 }

@@ -61,10 +61,10 @@ internal sealed class BackupSource(
         for (var shard = 0; shard < plan.Holders.Count; shard++)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            await writer.WriteAsync(shard, await cut.ReadAsync(shard, plan.Holders[shard]));
+            await writer.WriteAsync(shard, await cut.ReadAsync(shard, plan));
         }
 
-        await writer.EndAsync(takenAt, cluster.Value.ClusterId, [.. plan.Map.MemberNames.Except(plan.Silos)]);
+        await writer.EndAsync(takenAt, cluster.Value.ClusterId, [.. plan.Map.MemberNames.Except(plan.Present)]);
     }
 
     private CutPlan? Plan(IReadOnlyList<BackupHostStatus> silos) =>

@@ -39,12 +39,10 @@ internal sealed class ClusterCut : IAsyncDisposable
         return _isLeftHeld = await KeepAsync(hold);
     }
 
-    /// <summary>Merges the copies that some silos have of a shard.</summary>
-    public async Task<ShardContent> ReadAsync(int shard, string[] holders)
-    {
-        var hosts = _silos.Where(silo => holders.Contains(silo.Status.Name));
-        return ShardContent.Merge(await Task.WhenAll(hosts.Select(silo => ReadAsync(silo.Host, shard))));
-    }
+    /// <summary>Merges the copies that the silos of a plan have of a shard.</summary>
+    public async Task<ShardContent> ReadAsync(int shard, CutPlan plan) => ShardContent.Merge(await Task.WhenAll(_silos
+        .Where(silo => plan.Present.Contains(silo.Status.Name))
+        .Select(silo => ReadAsync(silo.Host, shard, isHolder: plan.Holders[shard].Contains(silo.Status.Name)))));
 
     public async ValueTask DisposeAsync()
     {
@@ -56,10 +54,10 @@ internal sealed class ClusterCut : IAsyncDisposable
             await Task.WhenAll(_silos.Select(silo => silo.Host.DropAsync(_id))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task<ReadOnlyMemory<byte>> ReadAsync(IBackupHost host, int shard)
+    private async Task<ReadOnlyMemory<byte>> ReadAsync(IBackupHost host, int shard, bool isHolder)
     {
         using var bytes = new MemoryStream();
-        while (await host.ReadAsync(_id, shard, (int)bytes.Length) is { Length: > 0 } piece)
+        while (await host.ReadAsync(_id, shard, isHolder, (int)bytes.Length) is { Length: > 0 } piece)
             bytes.Write(piece);
         return bytes.GetBuffer().AsMemory(0, (int)bytes.Length);
     }

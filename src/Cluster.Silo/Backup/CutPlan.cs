@@ -8,7 +8,10 @@ namespace Cluster.Silo.Backup;
 /// <summary>Which silos' replicas a backup or a recovery takes each durable shard from.</summary>
 /// <param name="Map">The newest map that these silos know.</param>
 /// <param name="Holders">The names of the silos, by shard.</param>
-internal sealed record CutPlan(RegisterMap Map, IReadOnlyList<string[]> Holders)
+/// <param name="Present">
+/// All silos that have this map. Weaker writes, counters and sets are taken from each: they may not have reached the holders yet.
+/// </param>
+internal sealed record CutPlan(RegisterMap Map, IReadOnlyList<string[]> Holders, string[] Present)
 {
     /// <summary>The names of the silos that hold any shard.</summary>
     public string[] Silos => [.. Holders.SelectMany(names => names).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
@@ -22,7 +25,9 @@ internal sealed record CutPlan(RegisterMap Map, IReadOnlyList<string[]> Holders)
             .Where(silo => configuration.IsActive && configuration.Members.Contains(silo.Member))
             .Where(silo => silo.Voting[shard] == configuration.Epoch)
             .Select(silo => silo.Name).ToArray()).ToList();
-        return Durable(map).Where((configuration, shard) => holders[shard].Length < configuration.Quorum).Any() ? null : new(map, holders);
+        return Durable(map).Where((configuration, shard) => holders[shard].Length < configuration.Quorum).Any()
+            ? null
+            : Of(map, holders, silos);
     }
 
     /// <summary>All replicas that still have their disks, whether they vote or not.</summary>
@@ -52,9 +57,10 @@ internal sealed record CutPlan(RegisterMap Map, IReadOnlyList<string[]> Holders)
         }
 
         var map = Newest(silos, maps[0].Key)!;
-        return new(map, [.. Durable(map).Select(configuration => silos
+        var survivors = Durable(map).Select(configuration => silos
             .Where(silo => maps[0].Contains(silo.Name) && configuration.Members.Concat(Deciders(configuration)).Contains(silo.Member))
-            .Select(silo => silo.Name).ToArray())]);
+            .Select(silo => silo.Name).ToArray());
+        return Of(map, [.. survivors], silos);
     }
 
     /// <summary>What a recovery by this plan keeps and loses.</summary>
@@ -77,6 +83,12 @@ internal sealed record CutPlan(RegisterMap Map, IReadOnlyList<string[]> Holders)
 
     /// <summary>The highest epoch or origin of a map. No version of its registers has a later time.</summary>
     public static long Highest(RegisterMap? map) => map?.Shards.Max(shard => Math.Max(shard.Epoch, shard.Origin)) ?? 0;
+
+    private static CutPlan Of(RegisterMap map, List<string[]> holders, IReadOnlyList<BackupHostStatus> silos) => new(
+        map,
+        holders,
+        [.. silos.Where(silo => silo.ParseMap() is { } kept && kept.Identity == map.Identity).Select(silo => silo.Name)
+            .Union(holders.SelectMany(names => names))]);
 
     private static IEnumerable<ReplicaConfiguration> Durable(RegisterMap map) => map.Shards.Take(RegisterShards.Durable);
 

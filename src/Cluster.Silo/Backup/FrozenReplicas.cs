@@ -23,11 +23,8 @@ internal sealed class FrozenReplicas(
 
     public async Task<BackupHostStatus> DescribeAsync()
     {
-        var standings = await Task.WhenAll(Enumerable.Range(0, RegisterShards.Durable).Select(storage.Replicas.StandAsync));
-        return new BackupHostStatus(
-            new ReplicaMember(local.Name, storage.Replicas.Incarnation),
-            storage.Map.Latest?.ToString(),
-            Array.ConvertAll(standings, standing => standing.Complete == standing.Epoch ? standing.Epoch : 0));
+        var voting = await Task.WhenAll(Enumerable.Range(0, RegisterShards.Durable).Select(VotingAsync));
+        return new BackupHostStatus(new ReplicaMember(local.Name, storage.Replicas.Incarnation), storage.Map.Latest?.ToString(), voting);
     }
 
     /// <summary>Holds back the replicas' answers and copies their states.</summary>
@@ -68,13 +65,16 @@ internal sealed class FrozenReplicas(
         }
     }
 
-    /// <summary>Returns a piece of a frozen shard, see <see cref="ShardContent.Encode"/>. An empty piece is the end.</summary>
-    public byte[] Read(Guid id, int shard, int offset)
+    /// <summary>
+    /// Returns a piece of a frozen shard, see <see cref="ShardContent.Encode"/>. An empty piece is the end. A silo that is no holder of
+    /// the shard gives no strong registers, and no floor, which would claim that it has all values below it.
+    /// </summary>
+    public byte[] Read(Guid id, int shard, bool isHolder, int offset)
     {
         if (_cuts.GetValueOrDefault(id) is not { Shards: { } shards } cut)
             throw new ClusterException($"{local.Name} has lost touch with the silo that reads its registers. Try again.");
         if (offset == 0)
-            cut.Encoded = ShardContent.Encode(shards[shard]);
+            cut.Encoded = ShardContent.Encode(isHolder ? shards[shard] : shards[shard] with { Registers = [], Floor = 0 });
         return cut.Encoded.Slice(offset, Math.Min(cut.Encoded.Length - offset, limit.PieceBytes)).ToArray();
     }
 
@@ -102,6 +102,20 @@ internal sealed class FrozenReplicas(
             storage.Replicas.Held = Task.FromException(refusal);
             foreach (var cut in _cuts.Values)
                 cut.Released.TrySetException(refusal);
+        }
+    }
+
+    private async Task<long> VotingAsync(int shard)
+    {
+        try
+        {
+            var standing = await storage.Replicas.StandAsync(shard);
+            return standing.Complete == standing.Epoch ? standing.Epoch : 0;
+        }
+        catch (IOException)
+        {
+            // The replica has stopped and has logged why. A failing disk is a reason for a backup, which the other replicas can give.
+            return 0;
         }
     }
 

@@ -15,9 +15,14 @@ internal interface IBackupHost : IGrainService
     [Alias("HasData"), ResponseTimeout("00:00:30")]
     Task<bool> HasDataAsync();
 
-    /// <summary>Null when the silo's replicas are up to date and hold what the others hold; otherwise what they wait for.</summary>
+    /// <summary>The epoch of each shard of locks, as this silo's replica of its register has it; 0 where it has none.</summary>
+    [Alias("ReadLockEpochs"), ResponseTimeout("00:00:30")]
+    Task<long[]> ReadLockEpochsAsync();
+
+    /// <summary>Null when the silo's replicas are up to date and have a restored state; otherwise what they wait for.</summary>
+    /// <param name="convergent">See <see cref="RestoreOrder.Convergent"/>.</param>
     [Alias("Awaits"), ResponseTimeout("00:00:05")]
-    Task<string?> AwaitsAsync();
+    Task<string?> AwaitsAsync(int[] convergent);
 
     /// <inheritdoc cref="FrozenReplicas.FreezeAsync"/>
     [Alias("Freeze"), ResponseTimeout("00:00:05")]
@@ -29,7 +34,7 @@ internal interface IBackupHost : IGrainService
 
     /// <inheritdoc cref="FrozenReplicas.Read"/>
     [Alias("Read"), ResponseTimeout("00:00:30")]
-    Task<byte[]> ReadAsync(Guid cut, int shard, int offset);
+    Task<byte[]> ReadAsync(Guid cut, int shard, bool isHolder, int offset);
 
     /// <inheritdoc cref="FrozenReplicas.Drop"/>
     [Alias("Drop"), ResponseTimeout("00:00:02")]

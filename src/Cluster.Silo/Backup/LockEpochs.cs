@@ -4,6 +4,7 @@ using Cluster.Locks.Protocol;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Locks;
 using Cluster.Silo.Locks.Protocol;
+using Cluster.Silo.Registers.Durability;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Storage;
 using Orleans.Storage;
@@ -15,7 +16,7 @@ namespace Cluster.Silo.Backup;
 /// </summary>
 internal static class LockEpochs
 {
-    /// <summary>More epochs than a shard takes between the reading of its row and the end of the silos.</summary>
+    /// <summary>More epochs than a shard takes between the reading of its record and the end of the silos.</summary>
     private const int Unnoted = 32;
 
     /// <summary>The copy in a register; null for registers of other things.</summary>
@@ -37,9 +38,21 @@ internal static class LockEpochs
         return copies;
     }
 
+    /// <summary>The epochs in a silo's replicas, by shard. After the loss of the database, nothing else knows them.</summary>
+    public static long[] ReadRegisters(DurableReplicas replicas) =>
+    [
+        .. Enumerable.Range(0, LockShards.Count).Select(LockShardRegister.NameOf)
+            .Select(name => FromRegister(name, ShardContent.Newest(replicas.Peek(RegisterShards.Of(name), name)).Value))
+            .Select(copy => copy is null ? 0 : Epoch(copy)),
+    ];
+
+    /// <summary>Copies that stand for what <see cref="ReadRegisters"/> found.</summary>
+    public static IEnumerable<BackupContent.LockShard> Copies(long[] epochs) => epochs.Select((epoch, shard) =>
+        new BackupContent.LockShard(shard, JsonSerializer.Serialize(new LockShardRecord { Epoch = epoch })));
+
     /// <summary>The new records, by shard.</summary>
     /// <param name="restored">The copies in the backup, or on the surviving disks.</param>
-    /// <param name="present">The copies that grain storage has now.</param>
+    /// <param name="present">The copies that grain storage and the silos have now.</param>
     /// <param name="sinceBackup">The age of the backup; zero for a recovery.</param>
     /// <param name="sinceFounding">The age of the map that the backup or the disks belong to. They may be copies of any later time.</param>
     /// <param name="tokensAbove">A token that the operator knows.</param>

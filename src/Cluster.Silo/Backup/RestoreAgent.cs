@@ -114,7 +114,7 @@ internal sealed partial class RestoreAgent(
     /// <summary>Does what this starting silo can do for an order; otherwise returns the silos that it waits for.</summary>
     private async Task<string?> StepAsync(RestoreOrder order, string eTag)
     {
-        var givenUp = options.Value.GivenUp?.Split(',', StringSplitOptions.TrimEntries) ?? [];
+        var givenUp = RegisterMaster.GivenUp(options.Value);
         var running = order.Silos.Except(order.Ended).Except(givenUp).ToList();
         var staged = new StagedState(storage.Folder, order.Id);
         if (running.Contains(local.Name))

@@ -23,6 +23,9 @@ internal sealed record RestoreOrder(Guid Id, string Seed, long Floor, bool IsRec
     /// <summary>Those of them whose process has ended since.</summary>
     public IReadOnlyList<string> Ended { get; init; } = [];
 
+    /// <summary>How many counters, sets and maps each shard of the new state has.</summary>
+    public int[] Convergent { get; init; } = [];
+
     /// <summary>The floor of the newest order that took effect; 0 before the first. Logs of earlier maps count no more.</summary>
     public long Applied { get; init; }
 
@@ -55,6 +58,10 @@ internal sealed class RestoreOrders(IServiceProvider services)
         var (json, eTag) = await Row.ReadAsync();
         return (json is null ? null : JsonSerializer.Deserialize<RestoreOrder>(json), eTag);
     }
+
+    /// <summary>Keeps silos of earlier releases from starting. They would heed neither an order nor the floors of the new state.</summary>
+    public Task RaiseFormatAsync(CancellationToken cancellationToken) => services.GetServices<GrainDatabase>()
+        .First(database => database.Name == "Default").RaiseFormatAsync(StorageFormat.WithFloors, cancellationToken);
 
     /// <exception cref="InconsistentStateException">There is another order by now.</exception>
     public Task WriteAsync(RestoreOrder order, string? eTag) => Row.WriteAsync(order.ToString(), eTag);

@@ -1,19 +1,34 @@
+using System.Globalization;
 using Cluster.Backup;
+using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Protocol;
+using Microsoft.Extensions.Options;
 using Orleans.Storage;
 
 namespace Cluster.Silo.Backup;
 
 /// <summary>Stages a new state of the cluster on this silo's disk, from a backup or from the surviving replicas, and orders it.</summary>
 internal sealed class RestoreSeed(
-    BackupHosts hosts, BackupSource source, RestoreOrders orders, ReplicaStorage storage, ILocalSiloDetails local, TimeProvider time)
+    BackupHosts hosts,
+    BackupSource source,
+    RestoreOrders orders,
+    ReplicaStorage storage,
+    RegisterSpace space,
+    ILocalSiloDetails local,
+    IOptions<ClusterRegistersOptions> options,
+    TimeProvider time)
 {
+    /// <summary>A silo at its quota is somewhat above it, since the platform's own writes go on, and its backup must fit.</summary>
+    private const double MostOfQuota = 1.5;
+
     /// <summary>Silos that the order does not reach at once find it well within this time.</summary>
     private static readonly TimeSpan HoldUntilStopped = TimeSpan.FromSeconds(25);
 
     /// <summary>Maps of 0.1.0 do not tell when they were founded, but it was not before this.</summary>
     private static readonly DateTimeOffset FirstRelease = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    private string[] GivenUp => RegisterMaster.GivenUp(options.Value);
 
     public StagedState Stage(Guid id) => new(storage.Folder, id);
 
@@ -22,6 +37,7 @@ internal sealed class RestoreSeed(
     {
         RefuseSecond((await orders.ReadAsync()).Order);
         var silos = await hosts.AskAllAsync();
+        RefuseUnawaitable([.. silos.Select(silo => silo.Status.Name)]);
         return mayReplace || !await HasDataAsync(silos) ? silos : throw new ClusterException(
             "The cluster holds data, or may on a silo that does not run, and a restore replaces all of it. Nothing was changed. "
             + "Give --replace to do so.");
@@ -36,7 +52,7 @@ internal sealed class RestoreSeed(
             summary = await BackupFile.VerifyAsync(file, $"The backup that reached {local.Name}", cancellationToken);
         var floor = await BuildAsync(staged, summary.TakenAt, tokensAbove, cancellationToken);
         await CheckAsync(mayReplace);
-        await OrderAsync(new RestoreOrder(id, local.Name, floor, IsRecovery: false), cancellationToken);
+        await OrderAsync(new(id, local.Name, floor, IsRecovery: false) { Convergent = staged.Convergent }, cancellationToken);
     }
 
     public async Task<RecoveryPlan> PlanRecoveryAsync(string? from)
@@ -62,7 +78,7 @@ internal sealed class RestoreSeed(
         var floor = await BuildAsync(staged, time.GetUtcNow(), tokensAbove, cancellationToken);
         if (!await cut.LeaveHeldAsync(HoldUntilStopped))
             throw new ClusterException("A silo has gone on serving while its registers were read. Nothing was changed; try again.");
-        await OrderAsync(new RestoreOrder(id, local.Name, floor, IsRecovery: true), cancellationToken);
+        await OrderAsync(new(id, local.Name, floor, IsRecovery: true) { Convergent = staged.Convergent }, cancellationToken);
     }
 
     /// <summary>Deletes what was staged, unless an order names it.</summary>
@@ -81,10 +97,11 @@ internal sealed class RestoreSeed(
             return new(RestoreStage.Restarting, $"These silos have to stop and start again: {BackupHosts.Join(order.Silos)}.");
 
         var (silos, silent) = await hosts.AskAsync();
-        var away = order.Silos.Except(silos.Select(silo => silo.Status.Name)).Union(silent).ToList();
+        var away = order.Silos.Except(silos.Select(silo => silo.Status.Name)).Union(silent).Except(GivenUp).ToList();
         if (away.Count > 0)
             return new(RestoreStage.Replicating, $"These silos do not run yet: {BackupHosts.Join(away)}.");
-        var awaited = (await Task.WhenAll(silos.Select(silo => silo.Host.AwaitsAsync()))).FirstOrDefault(reason => reason is not null);
+        var reasons = await Task.WhenAll(silos.Select(silo => silo.Host.AwaitsAsync(order.Convergent)));
+        var awaited = reasons.FirstOrDefault(reason => reason is not null);
         return new(awaited is null ? RestoreStage.Done : RestoreStage.Replicating, awaited);
     }
 
@@ -92,6 +109,24 @@ internal sealed class RestoreSeed(
     {
         if (order is { IsPending: true })
             throw new ClusterException("Another restore or recovery was ordered, and the silos are about to restart. Wait for its end.");
+    }
+
+    /// <summary>An order awaits silos by name: not at all if they are given up, and for ever if Orleans has drawn the name.</summary>
+    private void RefuseUnawaitable(string[] names)
+    {
+        if (names.Intersect(GivenUp).ToList() is { Count: > 0 } givenUp)
+        {
+            throw new ClusterException(
+                $"Cluster:Registers:GivenUp names silos that run: {BackupHosts.Join(givenUp)}. Nothing was changed. "
+                + "Remove them from that setting and restart the silos first.");
+        }
+
+        if (names.Where(name => RegisterMaster.IsDrawn().IsMatch(name)).ToList() is { Count: > 0 } drawn)
+        {
+            throw new ClusterException(
+                $"These silos would restart under other names: {BackupHosts.Join(drawn)}. Nothing was changed. "
+                + "Give each a name with Orleans:Name, or stop it.");
+        }
     }
 
     private async Task<bool> HasDataAsync(IReadOnlyList<BackupSilo> silos)
@@ -113,16 +148,24 @@ internal sealed class RestoreSeed(
     private async Task<long> BuildAsync(StagedState staged, DateTimeOffset asOf, long tokensAbove, CancellationToken cancellationToken)
     {
         var head = BackupContent.ReadAll(staged.BackupPath).OfType<BackupContent.Floor>().First();
-        var known = (await hosts.AskAllAsync()).Select(silo => CutPlan.Highest(silo.Status.ParseMap()))
+        var silos = await hosts.AskAllAsync();
+        var known = silos.Select(silo => CutPlan.Highest(silo.Status.ParseMap()))
             .Append(head.Time)
             .Append((await orders.ReadAsync()).Order?.Floor ?? 0);
         var now = time.GetUtcNow();
         var floor = Math.Max(now.ToUnixTimeMilliseconds(), known.Max()) + ConfigurationRecovery.Ahead;
         var present = await LockEpochs.ReadRowsAsync(orders.Storage);
+        present.AddRange((await Task.WhenAll(silos.Select(silo => silo.Host.ReadLockEpochsAsync()))).SelectMany(LockEpochs.Copies));
         var founded = head.FirstEpoch > 1 ? DateTimeOffset.FromUnixTimeMilliseconds(head.FirstEpoch) : FirstRelease;
         await staged.BuildAsync(
             local.Name, floor, copies => LockEpochs.Raise(copies, present, now - asOf, now - founded, tokensAbove), cancellationToken);
-        return floor;
+
+        // A seed that ran out of memory would do so after the old state was replaced, and at each start.
+        return staged.Bytes <= space.Quota * MostOfQuota ? floor : throw new ClusterException(string.Create(
+            CultureInfo.InvariantCulture,
+            $"The registers take {staged.Bytes / 1048576.0:N0} MiB. Silo {local.Name} has to hold them all at first, and its quota is "
+            + $"{space.Quota / 1048576.0:N0} MiB. Nothing was changed. "
+            + $"Give the silos more memory, or raise {ClusterRegistersOptions.SectionName}:QuotaBytes."));
     }
 
     private async Task OrderAsync(RestoreOrder order, CancellationToken cancellationToken)
@@ -132,6 +175,7 @@ internal sealed class RestoreSeed(
         RefuseSecond(last);
         if (last?.Floor >= order.Floor)
             throw new ClusterException("Another restore or recovery was ordered meanwhile. Nothing was changed; try again.");
+        await orders.RaiseFormatAsync(cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
         try
         {

@@ -35,6 +35,12 @@ internal sealed class StagedState(string registerFolder, Guid id)
 
     public IEnumerable<GrainRow> Rows => BackupContent.ReadAll(BackupPath).OfType<BackupContent.Row>().Select(row => row.Value);
 
+    /// <summary>About how much memory the registers will take. Known after <see cref="BuildAsync"/>.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>See <see cref="RestoreOrder.Convergent"/>. Known after <see cref="BuildAsync"/>.</summary>
+    public int[] Convergent { get; } = new int[RegisterShards.Durable];
+
     private string LogPath => Path.Combine(_folder, "log");
 
     private string LocksPath => Path.Combine(_folder, "locks.json");
@@ -133,9 +139,13 @@ internal sealed class StagedState(string registerFolder, Guid id)
             switch (content)
             {
                 case BackupContent.Register register:
+                    Bytes += RegisterTable.SizeOf(register.Name, register.Value?.Length ?? 0);
                     yield return Strong(RegisterShards.Of(register.Name), new StoredEntry(register.Name, raised.Of(register)));
                     break;
                 case BackupContent.Convergent(var shard, var key, var state):
+                    Bytes += RegisterTable.SizeOf(key, state.Value?.Value?.Length ?? 0)
+                        + (state.Map?.Entries.Sum(entry => RegisterTable.SizeOf(entry.Key, entry.Value.Length)) ?? 0);
+                    Convergent[shard] += BackupContent.IsSpreadByComparison(state) ? 1 : 0;
                     yield return (DurableReplicas.ConvergentStream, ConvergentCodec.EncodeRecord(shard, key, raised.Of(state)));
                     break;
                 case BackupContent.LockShard copy:

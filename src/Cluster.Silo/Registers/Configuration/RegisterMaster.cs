@@ -312,7 +312,7 @@ internal sealed partial class RegisterMaster(
     }
 
     [GeneratedRegex("^Silo_[0-9a-f]{5}$")]
-    private static partial Regex IsDrawn();
+    internal static partial Regex IsDrawn();
 
     private void Report(IEnumerable<ReplicaConfiguration> changed)
     {
