@@ -27,7 +27,8 @@ public sealed class ClusterLocksOptions
     /// <summary>
     /// Whether the records of lock shards are kept in registers. Then locks need a majority of the silos and no database, and fencing
     /// tokens outlive the loss of either. With false on any silo they are kept in grain storage: locks need the database and one silo,
-    /// which suits a cluster of two. True by default; it has no effect without registers, or with fewer than three replicas configured.
+    /// which suits a cluster of two, and silos that do not keep their names and register folders over a restart. True by default; it has
+    /// no effect without registers, with fewer than three replicas configured, or on a silo whose name Orleans drew.
     /// </summary>
     public bool KeepInRegisters { get; set; } = true;
 }

@@ -40,4 +40,8 @@ internal static partial class LockHostLog
 
     [LoggerMessage(12, LogLevel.Warning, "Lock shard {Shard} is in epoch {Epoch}. After epoch {Last} it can grant no more locks.")]
     public static partial void EpochsRunLow(this ILogger logger, int shard, long epoch, long last);
+
+    [LoggerMessage(13, LogLevel.Warning, "Only two silos hold the records of locks. If either crashes, no lock is granted until it is "
+        + "back. Add a third silo, or set Cluster:Locks:KeepInRegisters to false and restart the two one after the other.")]
+    public static partial void OnlyTwoSilos(this ILogger logger);
 }

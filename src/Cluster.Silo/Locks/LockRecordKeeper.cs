@@ -3,6 +3,7 @@ using Cluster.Silo.Locks.Protocol;
 using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Registers.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Orleans.Storage;
 
 namespace Cluster.Silo.Locks;
@@ -33,6 +34,7 @@ internal sealed class LockRecordKeeper(
     private readonly bool[] _isDue = new bool[LockShards.Count];
     private readonly bool[] _wasCompared = new bool[LockShards.Count];
     private RecordHome? _reached;
+    private int _roundsAsTwo;
 
     /// <summary>Where this silo has last seen the records of all shards; null until it has.</summary>
     public RecordHome? Reached => _reached;
@@ -74,6 +76,7 @@ internal sealed class LockRecordKeeper(
         {
             await Task.Delay(Pace, host.Time, stopping);
             var wanted = Wanted();
+            WarnOfTwoSilos(_configurations.Latest);
             if (!MayWrite(_configurations, wanted))
                 continue;
             if (wanted is not null && wanted != goal)
@@ -107,6 +110,14 @@ internal sealed class LockRecordKeeper(
     /// </summary>
     private bool MayWrite(RegisterConfigurations configurations, RecordHome? wanted) => configurations.Serving.IsCompleted
         && (wanted == RecordHome.Row || host.Shards > 0 || configurations.Latest!.Shards[0].Members.Count >= 3);
+
+    /// <summary>Not at once: a cluster of three has two replicas while one of its silos restarts.</summary>
+    private void WarnOfTwoSilos(RegisterMap? map)
+    {
+        _roundsAsTwo = _reached == RecordHome.Register && map?.Shards[0].Members.Count == 2 ? _roundsAsTwo + 1 : 0;
+        if (_roundsAsTwo == (int)(services.GetRequiredService<IOptions<ClusterRegistersOptions>>().Value.ReplaceAfter / Pace))
+            host.Logger.OnlyTwoSilos();
+    }
 
     private async Task ReconcileDueAsync(int first, RecordHome? wanted, CancellationToken stopping)
     {

@@ -1,3 +1,4 @@
+using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Registers.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -12,10 +13,14 @@ internal sealed class LockRecordPreference(IServiceProvider services) : IGrainPr
 
     public bool HasRegisters => services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(RegisterFront));
 
-    /// <summary>With fewer than three replicas, the crash of one silo would stop locks.</summary>
+    /// <summary>
+    /// With fewer than three replicas, the crash of one silo would stop locks. So would a restart of all silos whose names Orleans drew:
+    /// none finds its registers again.
+    /// </summary>
     public bool WantsRegisters => HasRegisters
         && services.GetRequiredService<IOptions<ClusterLocksOptions>>().Value.KeepInRegisters
-        && services.GetRequiredService<IOptions<ClusterRegistersOptions>>().Value.Replicas >= 3;
+        && services.GetRequiredService<IOptions<ClusterRegistersOptions>>().Value.Replicas >= 3
+        && !RegisterMaster.IsDrawn().IsMatch(services.GetRequiredService<ILocalSiloDetails>().Name);
 
     public void Populate(Type grainClass, GrainType grainType, Dictionary<string, string> properties)
     {

@@ -65,7 +65,8 @@ internal sealed class LockShardRegister(RegisterFront front, RegisterConfigurati
         var reply = await Task.Run(() => front.ExecuteHereAsync(op));
         if (reply.Kind is RegisterReplyKind.Done or RegisterReplyKind.Mismatch)
             return reply;
-        var reason = configurations.Problem?.Reason ?? "No majority of its replicas answered in time; locks need a majority of the silos.";
+        var reason = configurations.Problem?.Reason ?? "No majority of its replicas answered in time: start the silos that are away, "
+            + "with their register folders. Locks need a majority of the silos unless Cluster:Locks:KeepInRegisters was false before.";
         throw new QuorumUnreachableException($"The register of lock shard {shard} is not available. {reason}", !op.IsRead);
     }
 }

@@ -5,8 +5,10 @@ using Cluster.Silo.Locks.Protocol;
 using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Storage;
 using Cluster.Tests.Hosting;
+using Cluster.Tests.Security;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Orleans.Core.Internal;
 using Orleans.Storage;
 
@@ -20,6 +22,7 @@ public sealed class LockRecordTests : IAsyncDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly SharedStorage _storage = new();
     private readonly EmbeddedCluster _cluster = new();
+    private readonly CollectedLog _log = new();
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -68,6 +71,27 @@ public sealed class LockRecordTests : IAsyncDisposable
 
         Assert.Null(await (await _cluster.StartClientAsync()).Locks.TryAcquireAsync(Name, cancellationToken: Token));
         Assert.True(held.IsHeld);
+    }
+
+    [LongFact]
+    public async Task SiloWhoseNameOrleansDrew_StartedAgainUnderAnother_GrantsLocks()
+    {
+        var silo = await StartAsync("Silo_0a1b2");
+        var before = await TokenAsync(LocalClient(silo));
+        await Eventually.TrueAsync(() => Reached(silo) is not null, "the records are where they belong");
+        await _cluster.StopAsync(silo);
+
+        Assert.True(await TokenAsync(LocalClient(await StartAsync("Silo_3c4d5"))) > before);
+    }
+
+    [LongFact]
+    public async Task TwoSilos_WithRecordsInRegisters_WarnThatACrashStopsLocks()
+    {
+        var silos = await Task.WhenAll(StartAsync("silo-1"), StartAsync("silo-2"));
+        await TokenAsync(LocalClient(silos[0]));
+
+        await Eventually.TrueAsync(
+            () => _log.Lines.Any(line => line.Contains("Cluster:Locks:KeepInRegisters", StringComparison.Ordinal)), "a silo warns");
     }
 
     [LongestTheory]
@@ -141,10 +165,11 @@ public sealed class LockRecordTests : IAsyncDisposable
 
     private Task<IHost> StartAsync(string name, bool keepsInRegisters = true) => _cluster.StartSiloAsync(
         name,
-        silo => silo.Services.AddKeyedSingleton<IGrainStorage>("Default", _storage),
+        silo => silo.Services.AddKeyedSingleton<IGrainStorage>("Default", _storage).AddSingleton<ILoggerProvider>(_log),
         new Dictionary<string, string?>
         {
             ["Cluster:Registers:Folder"] = _folder.File(name),
+            ["Cluster:Registers:ReplaceAfter"] = "00:00:01",
             ["Cluster:Locks:KeepInRegisters"] = $"{keepsInRegisters}",
         });
 }

@@ -108,7 +108,9 @@ internal sealed partial class LockSession
 
         cancellationToken.ThrowIfCancellationRequested();
         return timeout == TimeSpan.Zero
-            ? throw new ClusterUnreachableException($"No silo answered within {patience} whether the lock is free. It is not held, and the request is withdrawn.")
+            ? throw new ClusterUnreachableException(
+                $"No silo answered within {patience} whether the lock is free. It is not held, and the request is withdrawn. "
+                + "Locks need a majority of the silos, or the database where Cluster:Locks:KeepInRegisters is false.")
             : null;
     }
 
