@@ -45,10 +45,11 @@ internal sealed partial class EvictionGuard(
 
     /// <summary>
     /// Whether a program has called <see cref="IClusterMembershipService.TryKill"/>, as Orleans' Kubernetes agent does for a deleted pod.
-    /// Orleans then lists this silo among the row's voters once; after a vote it lists it as a voter and again as the one that evicts.
+    /// Orleans lists the silo that evicts as the row's last voter. After a vote it also lists that vote: this silo's own, or, where one
+    /// vote is enough, that of the intermediary of an indirect probe, with the same time.
     /// </summary>
-    private bool IsOrder(MembershipEntry row) =>
-        row.Status == SiloStatus.Dead && row.SuspectTimes?.Count(vote => vote.Item1.Equals(local.SiloAddress)) == 1;
+    private bool IsOrder(MembershipEntry row) => row is { Status: SiloStatus.Dead, SuspectTimes: [.., var last] votes }
+        && votes.Count(vote => vote.Item1.Equals(local.SiloAddress) || vote.Item2 == last.Item2) == 1;
 
     private void Report(PeerView view)
     {

@@ -23,8 +23,20 @@ public sealed class EvictionGuardTests
 
         Assert.DoesNotContain(log.Lines, line => line.Contains("manager that Cluster does not know", StringComparison.Ordinal));
         Assert.False(voter.GetRequiredService<EvictionGuard>().Allows(vote));
+        Assert.False(voter.GetRequiredService<EvictionGuard>().Allows(EvictedByOneVote(address, voter)));
         await membership.TryKill(address);
         await Eventually.TrueAsync(() => membership.CurrentSnapshot.GetSiloStatus(address) == SiloStatus.Dead, "silo-2 is evicted");
+    }
+
+    /// <summary>As Orleans writes a row after an indirect probe where <c>Cluster:Silo:Votes</c> is 1.</summary>
+    private static MembershipEntry EvictedByOneVote(SiloAddress silo, IServiceProvider voter)
+    {
+        var (local, now) = (voter.GetRequiredService<ILocalSiloDetails>().SiloAddress, TimeProvider.System.GetUtcNow().UtcDateTime);
+        var row = new MembershipEntry { SiloAddress = silo, Status = SiloStatus.Dead };
+        row.AddOrUpdateSuspector(local, now, maxVotes: 1);
+        row.AddOrUpdateSuspector(SiloAddress.New(local.Endpoint.Address, 1, 1), now, maxVotes: 1);
+        row.AddSuspector(local, now);
+        return row;
     }
 
     private sealed class Ignored : IFatalErrorHandler
