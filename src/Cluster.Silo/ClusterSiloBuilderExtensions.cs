@@ -60,6 +60,7 @@ public static class ClusterSiloBuilderExtensions
             logging.Rules.Insert(0, new LoggerFilterRule(null, "Polly", LogLevel.Error, null));
         });
         services.TryAddSingleton(TimeProvider.System);
+        OutageLog.AddTo(services);
 
         // A default: what the program or its configuration says, at whatever time, comes after it.
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ClusterDataOptions>>(new ConfigureOptions<ClusterDataOptions>(

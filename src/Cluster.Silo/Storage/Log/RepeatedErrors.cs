@@ -13,14 +13,14 @@ internal sealed partial class RepeatedErrors(ILogger logger, TimeProvider time)
     private static readonly ConditionalWeakTable<ILogger, RepeatedErrors> ByLogger = [];
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(string Source, Type Failure), (long At, long LeftOut)> _kinds = [];
+    private readonly Dictionary<(string Source, Type? Failure), (long At, long LeftOut)> _kinds = [];
 
     public static RepeatedErrors Of(ILogger logger) => ByLogger.GetValue(logger, static key => new(key, TimeProvider.System));
 
     /// <summary>Whether the caller is to log this error. Errors are of one kind if their source and their type are the same.</summary>
-    public bool IsDue(Exception failure, [CallerMemberName] string source = "")
+    public bool IsDue(Exception? failure, [CallerMemberName] string source = "")
     {
-        var kind = (source, failure.GetType());
+        var kind = (source, failure?.GetType());
         long leftOut;
         lock (_gate)
         {
@@ -32,7 +32,7 @@ internal sealed partial class RepeatedErrors(ILogger logger, TimeProvider time)
         }
 
         if (leftOut > 0)
-            LogLeftOut(logger, leftOut, failure.Message);
+            LogLeftOut(logger, leftOut, failure?.Message ?? "see the next entry");
         return true;
     }
 
