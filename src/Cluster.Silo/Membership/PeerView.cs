@@ -13,7 +13,7 @@ internal enum Reach
     /// <summary>Its machine accepts connections, but the process does not answer: it is paused or overloaded.</summary>
     Silent,
 
-    /// <summary>Its machine does not answer. A cut network and a machine without power look the same.</summary>
+    /// <summary>Its machine does not answer, or a firewall rejects. A cut network and a machine without power look the same.</summary>
     Unreachable,
 
     /// <summary>Its machine refuses connections to the port: the process has ended.</summary>

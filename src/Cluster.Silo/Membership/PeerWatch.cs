@@ -115,6 +115,7 @@ internal sealed partial class PeerWatch(
 
     private async Task WatchAsync(SiloAddress silo, CancellationToken stopping)
     {
+        var refusals = 0;
         while (IsWatched(silo))
         {
             var (next, answer) = (Task.Delay(Pace, time, stopping), PingAsync(silo));
@@ -123,11 +124,29 @@ internal sealed partial class PeerWatch(
             {
                 Update(silo, peer => peer with { LateSince = peer.LateSince ?? time.GetTimestamp() });
                 var found = await ConnectAsync(silo.Endpoint, stopping);
+                refusals = found == Reach.Refuses ? refusals + 1 : 0;
+                if (refusals == 2 && await HangsAsync(answer, stopping))
+                    found = Reach.Unreachable;
                 Update(silo, peer => IsProven(peer, found) ? peer with { Reach = found } : peer);
+            }
+            else
+            {
+                refusals = 0;
             }
 
             await next;
         }
+    }
+
+    /// <summary>
+    /// A process that ends closes its connections too, so the first ping after a refusal fails at once. If it hangs, the connection is
+    /// still open, and the refusal is a firewall's. Orleans casts no vote for 4.5 s while a connection is open, which is time enough.
+    /// </summary>
+    private async Task<bool> HangsAsync(Task answer, CancellationToken stopping)
+    {
+        await answer.WaitAsync(ConnectWithin * 2, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        stopping.ThrowIfCancellationRequested();
+        return !answer.IsCompleted;
     }
 
     /// <summary>An answer that came meanwhile outweighs what was found.</summary>
@@ -138,6 +157,9 @@ internal sealed partial class PeerWatch(
 
         // The cut has healed, but Orleans has no connection yet: a write that was forwarded now might be lost.
         (Reach.Silent, Reach.Unreachable) => false,
+
+        // The connections that would tell a firewall from an ended process have been aborted.
+        (Reach.Refuses, Reach.Unreachable) => false,
         _ => true,
     };
 
