@@ -39,7 +39,7 @@ public static class ServiceDefaultsExtensions
     /// <summary>
     /// Maps <c>/health</c> (ready to serve: every check) and <c>/alive</c> (the process runs: checks tagged <c>live</c>). Both answer in JSON,
     /// with 200 when healthy or degraded and 503 when not. <c>/settled</c> runs the checks of <c>/health</c> and answers 200 only when all are healthy:
-    /// a silo is settled when another one may be stopped, for registers have all their replicas.
+    /// the silo reaches a majority and its replicas are up to date. A silo may be stopped when all silos are settled.
     /// </summary>
     public static TRoutes MapDefaultEndpoints<TRoutes>(this TRoutes routes)
         where TRoutes : IEndpointRouteBuilder

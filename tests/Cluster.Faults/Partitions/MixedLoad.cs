@@ -81,7 +81,11 @@ internal sealed class MixedLoad : IAsyncDisposable
     /// <summary>How many keys were used between two moments. Locks are known after <see cref="CheckAsync"/>.</summary>
     public int Used(Kind kind, long from, long to) => FirstUses(kind, from, to).Count;
 
-    /// <summary>For each kind, how long after a moment all keys had been used.</summary>
+    /// <summary>For each kind, how long after a moment an operation succeeded, whenever that one began.</summary>
+    public string DescribeFirstSuccess(long from) =>
+        Describe(kind => Seconds(Uses(kind).Where(use => use.End >= from).Min(use => use.End) - from));
+
+    /// <summary>For each kind, how long after a moment all keys had been used. Keys are drawn at random, which takes time too.</summary>
     public string DescribeFirstUses(long from) => Describe(kind => Seconds(FirstUses(kind, from, long.MaxValue).Max() - from));
 
     /// <summary>For each kind, how many keys were used late in a span, and the longest that one of them went unused.</summary>

@@ -79,23 +79,32 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
 
     [LongestFact]
     public Task Minority_WithBothStores_EvictsNobody_AndTheMajorityGoesOn() => RunAsync(
-        "minority",
-        network => network.SplitAsync(["silo-1", Redis, Postgres], ["silo-2", "silo-3"]),
-        async cut =>
-        {
-            await SaysAsync(cut.Cluster.Node("silo-1"), "No quorum for");
-            await cut.Load.WorksAsync(cut.At, Kind.Registers);
+        "minority", network => network.SplitAsync(["silo-1", Redis, Postgres], ["silo-2", "silo-3"]), SparesTheMajorityAsync);
 
-            // Orleans tries to evict the others when their heartbeats are 30 s old.
-            await EvictionTests.RefusesToEvictAsync(cut.Cluster.Node("silo-1"), "silo-2, silo-3");
-            await Task.Delay(CutFor / 3, Token);
-            await cut.Load.WorksAsync(RegisterLoad.Now(), Kind.Registers);
-        });
+    [LongestFact]
+    public Task Minority_BehindAFirewallThatRejects_EvictsNobody_AndTheMajorityGoesOn() => RunAsync(
+        "rejected", network => network.RejectAsync(["silo-1", Redis, Postgres], ["silo-2", "silo-3"]), SparesTheMajorityAsync);
+
+    private static async Task SparesTheMajorityAsync(Cut cut)
+    {
+        var silo = cut.Cluster.Node("silo-1");
+        await SaysAsync(silo, "No quorum for");
+        await cut.Load.WorksAsync(cut.At, Kind.Registers);
+
+        // Orleans tries to evict the others when their heartbeats are 30 s old. The silo may have refused that in an earlier test.
+        await Eventually.TrueAsync(() => RegisterLoad.Now() - cut.At > 35e9, "the heartbeats of the others are old");
+        await EvictionTests.RefusesToEvictAsync(silo, "silo-2, silo-3");
+        await Task.Delay(CutFor / 3, Token);
+        await cut.Load.WorksAsync(RegisterLoad.Now(), Kind.Registers);
+    }
 
     private static async Task EvictedAsync(Cut cut, string silo)
     {
         await Eventually.TrueAsync(() => cut.Cluster.Node(silo).HasExited, $"{silo} learns that it was evicted, and ends");
         await cut.Load.WorksAsync(RegisterLoad.Now(), Everything);
+        await Eventually.GivesAsync(
+            () => cut.Cluster.Node("silo-2").GetAsync("/settled"),
+            settled => settled.Status == 200 && settled.Body.Contains($"The replicas on {silo} are away", StringComparison.Ordinal));
     }
 
     /// <summary>Waits until the silo's health gives a reason. It must not be settled then, and Kubernetes must leave it alone.</summary>
@@ -123,6 +132,7 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
         var calm = RegisterLoad.Now();
         await load.WorksAsync(calm, Everything);
 
+        var logged = staying.Sum(silo => silo.Log.Length);
         await cut(cluster.Network!);
         var cutAt = RegisterLoad.Now();
         await meanwhile(new Cut(cluster, load, cutAt));
@@ -134,8 +144,10 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
         await load.CheckAsync(word);
         output.WriteLine($"without a fault, all keys are used within: {load.DescribeFirstUses(calm)}");
         output.WriteLine($"working during the cut of {Seconds(healAt - cutAt)}: {load.DescribeGaps(cutAt, healAt)}");
+        output.WriteLine($"after the heal, the first operation succeeds within: {load.DescribeFirstSuccess(healAt)}");
         output.WriteLine($"after the heal, all keys are used within: {load.DescribeFirstUses(healAt)}");
         output.WriteLine($"settled after {Seconds(await settled - healAt)}");
+        output.WriteLine($"the silos logged {(staying.Sum(silo => silo.Log.Length) - logged) / 1000} kB");
         output.WriteLine($"{load}");
         Assert.All(staying, silo => Assert.False(silo.HasExited, $"{silo.Name} has ended:\n{silo.Log}"));
         var active = (await (await cluster.ConnectAsync()).Silos.ListAsync(cancellationToken: Token)).Where(silo => silo.State == "Active");

@@ -48,14 +48,15 @@ internal sealed class SiloNetwork : IDisposable
     public Task CutOffAsync(string host) => SplitAsync([host], [.. _hosts.Where(other => other != host)]);
 
     /// <summary>From now on nothing gets through between hosts of different sides.</summary>
-    public Task SplitAsync(params string[][] sides) =>
-        Task.WhenAll(sides.SelectMany(side => side.Select(host => DropAsync(sides.SelectMany(other => other).Except(side), host))));
+    public Task SplitAsync(params string[][] sides) => SplitAsync(sides, "drop");
+
+    /// <summary>The same by a firewall that answers each packet with "port unreachable", so that connections are refused.</summary>
+    public Task RejectAsync(params string[][] sides) => SplitAsync(sides, "reject");
 
     /// <summary>
     /// Drops packets in one direction. They are dropped where they arrive: a rule at the sender would give its socket an error.
     /// </summary>
-    public Task DropAsync(IEnumerable<string> from, string to) =>
-        FilterAsync(to, $"add rule {Chain} ip saddr {{ {string.Join(", ", from.Select(AddressOf))} }} drop");
+    public Task DropAsync(IEnumerable<string> from, string to) => CutAsync(from, to, "drop");
 
     /// <summary>Ends all cuts.</summary>
     public Task HealAsync() => Task.WhenAll(_hosts.Select(host => FilterAsync(host, $"flush chain {Chain}")));
@@ -80,6 +81,12 @@ internal sealed class SiloNetwork : IDisposable
         : throw new ArgumentException($"{host} is not in this network.", nameof(host));
 
     private string Inside(string host, string command) => $"-n {NamespaceOf(host)} {command}";
+
+    private Task SplitAsync(string[][] sides, string verdict) => Task.WhenAll(
+        sides.SelectMany(side => side.Select(host => CutAsync(sides.SelectMany(other => other).Except(side), host, verdict))));
+
+    private Task CutAsync(IEnumerable<string> from, string to, string verdict) =>
+        FilterAsync(to, $"add rule {Chain} ip saddr {{ {string.Join(", ", from.Select(AddressOf))} }} {verdict}");
 
     private Task FilterAsync(string host, string command) => RunAsync($"netns exec {NamespaceOf(host)} nft {command}");
 
