@@ -111,6 +111,21 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncDisposable
     }
 
     [LongestFact]
+    public async Task Silo_ThatMissedAnotherOnesRestart_CatchesUpFromOneReplica()
+    {
+        var registers = await FillAsync();
+        Kill("silo-3");
+        await WriteAsync(registers, Names, Old);
+        Kill("silo-1");
+        await StartAsync("silo-1");
+        await WriteAsync(await ConnectAsync(), Names, New);
+        Kill("silo-2");
+
+        await StartAsync("silo-3");
+        await AssertReadAsync(Names, New);
+    }
+
+    [LongestFact]
     public async Task SingleSilo_OnAnOldCopy_Refuses_UntilItsNewestFolderIsBack()
     {
         var registers = await FillAsync("silo-1");

@@ -13,11 +13,18 @@ internal sealed class SourceTally(IReadOnlyList<ReplicaMember> members)
 
     /// <summary>Whether the sources that gave their last page hold everything that was acknowledged.</summary>
     public bool IsEnough =>
-        Given(_hasWaited ? Recall.Restarted : Recall.Whole) >= _quorum
+        Given(Recall.Whole) >= _quorum
+        || (_hasWaited && Given(Recall.Restarted) is > 0 and var given && given + NeverVoted >= _quorum)
         || (!Silent.Any() && Given(Recall.Lost) > 0 && With(Recall.Lost).Count() < _quorum);
 
     /// <summary>The sources that have neither given their last page nor said that they have nothing to give.</summary>
     public IEnumerable<string> Silent => With(Recall.Untold);
+
+    /// <summary>
+    /// How many sources missed their configuration and show no sign of a loss. They are sealed and acknowledged none of its writes, so
+    /// each write is on one of the other sources of any quorum.
+    /// </summary>
+    private int NeverVoted => _sources.Values.Count(source => source is { IsDone: false, Refusal: Recall.Whole or Recall.Restarted });
 
     /// <summary>The sources that have answered with this recall.</summary>
     public IEnumerable<string> With(Recall recall) =>
