@@ -3,6 +3,7 @@ using Cluster.Faults.Silos;
 using Cluster.Registers;
 using Cluster.Simulation.Registers;
 using Cluster.Tests.Hosting;
+using Microsoft.Data.Sqlite;
 
 namespace Cluster.Faults.Registers;
 
@@ -46,7 +47,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
 
             var paused = cluster.Node("silo-2");
             var stopped = Strike($"SIGSTOP {paused.Name}");
-            paused.Signal("STOP");
+            PauseOutsideAWrite(cluster, paused);
             await ResumedAsync(load, stopped);
             paused.Signal("CONT");
             await Task.Delay(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
@@ -318,6 +319,15 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
         var load = new RegisterLoad([.. clients.Select(client => client.Registers)], prefix, Registers, Workers, durability, Pause);
         await Eventually.TrueAsync(() => load.Answered > 20 * Workers, "all workers work");
         return load;
+    }
+
+    /// <summary>A silo that is paused with SQLite's write lock takes both stores with it, so that nobody can evict it.</summary>
+    private static void PauseOutsideAWrite(NodeCluster cluster, NodeProcess silo)
+    {
+        using var database = new SqliteConnection(cluster.Settings["ConnectionStrings:grains"]);
+        database.Open();
+        using var writeLock = database.BeginTransaction(deferred: false);
+        silo.Signal("STOP");
     }
 
     private long Strike(string what)

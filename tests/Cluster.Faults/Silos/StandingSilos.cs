@@ -34,10 +34,8 @@ public abstract class StandingSilos : IAsyncLifetime
             await Eventually.TrueAsync(
                 async () =>
                 {
-                    var silo = _cluster.Node(name);
-                    if (silo.HasExited)
-                        silo = await _cluster.StartAsync(name);
-                    return await silo.ReadHealthAsync() is { Status: "Healthy" };
+                    await Task.WhenAll(Names.Where(silo => _cluster.Node(silo).HasExited).Select(_cluster.StartAsync));
+                    return await _cluster.Node(name).ReadHealthAsync() is { Status: "Healthy" };
                 },
                 $"{name} has caught up");
         }

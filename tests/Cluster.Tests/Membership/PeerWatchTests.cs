@@ -3,6 +3,7 @@ using Cluster.Silo.Membership;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
 using Orleans.Runtime;
 
 namespace Cluster.Tests.Membership;
@@ -11,7 +12,7 @@ public sealed class PeerWatchTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>The peer is a row in the table with a closed port. It is joining, so Orleans does not evict it.</summary>
+    /// <summary>The peer is a row in the table with a closed port. Orleans is kept from evicting it.</summary>
     [LongTheory]
     [InlineData(false)]
     [InlineData(true)]
@@ -19,7 +20,10 @@ public sealed class PeerWatchTests
     {
         await using var cluster = new EmbeddedCluster();
         var services = (await cluster.StartSiloAsync(
-            "silo-1", silo => silo.Services.AddSingleton<ISiloPing>(provider => new Pings(new ReplicaPing(provider), staysOpen)))).Services;
+            "silo-1",
+            silo => silo.Services
+                .PostConfigure<ClusterMembershipOptions>(membership => membership.NumMissedProbesLimit = 1000)
+                .AddSingleton<ISiloPing>(provider => new Pings(new ReplicaPing(provider), staysOpen)))).Services;
         var (table, now) = (services.GetRequiredService<IMembershipTable>(), TimeProvider.System.GetUtcNow().UtcDateTime);
         var row = new MembershipEntry
         {
