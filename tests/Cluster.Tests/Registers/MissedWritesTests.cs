@@ -42,6 +42,9 @@ public sealed class MissedWritesTests
         var front = cluster.Silos[0].Services.GetRequiredService<RegisterFront>();
         var written = await Task.WhenAll(writes.Select(front.ExecuteHereAsync));
         Assert.All(written, reply => Assert.Equal(RegisterReplyKind.Done, reply.Kind));
+
+        // Most writes wait behind the first message, which is given up after a second. An earlier heal would deliver them.
+        await Task.Delay(TimeSpan.FromSeconds(4), Token);
         Cut(cluster, [], []);
 
         await Eventually.GivesAsync(() => HealthAsync(cluster.Silos[2]), health => health.Description!.Contains("missed"));
