@@ -48,6 +48,7 @@ public static class ClusterRegistersSiloBuilderExtensions
         services.AddSingleton<ConvergentReplicas>();
         services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, ConvergentReplicas>();
         services.AddSingleton<RegisterSpace>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MemoryReturn>();
         services.AddSingleton<WeakOps>();
         services.AddSingleton<RegisterFront>();
         services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, RegisterFront>();

@@ -1,0 +1,47 @@
+namespace Cluster.Silo.Registers.Hosting;
+
+/// <summary>
+/// Collects garbage when the registers have grown or shrunk by much and the process has come to rest. The collector runs only when
+/// something allocates, so an idle silo would keep the memory of expired registers for good.
+/// </summary>
+internal sealed class MemoryReturn(RegisterSpace space, TimeProvider time, IFatalErrorHandler fatal) : SiloLoop(fatal)
+{
+    private const long WorthACollection = 32 << 20;
+
+    /// <summary>A process that allocates less between two looks is at rest.</summary>
+    private const long AtRest = 8 << 20;
+
+    /// <summary>Compacting stops every call, for a time that grows with the live objects. A larger heap is only swept.</summary>
+    private const long MostCompacted = 128 << 20;
+
+    private static readonly TimeSpan Pace = TimeSpan.FromSeconds(2);
+
+    protected override async Task RunAsync(CancellationToken stopping)
+    {
+        var (size, changed) = (0L, 0L);
+        while (true)
+        {
+            var allocated = GC.GetTotalAllocatedBytes();
+            await Task.Delay(Pace, time, stopping);
+            var now = space.Bytes;
+            (size, changed) = (now, changed + Math.Abs(now - size));
+            if (changed < WorthACollection || GC.GetTotalAllocatedBytes() - allocated > AtRest)
+                continue;
+            changed = 0;
+            await SweepAsync(stopping);
+            if (GC.GetTotalMemory(forceFullCollection: false) < MostCompacted)
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        }
+    }
+
+    private static long LastFullCollection() =>
+        Math.Max(GC.GetGCMemoryInfo(GCKind.Background).Index, GC.GetGCMemoryInfo(GCKind.FullBlocking).Index);
+
+    private async Task SweepAsync(CancellationToken stopping)
+    {
+        var before = LastFullCollection();
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+        while (LastFullCollection() == before)
+            await Task.Delay(Pace / 10, time, stopping);
+    }
+}
