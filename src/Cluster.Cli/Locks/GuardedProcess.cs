@@ -29,7 +29,7 @@ internal sealed class GuardedProcess : IDisposable
     /// <exception cref="CommandFailedException">There is no such command (exit code 127), or it is none that can be run (126), as shells have it.</exception>
     public static GuardedProcess Start(IReadOnlyList<string> command, string folder, IReadOnlyDictionary<string, string> variables)
     {
-        var info = new ProcessStartInfo(command[0], command.Skip(1)) { WorkingDirectory = folder, UseShellExecute = false };
+        var info = new ProcessStartInfo(Find(command[0]), command.Skip(1)) { WorkingDirectory = folder, UseShellExecute = false };
         foreach (var (name, value) in variables)
         {
             info.Environment[name] = value;
@@ -67,6 +67,26 @@ internal sealed class GuardedProcess : IDisposable
     }
 
     public void Dispose() => _process.Dispose();
+
+    /// <summary>Looks on PATH first, as a shell does. .NET would prefer any file of that name in the working directory.</summary>
+    private static string Find(string program)
+    {
+        if (OperatingSystem.IsWindows() || program.Contains('/'))
+        {
+            return program;
+        }
+
+        foreach (var folder in (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries))
+        {
+            var file = new FileInfo(Path.Combine(folder, program));
+            if (file.Exists && (file.UnixFileMode & UnixFileMode.UserExecute) != 0)
+            {
+                return file.FullName;
+            }
+        }
+
+        return program;
+    }
 
     private async Task EndAsync(TimeSpan killAfter)
     {

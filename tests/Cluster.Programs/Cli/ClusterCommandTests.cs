@@ -218,6 +218,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     /// <summary>The exit code is the command's, signals are the command's, and a command that was killed with its lock has a successor with a greater token.</summary>
     private async Task CommandsRunUnderLocksAsync()
     {
+        await File.WriteAllTextAsync(Path.Combine(_folder, "sh"), "not the shell of PATH", TestContext.Current.CancellationToken);
         var (exitCode, output, error) = await _cluster.RunAsync("lock", "run", "one", "--", "sh", "-c", "echo $CLUSTER_LOCK_NAME $CLUSTER_FENCING_TOKEN; exit 5");
         Assert.True(exitCode == 5, error);
         Assert.Equal("one", output.Split(' ')[0]);
