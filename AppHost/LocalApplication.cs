@@ -142,6 +142,10 @@ internal sealed partial class LocalApplication : IControlledApplication
             await _commands.ExecuteCommandAsync(resource, KnownResourceCommands.StopCommand, cancellationToken);
             await _notifications.WaitForResourceAsync(resource.Name, KnownResourceStates.TerminalStates, cancellationToken);
         }
+        else if (shown.CancelRestart())
+        {
+            _board.Publish(shown.Status);
+        }
     }
 
     /// <summary>Spare silos do not count until they start.</summary>

@@ -88,6 +88,18 @@ internal sealed class ShownResource
         return null;
     }
 
+    /// <summary>Shows a resource that died and waits for its next start as ended, which Aspire will not report again.</summary>
+    public bool CancelRestart()
+    {
+        if (!IsDown || Status is not { State: ResourceState.Waiting, Reason: not null })
+        {
+            return false;
+        }
+
+        Status = Status with { State = ResourceState.Exited, Reason = null };
+        return true;
+    }
+
     /// <summary>False for a container that is yet to be made or could not be, which Aspire itself has tried several times, and for a database, which lives and dies with its server.</summary>
     private bool HasRun(string? state, CustomResourceSnapshot snapshot) =>
         Shown.Type == "project" || (snapshot.StartTimeStamp is not null && state != KnownResourceStates.FailedToStart && Shown.Type != "database");

@@ -42,6 +42,30 @@ public sealed class AppHostTests(RunningApplication running) : IClassFixture<Run
     }
 
     [LongFact]
+    public async Task Silo_WhoseLogIsDamaged_SaysSo_CanBeStopped_AndReturnsEmpty()
+    {
+        await running.UntilAsync(AllSilosRun(3));
+        await running.Control.StopAsync("silo-3", Cancelled);
+        await UntilAsync(silo => silo.State == ResourceState.Exited);
+        var folder = Path.Combine(running.Folder, "registers", "silo-3");
+        using (var log = File.OpenHandle(Directory.GetFiles(folder, "*.log").Min()!, access: FileAccess.Write))
+        {
+            RandomAccess.Write(log, "damage"u8, fileOffset: 1000);
+        }
+
+        await running.Control.StartAsync("silo-3", Cancelled);
+        await UntilAsync(silo => silo is { ExitCode: 1, Reason: { } reason } && reason.Contains("is damaged at offset"));
+        await running.Control.StopAsync("silo-3", Cancelled);
+        await UntilAsync(silo => silo.State == ResourceState.Exited);
+
+        Directory.Delete(folder, recursive: true);
+        await running.Control.StartAsync("silo-3", Cancelled);
+        await running.UntilAsync(AllSilosRun(3));
+
+        Task UntilAsync(Func<ResourceStatus, bool> holds) => running.UntilAsync(all => holds(all.Single(r => r.Name == "silo-3")));
+    }
+
+    [LongFact]
     public async Task Silos_ScaledFromAspireAndFromTheControlApi_ComeAndGo()
     {
         await running.UntilAsync(AllSilosRun(3));

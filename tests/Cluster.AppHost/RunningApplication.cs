@@ -14,11 +14,13 @@ public sealed class RunningApplication : IAsyncLifetime
 
     public ControlClient Control { get; private set; } = null!;
 
+    public string Folder => Path.Combine(_folder, "data");
+
     public async ValueTask InitializeAsync()
     {
         // Aspire asks for a container engine at each start; the tests need none and leave that of the machine alone.
         Environment.SetEnvironmentVariable("DOCKER_HOST", $"unix://{_folder}/none.sock");
-        var data = Path.Combine(_folder, "data");
+        var data = Folder;
         var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>([$"--data={data}", "--plain=true", "--silos=3"]);
         Application = await builder.BuildAsync();
         await Application.StartAsync();

@@ -48,13 +48,26 @@ internal sealed partial class ReplicaStorage(
     {
         StorageFormatFile.Open(RegisterFolder.Root(options.Value, configuration));
         _map = new KeptMap(Folder);
-        var replicas = DurableReplicas.Open(new PhysicalLogDirectory(Folder), LogOptions, logger);
+        var replicas = OpenLog();
         if (replicas.Start is not null)
             replicas.Suspect(_ => Doubt.Unchecked);
         Actor = (long)replicas.IncarnationOf(replicas.Start is null ? 0 : RegisterShards.Durable);
         _replicas = replicas;
         _shortening = Task.Run(ShortenAsync, CancellationToken.None);
         return Task.CompletedTask;
+    }
+
+    private DurableReplicas OpenLog()
+    {
+        try
+        {
+            return DurableReplicas.Open(new PhysicalLogDirectory(Folder), LogOptions, logger);
+        }
+        catch (LogCorruptException damage)
+        {
+            // The silo ends with the message and exit code 1, not with a crash.
+            throw new ClusterException(damage.Message, damage);
+        }
     }
 
     private async Task CloseAsync(CancellationToken cancellationToken)
