@@ -24,8 +24,7 @@ internal static partial class SliceTable
     }
 
     /// <summary>The query that gives the rows of some files.</summary>
-    public static string Reading(IEnumerable<FileGroup> groups) => string.Join(" UNION ALL ", groups.Select(group =>
-        $"SELECT {group.Select} FROM {group.Function}({Database.List(group.Files)}, {group.Options})"));
+    public static string Reading(IEnumerable<FileGroup> groups) => new TableReading([.. groups]).Query(withFileName: false);
 
     private static FileGroup Cut(DuckDBConnection database, FileSlice slice, string folder, long maxBytes)
     {

@@ -55,9 +55,15 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
             .Select(column => $"{(keys.Contains(column.Name) ? "" : $"{column.Value} AS ")}{Database.Identifier(column.Name)}"));
     }
 
-    public string Query(bool withFileName) => string.Join(" UNION ALL ", Groups.Select(group =>
-        $"SELECT {group.Select}{(withFileName ? $", {FileName} AS {TableUses.FileName}" : "")} "
-        + $"FROM {group.Function}({Database.List(group.Files)}{(group.Options.Length == 0 ? "" : ", ")}{group.Options})"));
+    public string Query(bool withFileName)
+    {
+        // Of a union, DuckDB computes the first column even for count(*). That must not be one that refuses its values.
+        var first = Groups.Count > 1 ? "true AS \"cluster row\", " : "";
+        var union = string.Join(" UNION ALL ", Groups.Select(group =>
+            $"SELECT {first}{group.Select}{(withFileName ? $", {FileName} AS {TableUses.FileName}" : "")} "
+            + $"FROM {group.Function}({Database.List(group.Files)}{(group.Options.Length == 0 ? "" : ", ")}{group.Options})"));
+        return Groups.Count > 1 ? $"SELECT * EXCLUDE (\"cluster row\") FROM ({union})" : union;
+    }
 
     /// <summary>The warnings that concern a query.</summary>
     public IEnumerable<string> WarningsFor(TableUses query)

@@ -289,6 +289,17 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Equal(isTime ? "2024-06-01 00:00:00+00" : $"{id}", await ValueAsync("max(v)", "'t.parquet'"));
     }
 
+    [Fact]
+    public async Task FilesOfTwoLayouts_WhoseFirstColumnIsRefused_AreCounted()
+    {
+        Write("t/0.csv", "day,id\n01/02/2024,1\n");
+        Write("t/1.csv", "id,day\n2,03/04/2024\n");
+
+        await new Splitting.SplitAndWhole(cluster, _folder.Path).CompareAsync("SELECT count(*) FROM 't/*.csv'");
+        Assert.Equal("2", await ValueAsync("count(*)", "'t/*.csv'"));
+        Assert.Contains("dateformat", await ErrorAsync("max(day)", "'t/*.csv'"));
+    }
+
     private static string Repeated(string row) => new StringBuilder().Insert(0, $"{row}\n", Many).ToString();
 
     private void Write(string name, string text)

@@ -25,8 +25,9 @@ internal sealed class SplitAndWhole(SplittingCluster cluster, string? folder = n
         var whole = await WholeAsync(query);
         if (MayFail && whole.Error is { } error)
         {
-            var failure = await Assert.ThrowsAsync<SqlFailedException>(async () => await AskAsync(query));
-            Assert.Equal(error, failure.Message);
+            var failure = await Record.ExceptionAsync(async () => await AskAsync(query));
+            Assert.True(failure is SqlFailedException, $"The cluster gave {failure?.ToString() ?? "an answer"}, and one silo: {error}");
+            Assert.Equal(error, failure!.Message);
             return new SqlPlan($"It failed: {error}", []);
         }
 
