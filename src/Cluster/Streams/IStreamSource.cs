@@ -19,6 +19,24 @@ internal interface IStreamReader<T> : IAsyncDisposable
     /// <summary>Completes when there may be new events. Null when the reader cannot tell, and is polled.</summary>
     Task? Arrival => null;
 
+    /// <summary>
+    /// Why the last read could not give events that exist or may exist, such as an open transaction or a broker that does not answer.
+    /// Null otherwise. A part that waits is not idle: it holds event time.
+    /// </summary>
+    string? Waiting => null;
+
+    /// <summary>
+    /// The unreadable event that the last read stopped at, or null. That read gave the events before it, and <see cref="Position"/> is
+    /// before it. The caller then calls <see cref="PassBad"/> or disposes of the reader. The same event always has the same place and text.
+    /// </summary>
+    DeadLetter? Bad => null;
+
+    /// <summary>Moves <see cref="Position"/> past <see cref="Bad"/>.</summary>
+    void PassBad() => throw new InvalidOperationException("This reader has no bad events.");
+
+    /// <summary>Names the place of an event of the last read, by its index among those that the read added. Null if unknown.</summary>
+    string? PlaceOf(int index) => null;
+
     /// <summary>Adds the events that are there now, at most <paramref name="limit"/>, and does not wait for more. False when the part has been read to its present end.</summary>
     ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken);
 }
