@@ -23,8 +23,9 @@ public abstract record StreamSink<T>
 /// </summary>
 /// <param name="Stream">The stream's name: letters, digits, <c>-</c>, <c>_</c> and <c>.</c></param>
 /// <param name="Number">The output's slot in the stream.</param>
-/// <param name="Life">Tells the stream from forgotten ones of the same name.</param>
-internal sealed record StreamOutput(string Stream, int Number, Guid Life = default)
+/// <param name="Life">Tells the stream from forgotten ones of the same name, and from those of other clusters.</param>
+/// <param name="Format">See <see cref="Protocol.StreamPlan.Format"/>.</param>
+internal sealed record StreamOutput(string Stream, int Number, Guid Life = default, int Format = 0)
 {
     public override string ToString() => $"{Stream}.{Number}";
 }

@@ -85,7 +85,7 @@ internal sealed class StreamServices(
         public IStreamSource<T> Open<T>(StreamSource<T> source) => StreamConnectors.Create(
             source is PushedEvents<T> pushed ? new PushedEvents<T>(plan.InboxOf(plan.Of(PieceKind.Source).First(input => input.Name == pushed.Name))) : source, services);
 
-        public IStreamSink<T> Open<T>(StreamSink<T> sink, int output) =>
-            StreamConnectors.Create(sink, new StreamOutput(plan.Name, plan.Of(PieceKind.Sink).ElementAt(output).Slot, plan.Life), services);
+        public IStreamSink<T> Open<T>(StreamSink<T> sink, int output) => StreamConnectors.Create(
+            sink, new StreamOutput(plan.Name, plan.Of(PieceKind.Sink).ElementAt(output).Slot, plan.Life, plan.Format), services);
     }
 }

@@ -19,6 +19,10 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     [Id(5)]
     public Guid Revision { get; init; }
 
+    /// <summary>The defaults that the stream was created with, and keeps: 0 if it was stored without this number, else 1.</summary>
+    [Id(6)]
+    public int Format { get; init; }
+
     public IEnumerable<StreamPiece> Of(PieceKind kind) => Pieces.Where(piece => piece.Kind == kind);
 
     /// <summary>The name under which the silos keep the events that are pushed to an input.</summary>
