@@ -31,4 +31,7 @@ internal static partial class StreamLog
     [LoggerMessage(9, LogLevel.Warning, "Stream {Stream}: a sink has epoch {Published}, but grain storage has {Epoch}, "
         + "as after a restore. The stream reads on from there, and writes the results since then again.")]
     public static partial void SinksAhead(this ILogger logger, string stream, long published, long epoch);
+
+    [LoggerMessage(10, LogLevel.Warning, "Stream {Stream}: {Losses}")]
+    public static partial void EventsMissing(this ILogger logger, string stream, string losses);
 }

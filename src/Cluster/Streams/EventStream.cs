@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using Cluster.Data;
 using Cluster.Data.Pipelines;
@@ -37,28 +36,52 @@ public sealed class EventStream<T>
     }
 
     /// <summary>
-    /// Says when events happened, which windows need. The stream's time is that of the latest event less <paramref name="lateness"/>; of several inputs, the one that is furthest
-    /// behind counts, unless it has been silent for that long.
+    /// Says when events happened, with the <see cref="Idleness"/> after <paramref name="lateness"/> or a second. A producer that pauses for
+    /// longer makes its events late, so prefer the form with a rule for idleness. An event that jumps a year into the future is set aside.
     /// </summary>
     /// <param name="selector">The time of an event.</param>
-    /// <param name="lateness">How much later than others an event may come and still be counted. None by default: each input gives its events in their order.</param>
-    public EventStream<T> WithTime(Func<T, DateTime> selector, TimeSpan lateness = default) => new(new TimeNode<T, DateTime>(Timing(selector, lateness)));
+    /// <param name="lateness">How much later than others an event may come and still be counted. None by default.</param>
+    public EventStream<T> WithTime(Func<T, DateTime> selector, TimeSpan lateness = default) => Timed(selector, new(lateness.Ticks));
 
     /// <inheritdoc cref="WithTime(Func{T, DateTime}, TimeSpan)"/>
-    public EventStream<T> WithTime(Func<T, DateTimeOffset> selector, TimeSpan lateness = default) => new(new TimeNode<T, DateTimeOffset>(Timing(selector, lateness)));
+    public EventStream<T> WithTime(Func<T, DateTimeOffset> selector, TimeSpan lateness = default) => Timed(selector, new(lateness.Ticks));
+
+    /// <summary>
+    /// Says when events happened, which windows need. The time of an input is that of its latest event less <paramref name="lateness"/>.
+    /// Of several inputs, the one that is furthest behind counts, until it is idle. Local times become UTC.
+    /// </summary>
+    /// <param name="selector">The time of an event.</param>
+    /// <param name="lateness">How much later than others of its input an event may come and still be counted.</param>
+    /// <param name="idleness">When a silent input stops holding time back.</param>
+    /// <param name="ahead">An event that is further ahead of the silo's clock is set aside, and moves no time. A day by default.</param>
+    public EventStream<T> WithTime(Func<T, DateTime> selector, TimeSpan lateness, Idleness idleness, TimeSpan? ahead = null) =>
+        Timed(selector, Timing(lateness, idleness, ahead));
+
+    /// <inheritdoc cref="WithTime(Func{T, DateTime}, TimeSpan, Idleness, TimeSpan?)"/>
+    public EventStream<T> WithTime(Func<T, DateTimeOffset> selector, TimeSpan lateness, Idleness idleness, TimeSpan? ahead = null) =>
+        Timed(selector, Timing(lateness, idleness, ahead));
 
     /// <summary>Windows of equal length, one after the other. Those of hours and days begin with them.</summary>
     /// <param name="size">The length of a window.</param>
     public WindowedStream<T> TumblingWindow(TimeSpan size) => SlidingWindow(size, size);
 
+    /// <summary>Windows by the clock of a time zone: a day runs from midnight to midnight, also when it has 23 or 25 hours.</summary>
+    /// <param name="size">The length of a window. Windows of up to an hour keep it when the clocks change.</param>
+    /// <param name="zone">A zone that the silos know by its id. Times of events without a kind count as UTC.</param>
+    public WindowedStream<T> TumblingWindow(TimeSpan size, TimeZoneInfo zone) => SlidingWindow(size, size, zone);
+
     /// <summary>Windows of equal length that overlap. An event belongs to all that it lies in.</summary>
     /// <param name="size">The length of a window.</param>
     /// <param name="every">The time from the start of a window to that of the next one, at most <paramref name="size"/>.</param>
-    public WindowedStream<T> SlidingWindow(TimeSpan size, TimeSpan every)
+    public WindowedStream<T> SlidingWindow(TimeSpan size, TimeSpan every) => Window(Sliding(size, every));
+
+    /// <summary>Overlapping windows by the clock of a time zone. See <see cref="TumblingWindow(TimeSpan, TimeZoneInfo)"/>.</summary>
+    public WindowedStream<T> SlidingWindow(TimeSpan size, TimeSpan every, TimeZoneInfo zone)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(every, TimeSpan.Zero);
-        ArgumentOutOfRangeException.ThrowIfLessThan(size, every);
-        return Window(new WindowSettings(size.Ticks, every.Ticks));
+        ArgumentNullException.ThrowIfNull(zone);
+        return TimeZoneInfo.TryFindSystemTimeZoneById(zone.Id, out _)
+            ? Window(Sliding(size, every) with { Zone = zone.Id })
+            : throw new ArgumentException($"The silos find a zone by its id, and '{zone.Id}' is none. Use one such as Europe/Berlin.", nameof(zone));
     }
 
     /// <summary>For each key the events between two silences.</summary>
@@ -108,17 +131,33 @@ public sealed class EventStream<T>
             : new([ViewNode<T>.Of(Node, new ViewSettings(name, latest), keep)]);
     }
 
-    internal Node OutputOf(StreamSink<T> sink) => (Node)Activator.CreateInstance(
-        typeof(OutputNode<,>).MakeGenericType(typeof(T), sink.GetType()), Parts() with { Settings = JsonSerializer.Serialize(sink, sink.GetType()) })!;
+    internal Node OutputOf(StreamSink<T> sink) => OutputOf(sink, Parts());
+
+    internal static Node OutputOf(StreamSink<T> sink, NodeParts parts) => (Node)Activator.CreateInstance(
+        typeof(OutputNode<,>).MakeGenericType(typeof(T), sink.GetType()), parts with { Settings = JsonSerializer.Serialize(sink, sink.GetType()) })!;
+
+    private static WindowSettings Sliding(TimeSpan size, TimeSpan every)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(every, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfLessThan(size, every);
+        return new WindowSettings(size.Ticks, every.Ticks);
+    }
+
+    private static TimeSettings Timing(TimeSpan lateness, Idleness idleness, TimeSpan? ahead)
+    {
+        ArgumentNullException.ThrowIfNull(idleness);
+        ArgumentOutOfRangeException.ThrowIfLessThan(ahead ?? default, TimeSpan.Zero, nameof(ahead));
+        return new TimeSettings(lateness.Ticks, idleness.Ticks, ahead?.Ticks ?? TimeSpan.TicksPerDay);
+    }
 
     private WindowedStream<T> Window(WindowSettings settings) => EventTime.IsKnown(Node)
         ? new(Node, settings)
-        : throw new InvalidOperationException("Windows need to know when events happened. Say it before: WithTime(click => click.Time).");
+        : throw new InvalidOperationException("Windows need to know when events happened. Call WithTime before.");
 
-    private NodeParts Timing(Delegate selector, TimeSpan lateness)
+    private EventStream<T> Timed<TTime>(Func<T, TTime> selector, TimeSettings settings)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(lateness, TimeSpan.Zero);
-        return Parts(selector) with { Settings = lateness.Ticks.ToString(CultureInfo.InvariantCulture) };
+        ArgumentOutOfRangeException.ThrowIfNegative(settings.Lateness, "lateness");
+        return new(new TimeNode<T, TTime>(Parts(selector) with { Settings = settings.Write() }));
     }
 
     private NodeParts Parts(params Delegate[] functions)
@@ -145,7 +184,8 @@ public sealed class GroupedStream<TKey, T>
     }
 
     /// <summary>
-    /// What is to be known of each group: <c>g =&gt; new { g.Key, Clicks = g.Count() }</c>. Each epoch, a second by default, yields the groups that have changed in it. The function is
+    /// What is to be known of each group: <c>g =&gt; new { g.Key, Clicks = g.Count() }</c>. Each epoch, a second by default, yields the groups that have changed in it, and takes their earlier
+    /// values back from later groups and from sinks with keys. The function is
     /// also called for single events, so it should do no more than that.
     /// </summary>
     public EventStream<TResult> Select<TResult>(Func<Group<TKey, T>, TResult> selector)

@@ -23,6 +23,14 @@ internal interface IStreamGrain : IGrainWithStringKey
     [Alias("Stop"), Idempotent]
     Task<bool> StopAsync(CancellationToken cancellationToken);
 
+    /// <summary>Sets the event aside that holds the stream up, and returns it. Null when none does.</summary>
+    [Alias("Skip"), ResponseTimeout("00:00:30")]
+    Task<DeadLetter?> SkipAsync(CancellationToken cancellationToken);
+
+    /// <summary>Sets event time back to some ticks. False when there is no such stream.</summary>
+    [Alias("Rewind"), ResponseTimeout("00:00:30")]
+    Task<bool> RewindAsync(long time, CancellationToken cancellationToken);
+
     /// <summary>Deletes all that is stored of a stream that does not run.</summary>
     [Alias("Forget"), Idempotent, ResponseTimeout("00:00:30")]
     Task ForgetAsync(CancellationToken cancellationToken);

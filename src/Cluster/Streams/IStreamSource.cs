@@ -3,6 +3,9 @@ namespace Cluster.Streams;
 /// <summary>Where events come from: something that can be read again from a position.</summary>
 internal interface IStreamSource<T>
 {
+    /// <summary>Whether any producer may write to any part, so that the silence of one part means nothing.</summary>
+    bool HasSharedProducers => false;
+
     /// <summary>The parts that silos can read apart from each other: files, partitions, ranges of a table. Asked again from time to time, since parts may appear.</summary>
     ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken);
 
@@ -30,6 +33,12 @@ internal interface IStreamReader<T> : IAsyncDisposable
     /// before it. The caller then calls <see cref="PassBad"/> or disposes of the reader. The same event always has the same place and text.
     /// </summary>
     DeadLetter? Bad => null;
+
+    /// <summary>Whether the part's producer is known to write elsewhere now, as after a log was rotated.</summary>
+    bool HasEnded => false;
+
+    /// <summary>What people call the part, if its name does not tell.</summary>
+    string? Title => null;
 
     /// <summary>Moves <see cref="Position"/> past <see cref="Bad"/>.</summary>
     void PassBad() => throw new InvalidOperationException("This reader has no bad events.");

@@ -24,6 +24,7 @@ public static class PipelineTest
 
     /// <summary>
     /// Runs a pipeline over some events again and again, each time in another order of what happens: silos die and join, drivers are replaced, messages are late, lost and repeated.
+    /// The input also waits, and pauses for less than would make it idle. Each event must be counted once: as used, late, filtered or set aside.
     /// Yields the results, which are the same each time: those of windows in the order of time and keys; of groups that never end, the last one of each.
     /// </summary>
     /// <param name="pipeline">The pipeline. It goes through all that it would on its way to the silos.</param>
@@ -40,13 +41,17 @@ public static class PipelineTest
         var output = pipeline(new SimulatedEvents().Add(all)).OutputOf(new SimulatedSink<TResult>());
         var plan = StreamCode.Write([output], out var assemblies);
         IReadOnlyList<TResult>? first = null;
+        EventCounts? firstCounts = null;
         for (var seed = 1; seed <= seeds; seed++)
         {
             var simulated = new SimulatedEvents();
             simulated.Add(all);
 #pragma warning disable CA5394 // The numbers are to be the same each time.
-            new StreamSimulation(StreamCode.Read(plan, assemblies), simulated, new Random(seed).Next, StreamRules.Standard).Run(seed % MostTroubles);
+            var simulation = new StreamSimulation(StreamCode.Read(plan, assemblies), simulated, new Random(seed).Next, StreamRules.Standard);
 #pragma warning restore CA5394
+            simulation.Run(seed % MostTroubles);
+            var counts = simulation.Record.Counts with { LastSetAside = null };
+            firstCounts ??= counts;
             var results = simulated.ResultsOf<TResult>(0);
             first ??= results;
             if (!Write(first).AsSpan().SequenceEqual(Write(results)))
@@ -54,6 +59,13 @@ public static class PipelineTest
                 throw new InvalidOperationException(
                     $"The pipeline has given {first.Count} results at first and {results.Count} in course {seed}, or others than at first. "
                     + "A function depends on more than its arguments, such as the clock, chance, or a static variable: events are read again after a silo has died.");
+            }
+
+            if (simulation.Record.Events != all.Length || counts != firstCounts)
+            {
+                throw new InvalidOperationException(
+                    $"Course {seed} has read {simulation.Record.Events} of {all.Length} events, with {counts}; the first had {firstCounts}. "
+                    + "A function depends on more than its arguments.");
             }
         }
 

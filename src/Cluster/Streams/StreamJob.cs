@@ -65,6 +65,32 @@ public sealed class StreamJob
         }
     }
 
+    /// <summary>Sets the one event aside that holds the stream up, and returns it. A failed stream runs again; a stopped one stays so.</summary>
+    /// <exception cref="StreamNotFoundException">The cluster has no stream of this name.</exception>
+    /// <exception cref="InvalidOperationException">No event holds the stream up.</exception>
+    /// <exception cref="OutcomeUnknownException">The silo did not answer. Look at the status before you skip again.</exception>
+    public async Task<DeadLetter> SkipAsync(CancellationToken cancellationToken = default)
+    {
+        await GetStatusAsync(cancellationToken).ConfigureAwait(false);
+        return await Grain.SkipAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw new InvalidOperationException($"No event holds the stream {Name} up, so there is nothing to skip.");
+    }
+
+    /// <summary>
+    /// Sets event time back, after an event with a wrong date has moved it too far. No event is read again. A window that had closed opens
+    /// again for new events, and yields a second result with those alone.
+    /// </summary>
+    /// <param name="time">Windows that end after it take events again.</param>
+    /// <param name="cancellationToken">Stops the waiting; time may be set back all the same.</param>
+    /// <exception cref="StreamNotFoundException">The cluster has no stream of this name.</exception>
+    public async Task RewindAsync(DateTimeOffset time, CancellationToken cancellationToken = default)
+    {
+        if (!await Grain.RewindAsync(time.UtcTicks, cancellationToken).ConfigureAwait(false))
+        {
+            throw NotFound();
+        }
+    }
+
     /// <summary>
     /// Deletes a stream that does not run, with its state and its positions in the sources. Another one may have its name then, and begins anew. What was published stays.
     /// </summary>

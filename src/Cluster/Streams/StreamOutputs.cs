@@ -18,6 +18,16 @@ public sealed class StreamOutputs
     }
 
     /// <summary>
+    /// The same stream, which sets bad events aside instead of waiting at them: events that cannot be read, events and results for which a
+    /// function throws, and results that a sink can never take. Each is counted, and written to this sink once.
+    /// </summary>
+    public StreamOutputs WithDeadLetters(StreamSink<DeadLetter> sink)
+    {
+        ArgumentNullException.ThrowIfNull(sink);
+        return new([.. _outputs, EventStream<DeadLetter>.OutputOf(sink, new NodeParts([], []))]);
+    }
+
+    /// <summary>
     /// Starts the stream. It runs until it is stopped, whichever silo dies and whether or not the caller lives. Starting it again does nothing; if it was stopped, or has failed, it goes
     /// on where it was. Another build of the program takes the stream over, with its state.
     /// </summary>
@@ -25,6 +35,7 @@ public sealed class StreamOutputs
     /// <param name="cancellationToken">Stops the waiting; the stream may have started all the same.</param>
     /// <exception cref="ArgumentException">
     /// A function uses what cannot be sent to the silos, and the message names the variable; or taking the stream over would drop something: see <see cref="PlanUpgradeAsync"/>.
+    /// Also when an operator or a sink could not follow the changes of running groups, and when the stream would read its own output.
     /// </exception>
     public Task<StreamJob> StartAsync(string name, CancellationToken cancellationToken = default) => Owner.StartAsync(name, _outputs, cancellationToken);
 

@@ -76,6 +76,26 @@ public sealed record StreamStatus
     /// <summary>The names of its views.</summary>
     [Id(14)]
     public IReadOnlyList<string> Views { get; init; } = [];
+
+    /// <summary>How many of the late events were in time by their own input: time had moved on while that was idle or not yet there.</summary>
+    [Id(15)]
+    public long LateByIdleness { get; init; }
+
+    /// <summary>How many events no operator or sink took, because of a <c>Where</c>, an empty <c>SelectMany</c> or a null key of a join.</summary>
+    [Id(16)]
+    public long Filtered { get; init; }
+
+    /// <summary>How many events and results were set aside: as dead letters, by a skip, or for a time too far ahead.</summary>
+    [Id(17)]
+    public long SetAside { get; init; }
+
+    /// <summary>The bad event that holds the stream up, shortened; null if none does. <see cref="StreamJob.SkipAsync"/> passes it.</summary>
+    [Id(18)]
+    public DeadLetter? HeldAt { get; init; }
+
+    /// <summary>Why events are missing from results or windows stay open, each with its remedy.</summary>
+    [Id(19)]
+    public IReadOnlyList<string> Warnings { get => field ?? []; init; }
 }
 
 /// <summary>A stage of a stream in its last epoch, over all silos.</summary>

@@ -27,8 +27,8 @@ public sealed class WindowedStream<T>
     /// <summary>Each different event of a window with how often it came.</summary>
     public EventStream<KeyValuePair<T, long>> CountByKey() => new(new CountByKeyNode<T>(new NodeParts([Node], [])));
 
-    /// <summary>Each different event of a window once.</summary>
-    public EventStream<T> Distinct() => new(new DistinctNode<T>(new NodeParts([Node], [])));
+    /// <summary>Each different event of a window once, with its earliest time. Those of a session get the time of its end.</summary>
+    public EventStream<T> Distinct() => new(new WindowDistinctNode<T>(new NodeParts([Node], [])));
 
     /// <summary>What a function makes of each pair of events with equal keys that are in the same window. Both streams need the same windows; sessions cannot be joined.</summary>
     public EventStream<TResult> Join<TOther, TKey, TResult>(

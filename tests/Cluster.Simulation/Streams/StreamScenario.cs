@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Cluster.Data.Pipelines;
 using Cluster.Simulation.Engine;
 using Cluster.Streams;
@@ -28,7 +29,7 @@ internal static class StreamScenario
     public static SeedSummary Run(World world, StreamRules rules, bool isFenced = true)
     {
         var inputs = Enumerable.Range(0, 1 + world.Random.Next(4)).Select(_ => Input(world.Random)).ToArray();
-        var simulated = new SimulatedEvents();
+        var simulated = new SimulatedEvents { Refuses = result => result is int money && money % 7 == 0 };
         var plan = StreamCode.Write(Pipeline(simulated.Add(inputs)), out var assemblies);
         var simulation = new StreamSimulation(StreamCode.Read(plan, assemblies), simulated, world.Random.Next, rules, isFenced);
         var views = 0;
@@ -41,12 +42,30 @@ internal static class StreamScenario
             throw new SimulationFailedException(e.Message);
         }
 
+        var (all, record) = (inputs, simulation.Record);
+        inputs = Array.ConvertAll(all, Good);
         var sales = inputs.SelectMany(OnTime).ToList();
+        var (sessions, lateForSessions) = Sessions(inputs);
+        var counted = inputs.SelectMany(input => input).ToList();
         Compare("windows", Windows(sales.Where(sale => sale.IsOnTime).Select(sale => sale.Sale)), simulated.ResultsOf<Turnover>(0));
         Compare("windows of windows", WindowsOfWindows(sales.Where(sale => sale.IsOnTime).Select(sale => sale.Sale)), simulated.ResultsOf<Turnover>(1));
         Compare("late events", sales.Where(sale => !sale.IsOnTime).Select(sale => sale.Sale), simulated.ResultsOf<Sale>(2));
         Compare("sums without end", inputs.SelectMany(input => input).GroupBy(sale => sale.Shop).Select(shop => Sum(shop, default)), simulated.ResultsOf<Turnover>(3));
-        Compare("sessions", Sessions(inputs), simulated.ResultsOf<Turnover>(4));
+        Compare("sessions", sessions, simulated.ResultsOf<Turnover>(4));
+        Compare("late for sessions", lateForSessions, simulated.ResultsOf<Sale>(5));
+        Compare("shops by their number of sales", ByNumber(counted), simulated.ResultsOf<Turnover>(6));
+        Compare("distinct", Windows(Distinct(inputs)), simulated.ResultsOf<Turnover>(7));
+        Compare("results that the sink takes", counted.Select(sale => sale.Money).Where(money => money % 7 != 0), simulated.ResultsOf<int>(8));
+
+        var broken = all.SelectMany(input => input).Where(sale => IsKept(sale) && IsBroken(sale)).Select(sale => JsonSerializer.Serialize(sale)).ToList();
+        var refused = counted.Where(sale => sale.Money % 7 == 0).Select(sale => $"{sale.Money}").ToList();
+        Compare("dead letters", broken.Concat(refused), [.. simulated.ResultsOf<DeadLetter>(9).Select(letter => letter.Event)]);
+
+        // Each event that was read is in the sums, or is counted as filtered or set aside.
+        var accounted = simulated.ResultsOf<Turnover>(3).Sum(shop => shop.Sales) + record.Counts.Filtered + record.Counts.SetAside - refused.Count;
+        Compare("events", [record.Events, record.Events], [all.Sum(input => input.Length), accounted]);
+        var late = sales.Count(sale => !sale.IsOnTime) + lateForSessions.Count;
+        Compare("late events, and those by idleness", [late, 0], [record.Late, record.Counts.LateByIdleness]);
         return new SeedSummary().With("views", views).With("deaths", simulation.Deaths).With("epochs", simulation.Record.Epoch).With("late", sales.Count(sale => !sale.IsOnTime));
     }
 
@@ -59,12 +78,13 @@ internal static class StreamScenario
         }
 
         var committed = inputs.SelectMany((input, i) => input.Take(int.Parse(record.Parts.GetValueOrDefault($"0:{i}")?.Position ?? "0", CultureInfo.InvariantCulture)));
-        Compare("view", committed.GroupBy(sale => sale.Shop).Select(shop => Sum(shop, default)), ViewFormat<Turnover>.Read(rows));
+        Compare("view", Good(committed).GroupBy(sale => sale.Shop).Select(shop => Sum(shop, default)), ViewFormat<Turnover>.Read(rows));
         return true;
     }
 
-    private static IEnumerable<Node> Pipeline(EventStream<Sale> sales)
+    private static IEnumerable<Node> Pipeline(EventStream<Sale> events)
     {
+        var sales = events.Where(sale => IsKept(sale));
         var timed = sales.WithTime(sale => sale.Time, Lateness);
         var windows = timed.TumblingWindow(Size);
         var byShop = windows.GroupBy(sale => sale.Shop).Select(g => new Turnover(g.Key, g.Start, g.Count(), g.Sum(sale => sale.Money)));
@@ -72,8 +92,26 @@ internal static class StreamScenario
             .Select(g => new Turnover(g.Key, g.Start, g.Sum(turnover => turnover.Sales), g.Sum(turnover => turnover.Money)));
         var forever = sales.GroupBy(sale => sale.Shop).Select(g => new Turnover(g.Key, default, g.Count(), g.Sum(sale => sale.Money)));
         var sessions = timed.SessionWindow(Gap).GroupBy(sale => sale.Shop).Select(g => new Turnover(g.Key, g.Start, g.Count(), g.Sum(sale => sale.Money)));
-        return [Output(byShop), Output(all), Output(windows.Late()), Output(forever), Output(sessions), ViewNode<Turnover>.Of(forever.Node, new ViewSettings("sums", false), null)];
+        var byNumber = forever.Where(shop => shop.Sales % 3 > 0).GroupBy(shop => shop.Sales % 4)
+            .Select(g => new Turnover($"{g.Key}", default, g.Count(), g.Max(shop => shop.Money)));
+
+        // A time of its own, a day later. No event is late for it.
+        var distinct = sales.WithTime(sale => sale.Time.AddDays(1), TimeSpan.FromMinutes(1), Idleness.Never).Select(sale => sale.Shop)
+            .TumblingWindow(3 * Size).Distinct().TumblingWindow(Size).GroupBy(shop => shop).Select(g => new Turnover(g.Key, g.Start, g.Count(), 0));
+        return
+        [
+            Output(byShop), Output(all), Output(windows.Late()), Output(forever), Output(sessions), Output(timed.SessionWindow(Gap).Late()),
+            Output(byNumber), Output(distinct), Output(sales.Select(sale => IsBroken(sale) ? throw new FormatException("Broken.") : sale.Money)),
+            EventStream<DeadLetter>.OutputOf(new SimulatedSink<DeadLetter>(), new NodeParts([], [])),
+            ViewNode<Turnover>.Of(forever.Node, new ViewSettings("sums", false), null),
+        ];
     }
+
+    private static bool IsKept(Sale sale) => sale.Money % 10 != 0;
+
+    private static bool IsBroken(Sale sale) => sale.Money % 10 == 1;
+
+    private static Sale[] Good(IEnumerable<Sale> input) => [.. input.Where(sale => IsKept(sale) && !IsBroken(sale))];
 
     private static Node Output<T>(EventStream<T> results) => results.OutputOf(new SimulatedSink<T>());
 
@@ -107,35 +145,33 @@ internal static class StreamScenario
     private static IEnumerable<Turnover> WindowsOfWindows(IEnumerable<Sale> sales) =>
         sales.GroupBy(sale => StartOf(sale.Time, 3 * Size)).Select(group => Sum(group, group.Key) with { Shop = "all" });
 
-    private static IEnumerable<Turnover> Sessions(IEnumerable<IEnumerable<Sale>> inputs)
+    private static IEnumerable<Turnover> ByNumber(IEnumerable<Sale> sales) => sales.GroupBy(sale => sale.Shop).Select(shop => Sum(shop, default))
+        .Where(shop => shop.Sales % 3 > 0).GroupBy(shop => shop.Sales % 4)
+        .Select(g => new Turnover($"{g.Key}", default, g.Count(), g.Max(shop => shop.Money)));
+
+    private static IEnumerable<Sale> Distinct(Sale[][] inputs) => inputs.SelectMany(input => input)
+        .GroupBy(sale => (sale.Shop, StartOf(sale.Time, 3 * Size))).Select(same => new Sale(same.Key.Shop, 0, same.Min(sale => sale.Time).AddDays(1)));
+
+    /// <summary>An event from before the clock of its input counts if it overlaps a session that is open then, or is open by itself.</summary>
+    private static (List<Turnover> Sessions, List<Sale> Late) Sessions(Sale[][] inputs)
     {
-        var onTime = new List<Sale>();
-        foreach (var input in inputs)
+        var (sessions, late) = (new List<List<Sale>>(), new List<Sale>());
+        var arrivals = inputs.SelectMany(input => input.Select((sale, i) => (Sale: sale, Clock: input[..(i + 1)].Max(one => one.Time) - Lateness)));
+        foreach (var (sale, clock) in arrivals.Select(one => (one.Sale, Clock: Later(one.Clock, one.Sale.Time))).OrderBy(one => (one.Clock, one.Sale.Time)))
         {
-            var clock = DateTime.MinValue;
-            foreach (var sale in input)
+            var open = sessions.FindAll(session => session[0].Shop == sale.Shop
+                && session.Max(one => one.Time) + Gap > clock && session.Min(one => one.Time) < sale.Time + Gap);
+            if (open.Count == 0 && sale.Time + Gap <= clock)
             {
-                clock = Later(clock, sale.Time - Lateness);
-                onTime.AddRange(sale.Time >= clock ? [sale] : []);
-            }
-        }
-
-        foreach (var shop in onTime.GroupBy(sale => sale.Shop))
-        {
-            var session = new List<Sale>();
-            foreach (var sale in shop.OrderBy(sale => sale.Time))
-            {
-                if (session.Count > 0 && sale.Time >= session[^1].Time + Gap)
-                {
-                    yield return Sum(session, session[0].Time);
-                    session.Clear();
-                }
-
-                session.Add(sale);
+                late.Add(sale);
+                continue;
             }
 
-            yield return Sum(session, session[0].Time);
+            sessions.RemoveAll(open.Contains);
+            sessions.Add([sale, .. open.SelectMany(session => session)]);
         }
+
+        return (sessions.ConvertAll(session => Sum(session, session.Min(sale => sale.Time))), late);
     }
 
     private static Turnover Sum(IEnumerable<Sale> sales, DateTime start) => new(sales.First().Shop, start, sales.Count(), sales.Sum(sale => sale.Money));

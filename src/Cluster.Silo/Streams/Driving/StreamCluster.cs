@@ -15,12 +15,13 @@ internal sealed class StreamCluster(
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
     private readonly StreamDocuments _documents = services.Documents(stream.Plan.Name, stopping);
     private readonly TaskCompletionSource _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Dictionary<int, Publisher> _publishers = [];
+    private readonly LossLog _losses = new(stream, services);
+    private StreamSinks? _sinks;
     private StreamDriver? _driver;
     private StreamCode? _code;
     private List<EventInput> _inputs = [];
     private Task _left = Task.CompletedTask;
-    private string? _problem;
+    private Exception? _problem;
     private bool _isNewRun;
     private long _ending;
 
@@ -28,7 +29,10 @@ internal sealed class StreamCluster(
     public StreamRecord Record => _driver?.Record ?? stream.Record;
 
     /// <summary>What keeps the stream from going on, or null.</summary>
-    public string? Problem => _problem ?? Reports.Select(report => report.Problem).FirstOrDefault(problem => problem is not null);
+    public string? Problem => _problem?.Message ?? Troubled?.Problem;
+
+    /// <summary>The event behind <see cref="Problem"/>, if there is one.</summary>
+    public HeldEvent? Held => _problem is null ? Troubled?.Held : (_problem as HeldException)?.Held;
 
     /// <summary>Whether the driver waits for its assembly, a source or a sink, and ends no epoch meanwhile.</summary>
     public bool IsStuck => _problem is not null;
@@ -47,6 +51,8 @@ internal sealed class StreamCluster(
             .Select(member => member.SiloAddress.ToParsableString()).Order(StringComparer.Ordinal),
     ];
 
+    private EpochReport? Troubled => Reports.Where(report => report.Problem is not null).MaxBy(report => report.Held is not null);
+
     /// <summary>Stops the stream behind its next epoch.</summary>
     public void Stop() => _stop.TrySetResult();
 
@@ -58,6 +64,7 @@ internal sealed class StreamCluster(
         {
             _code = await RepeatAsync(() => Task.FromResult(services.CodeOf(stream.Plan)));
             var connections = services.Connections(stream.Plan);
+            _sinks = new StreamSinks(_code, connections);
             _inputs = await RepeatAsync(() => Task.FromResult(_code.Sources.Select(source => source.Open(connections)).ToList()));
             await _driver.RunAsync();
             if (Record.Phase != StreamPhase.Running)
@@ -67,10 +74,7 @@ internal sealed class StreamCluster(
         }
         finally
         {
-            foreach (var publisher in _publishers.Values)
-            {
-                await publisher.DisposeAsync();
-            }
+            await (_sinks?.DisposeAsync() ?? default);
         }
     }
 
@@ -94,12 +98,7 @@ internal sealed class StreamCluster(
 
     public Task<long> LastPublishedAsync() => RepeatAsync(async () =>
     {
-        long last = 0;
-        for (var output = 0; output < _code!.Outputs.Count; output++)
-        {
-            last = Math.Max(last, await PublisherOf(output).LastPublishedAsync(stopping));
-        }
-
+        var last = await _sinks!.LastPublishedAsync(stopping);
         if (Record.Run > 0 && last > Record.Epoch)
         {
             services.Logger.SinksAhead(stream.Plan.Name, last, Record.Epoch);
@@ -108,40 +107,29 @@ internal sealed class StreamCluster(
         return last;
     });
 
-    public async Task<bool> PublishAsync(long epoch, IReadOnlyList<string> documents)
+    public async Task<(bool IsReplaced, Refusal? Refusal)> PublishAsync(StreamRecord record, bool letters)
     {
         var results = new List<byte[]>();
-        foreach (var name in documents)
+        foreach (var name in record.Results)
         {
             if (await _documents.FindAsync(name) is not { } found)
             {
                 // Deleted by a driver that has published it.
-                return false;
+                return (true, null);
             }
 
             results.Add(found);
         }
 
-        for (var i = 0; i < _code!.Outputs.Count; i++)
+        foreach (var output in _sinks!.Outputs(letters))
         {
-            var output = i;
-            await RepeatAsync(async () =>
+            if (await RepeatAsync(() => _sinks.PublishAsync(output, record, results, stopping)) is { } refusal)
             {
-                try
-                {
-                    return await PublisherOf(output).PublishAsync(epoch, results.SelectMany(result => StoredSections.Read(result, _code.SinkSlots[output])), stopping);
-                }
-                catch
-                {
-                    // The next attempt has a sink of its own: this one's connection may be broken.
-                    _publishers.Remove(output, out var broken);
-                    await (broken?.DisposeAsync() ?? default);
-                    throw;
-                }
-            });
+                return (false, refusal);
+            }
         }
 
-        return true;
+        return (false, null);
     }
 
     public async Task<ShareAnswer> OpenAsync(string silo, StreamShare share) =>
@@ -157,6 +145,7 @@ internal sealed class StreamCluster(
 
     public async Task PaceAsync()
     {
+        _losses.Note(Record);
         EpochTime = _isNewRun || _ending == 0 ? EpochTime : services.Time.GetElapsedTime(_ending);
 
         // The first epoch of a run is short, so that results go on soon after a silo has died.
@@ -220,16 +209,6 @@ internal sealed class StreamCluster(
         }
     }
 
-    private Publisher PublisherOf(int output)
-    {
-        if (!_publishers.TryGetValue(output, out var publisher))
-        {
-            _publishers.Add(output, publisher = _code!.Outputs[output].Open(services.Connections(stream.Plan), output));
-        }
-
-        return publisher;
-    }
-
     /// <summary>Does what others may refuse for a while, such as a database that is down. Until it is done, the stream says why.</summary>
     private async Task<T> RepeatAsync<T>(Func<Task<T>> act)
     {
@@ -244,7 +223,7 @@ internal sealed class StreamCluster(
             catch (Exception e) when (!stopping.IsCancellationRequested)
             {
                 // Not hidden: logged, and the stream shows it.
-                _problem = e.Message;
+                _problem = e;
                 services.Logger.Waiting(e, stream.Plan.Name);
             }
 

@@ -1,5 +1,6 @@
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Streams;
+using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
 using Orleans.Concurrency;
 
@@ -59,17 +60,20 @@ internal sealed class StreamGrain(StreamServices services, IClusterMembershipSer
             }
 
             await CheckAsync(plan);
-            plan = plan with { Life = Guid.NewGuid(), Revision = Guid.NewGuid() };
+            plan = plan with { Life = Guid.NewGuid(), Revision = Guid.NewGuid(), Format = 1 };
             var stream = Current ?? new StoredStream(plan, services.Time.GetUtcNow(), new StreamRecord());
             stream = stream.Plan.Pipeline == plan.Pipeline ? stream : await UpgradeAsync(plan, mayDrop);
             await _driving;
-            await SaveAsync(stream with { Record = stream.Record with { Phase = StreamPhase.Running, Failures = 0, Error = null } });
+            await SaveAsync(stream with { Record = stream.Record with { Phase = StreamPhase.Running, Failures = 0, Error = null, Held = null } });
             Drive(_stream!);
         },
         cancellationToken);
 
     public Task<StreamLocation?> LocateAsync(CancellationToken cancellationToken) => Task.FromResult(
-        Current is var (plan, _, record) ? new StreamLocation(plan, record.Run, record.Epoch, record.Watermark, IsRunning ? record.Silos : [], record.State) : null);
+        Current is var (plan, _, record)
+            ? new StreamLocation(
+                plan, record.Run, record.Epoch, record.Watermark, IsRunning ? record.Silos : [], record.State, record.Rewound ?? record.Watermarks)
+            : null);
 
     public Task<StreamStatus?> GetStatusAsync(CancellationToken cancellationToken)
     {
@@ -85,6 +89,27 @@ internal sealed class StreamGrain(StreamServices services, IClusterMembershipSer
     {
         await ChangeAsync(TryStopAsync, cancellationToken);
         return !IsRunning;
+    }
+
+    public async Task<DeadLetter?> SkipAsync(CancellationToken cancellationToken)
+    {
+        HeldEvent? held = null;
+        await ChangeAsync(
+            async () =>
+            {
+                if ((held = (IsRunning ? _cluster?.Held : null) ?? Current?.Record.Held) is not null)
+                {
+                    await AlterAsync(record => record.Skipping(held), runs: Current!.Record.Phase != StreamPhase.Stopped);
+                }
+            },
+            cancellationToken);
+        return held?.Letter;
+    }
+
+    public async Task<bool> RewindAsync(long time, CancellationToken cancellationToken)
+    {
+        await ChangeAsync(() => _stream is null ? Task.CompletedTask : AlterAsync(record => record.RewoundTo(time), IsRunning), cancellationToken);
+        return _stream is not null;
     }
 
     public Task ForgetAsync(CancellationToken cancellationToken) => ChangeAsync(
@@ -111,6 +136,31 @@ internal sealed class StreamGrain(StreamServices services, IClusterMembershipSer
         finally
         {
             _changing.Release();
+        }
+    }
+
+    /// <summary>
+    /// Changes the record between two drivers. The first is ended as a crash would end it, so the stream is never stored as stopped.
+    /// </summary>
+    private async Task AlterAsync(Func<StreamRecord, StreamRecord> alter, bool runs)
+    {
+        await (_aborting?.CancelAsync() ?? Task.CompletedTask);
+        await _driving;
+        try
+        {
+            // The driver may have been ended in the middle of a write.
+            var stream = await _storage.ReadAsync() ?? throw Conflict();
+            await SaveAsync(stream with { Record = alter(runs ? stream.Record with { Phase = StreamPhase.Running } : stream.Record) });
+        }
+        catch
+        {
+            DeactivateOnIdle();
+            throw;
+        }
+
+        if (IsRunning)
+        {
+            Drive(_stream!);
         }
     }
 
@@ -150,11 +200,11 @@ internal sealed class StreamGrain(StreamServices services, IClusterMembershipSer
 
         cluster.Stop();
         await Task.WhenAny(_driving, Task.Delay(LongestWait, services.Time));
-        if (IsRunning && cluster is { IsStuck: true, Problem: var problem })
+        if (IsRunning && cluster is { IsStuck: true, Problem: var problem, Held: var held })
         {
             await _aborting!.CancelAsync();
             await _driving;
-            await SaveAsync(Current! with { Record = cluster.Record with { Phase = StreamPhase.Stopped, Error = problem } });
+            await SaveAsync(Current! with { Record = cluster.Record with { Phase = StreamPhase.Stopped, Error = problem, Held = held } });
             await new StreamCluster(_stream!, _storage, services, membership, _stopping.Token).CloseAsync();
             DelayDeactivation(TimeSpan.Zero);
         }

@@ -1,4 +1,5 @@
 using Cluster.Streams;
+using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Driving;
@@ -13,6 +14,8 @@ internal static class StreamStatuses
         var (plan, startedAt, record) = stream;
         var reports = driver?.Reports ?? [];
         var stages = reports.Count == 0 ? [] : plan.Of(PieceKind.State).Select(piece => piece.Title).Prepend("Read");
+        var silence = reports.Select(report => report.Silence).OfType<string>().Take(1)
+            .Select(input => $"{input}. Windows stay open until it has a later event or is idle by the rule of WithTime.");
         return new StreamStatus
         {
             Name = plan.Name,
@@ -22,7 +25,12 @@ internal static class StreamStatuses
                 StreamPhase.Stopped => StreamState.Stopped,
                 _ => StreamState.Failed,
             },
-            Problem = record.Error ?? driver?.Problem,
+            Problem = driver?.Held is null ? record.Error ?? driver?.Problem : driver.Problem,
+            HeldAt = (driver?.Held ?? record.Held)?.Letter,
+            Warnings = Losses(record.Counts).Concat(silence).ToArray(),
+            LateByIdleness = record.Counts.LateByIdleness,
+            Filtered = record.Counts.Filtered,
+            SetAside = record.Counts.SetAside,
             StartedAt = startedAt,
             Epoch = record.Epoch,
             Events = record.Events,
@@ -40,5 +48,20 @@ internal static class StreamStatuses
                 new TimeSpan(reports.Max(report => report.Stages[task].Delay)))).ToArray(),
             Views = plan.Of(PieceKind.View).Select(view => view.Name!).ToArray(),
         };
+    }
+
+    /// <summary>The losses that the user may not expect, in words.</summary>
+    public static IEnumerable<string> Losses(EventCounts counts)
+    {
+        if (counts.LateByIdleness > 0)
+        {
+            yield return $"Late only because time moved on without their input: {counts.LateByIdleness:N0}. If a producer paused, give WithTime "
+                + "Idleness.Never or a longer Idleness.After. If a wrong date moved time, use 'cluster streams rewind'.";
+        }
+
+        if (counts.LastSetAside is { } last)
+        {
+            yield return $"Set aside: {counts.SetAside:N0}. The last one was {BadEvents.Describe(last)}";
+        }
     }
 }

@@ -65,7 +65,8 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
             var state = new WindowState(code.NodeOf(task), stream.Epoch);
             try
             {
-                await StoredSections.LoadAsync(documents, stored, [(code.StateSlots[task - 1], state)], [.. stored.Groups], stream.Watermark);
+                var closed = stream.Closed ?? new Watermarks(stream.Watermark, null);
+                await StoredSections.LoadAsync(documents, stored, [(code.StateSlots[task - 1], state)], [.. stored.Groups], closed);
             }
             catch (InvalidOperationException)
             {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Files.Records;
@@ -12,6 +13,8 @@ namespace Cluster.Silo.Streams.Inputs;
 internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts hosts, TimeProvider time) : IStreamSource<T>, IForgettingSource
 {
     private HashSet<string> _filled = [];
+
+    public bool HasSharedProducers => true;
 
     public async ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken)
     {
@@ -54,10 +57,22 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
         private readonly JsonRecord _record = new(typeof(T), JsonOrigin.Accepted);
         private long _position = position;
         private Task<IReadOnlyList<PushedEvent>>? _next;
+        private long _askedAt;
+        private IReadOnlyList<PushedEvent> _given = [];
+        private IReadOnlyList<PushedEvent> _rest = [];
 
         public string Position => _position.ToString(CultureInfo.InvariantCulture);
 
         public Task? Arrival => _next;
+
+        public string? Waiting =>
+            _next is { IsCompleted: false } && time.GetElapsedTime(_askedAt) > 2 * Wait && hosts.All.ContainsKey(PushedEvent.Parts(log).Silo)
+                ? $"The silo {PushedEvent.Parts(log).Silo} has pushed events and does not answer."
+                : null;
+
+        public DeadLetter? Bad { get; private set; }
+
+        public string PlaceOf(int index) => $"event {_given[index].Number} of those pushed to {PushedEvent.Parts(log).Silo}";
 
         public async ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken)
         {
@@ -66,16 +81,29 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
                 return false;
             }
 
-            var found = await (_next ?? FindAsync(limit, TimeSpan.Zero, TimeSpan.Zero, cancellationToken));
-            foreach (var pushed in found)
+            _given = _rest.Count > 0 ? _rest : await (_next ?? FindAsync(limit, TimeSpan.Zero, TimeSpan.Zero, cancellationToken));
+            (_rest, _next) = ([], null);
+            foreach (var (index, pushed) in _given.Index())
             {
-                events.Add(Read(pushed));
-                _position = pushed.Number;
+                try
+                {
+                    events.Add((T)_record.Parse(pushed.Content)!);
+                    _position = pushed.Number;
+                }
+                catch (JsonException e)
+                {
+                    var error = $"It was pushed to an earlier build, and does not fit {TypeNames.Of(typeof(T))}: {e.Message}";
+                    (Bad, _rest) = (new DeadLetter(Encoding.UTF8.GetString(pushed.Content), PlaceOf(index), error), [.. _given.Skip(index)]);
+                    return true;
+                }
             }
 
-            _next = found.Count == limit ? null : FindAsync(limit, Wait, found.Count > 0 ? TimeSpan.Zero : PauseWhenEnded, cancellationToken);
+            _askedAt = time.GetTimestamp();
+            _next = _given.Count == limit ? null : FindAsync(limit, Wait, _given.Count > 0 ? TimeSpan.Zero : PauseWhenEnded, cancellationToken);
             return _next is null;
         }
+
+        public void PassBad() => (_position, _rest, Bad) = (_rest[0].Number, [.. _rest.Skip(1)], null);
 
         public ValueTask DisposeAsync()
         {
@@ -93,18 +121,6 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
 
             await Task.Delay(pauseWhenEnded, time, cancellationToken);
             return (await AskAllAsync(hosts, host => host.ReadAsync(log, _position, limit, TimeSpan.Zero), cancellationToken)).MaxBy(events => events.Count) ?? [];
-        }
-
-        private T Read(PushedEvent pushed)
-        {
-            try
-            {
-                return (T)_record.Parse(pushed.Content)!;
-            }
-            catch (JsonException e)
-            {
-                throw new ClusterException($"An event that was pushed to an earlier build does not fit {TypeNames.Of(typeof(T))}: {e.Message} Start a build whose type takes it.", e);
-            }
         }
     }
 }

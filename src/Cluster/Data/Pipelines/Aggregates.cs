@@ -33,6 +33,9 @@ internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggr
     /// <summary>What a pair's key ends with: the length of the group's key, and the kind.</summary>
     public const int TailBytes = sizeof(int) + 1;
 
+    /// <summary>Stands for the aggregate in the pair that counts the items of a group whose pairs are taken back.</summary>
+    public const byte Members = 254;
+
     private const int MostCalls = 250;
     private const byte NoCalls = 255;
     private readonly List<(Delegate? Function, int Number)> _functions = [];
@@ -58,11 +61,11 @@ internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggr
     /// <summary>A group exists even when nothing but its key is asked for.</summary>
     public void End()
     {
-        if (_calls == 0)
+        if (_calls == 0 || output.TakesBack)
         {
             Key.Length = _keyLength;
-            Key.Write(NoCalls);
-            Emit(0, AggregateKind.Sum);
+            Key.Write(output.TakesBack ? Members : NoCalls);
+            Emit(output.TakesBack ? 1 : 0, AggregateKind.Sum);
         }
     }
 
@@ -125,7 +128,7 @@ internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggr
         }
 
         var codec = keys.Get<TValue>();
-        if (!codec.IsWord)
+        if (!codec.IsWord || output.TakesBack)
         {
             // Each different value is a pair of its own; they arrive sorted.
             codec.Write(Key, value);
@@ -201,10 +204,17 @@ internal sealed class FoldedAggregates<T>(CodecSet keys) : IAggregates<T>
     private readonly RowReader _reader = new();
     private int _calls;
 
+    // Known only where pairs are taken back. Those whose value is zero are then as good as none.
+    private long? _members;
+
     /// <summary>Adds a pair: the aggregate's part of its key, without the tail, and its value.</summary>
     public void Add(ReadOnlySpan<byte> key, long value)
     {
-        if (key.Length >= HeadBytes)
+        if (key is [ItemAggregates<T>.Members])
+        {
+            _members = value;
+        }
+        else if (key.Length >= HeadBytes)
         {
             _reader.Load(key);
             var call = _reader.ReadByte();
@@ -214,17 +224,22 @@ internal sealed class FoldedAggregates<T>(CodecSet keys) : IAggregates<T>
         }
     }
 
-    public void Begin() => _calls = 0;
+    /// <summary>Begins to answer. False when all items of the group were taken back.</summary>
+    public bool Begin()
+    {
+        _calls = 0;
+        return _members != 0;
+    }
 
     public void Clear()
     {
         _pairs.Clear();
-        _bytes.Length = 0;
+        (_bytes.Length, _members) = (0, null);
     }
 
-    public long Count(Func<T, bool>? predicate) => Next(predicate, mayLack: false)[0].Value;
+    public long Count(Func<T, bool>? predicate) => Next(predicate, mayLack: false).FirstOrDefault().Value;
 
-    public long Sum(Func<T, long> selector) => Next(selector, mayLack: false)[0].Value;
+    public long Sum(Func<T, long> selector) => Next(selector, mayLack: false).FirstOrDefault().Value;
 
     public double Sum(Func<T, double> selector) =>
         DoubleDigits.Sum(Next(selector, mayLack: false).ConvertAll(pair => (BytesOf(pair)[0], pair.Value)));
@@ -232,7 +247,7 @@ internal sealed class FoldedAggregates<T>(CodecSet keys) : IAggregates<T>
     public decimal Sum(Func<T, decimal> selector)
     {
         var pairs = Next(selector, mayLack: false);
-        var places = pairs.Max(pair => BytesOf(pair)[0]);
+        var places = pairs.Select(pair => BytesOf(pair)[0]).DefaultIfEmpty().Max();
         var sum = BigInteger.Zero;
         foreach (var pair in pairs)
         {
@@ -252,7 +267,7 @@ internal sealed class FoldedAggregates<T>(CodecSet keys) : IAggregates<T>
 
         var codec = keys.Get<TValue>();
         var pair = kind == AggregateKind.Least ? pairs[0] : pairs[^1];
-        if (codec.IsWord)
+        if (codec.IsWord && _members is null)
         {
             var word = new RowWriter();
             word.WriteWord((ulong)pair.Value ^ (1UL << 63), BytesOf(pair)[0]);
@@ -272,8 +287,8 @@ internal sealed class FoldedAggregates<T>(CodecSet keys) : IAggregates<T>
     {
         var number = ItemAggregates<T>.NumberOf(_functions, _calls, function);
         var call = _calls++;
-        var pairs = _pairs.FindAll(pair => pair.Call == call && pair.Number == number);
-        return pairs.Count > 0 || mayLack
+        var pairs = _pairs.FindAll(pair => pair.Call == call && pair.Number == number && (_members is null || pair.Value != 0));
+        return pairs.Count > 0 || mayLack || _members is not null
             ? pairs
             : throw new InvalidOperationException(
                 "The function given to Select asks a whole group for other aggregates than a group of one item. Ask for all aggregates first, and decide by their values then.");

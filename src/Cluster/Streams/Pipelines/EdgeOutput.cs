@@ -14,29 +14,72 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
 
     // These keys begin with their window.
     private readonly Folding _windowed = new(node, TimeWindow.Bytes);
+    private readonly Folding _rows = new(null, TimeWindow.Bytes);
+
+    // The pairs of an item that may still be set aside.
+    private readonly RowWriter? _pendingKeys = flow.Policy.MayUndo ? new() : null;
+    private readonly List<(int End, long Value, Folding Table)> _pending = [];
+    private readonly ItemFates _fates = flow.Fates;
 
     public StreamEdge Edge { get; } = edge;
 
+    /// <summary>Multiplies the values: -1 takes pairs back, and 0 drops them.</summary>
+    public int Sign { get; set; } = 1;
+
+    internal override bool TakesBack { get; } = flow.Code.IsRegrouped(edge.To);
+
     /// <summary>About how many bytes are waiting.</summary>
-    public long Bytes => _running.Bytes + _windowed.Bytes;
+    public long Bytes => _running.Bytes + _windowed.Bytes + _rows.Bytes;
 
     /// <summary>How many pairs were emitted since the last epoch.</summary>
     public long Emitted { get; set; }
 
     public override void Emit(ReadOnlySpan<byte> key, long value)
     {
+        if (Sign == 0)
+        {
+            return;
+        }
+
         Emitted++;
+        _fates.Used();
         foreach (ref readonly var window in CollectionsMarshal.AsSpan(flow.Windows))
         {
             if (window.IsForever)
             {
-                _running.Add(key, value);
+                Add(_running, key, value * Sign);
+                continue;
             }
-            else
+
+            Add(_windowed, Behind(window, key), value);
+            if (flow.Straggler is { } row)
             {
-                _windowed.Add(Behind(window, key), value);
+                flow.Straggler = null;
+                Behind(window with { HasRows = true }, []);
+                Stragglers.WriteKey(_key, key[..node.PlaceLength(key)], row);
+                Add(_rows, _key.Written, 1);
             }
         }
+    }
+
+    /// <summary>Lets the pairs of the item at work count.</summary>
+    public void Accept()
+    {
+        var start = 0;
+        foreach (var (end, value, table) in _pending)
+        {
+            table.Add(_pendingKeys!.Written[start..end], value);
+            start = end;
+        }
+
+        Discard();
+    }
+
+    /// <summary>Drops the pairs of the item at work.</summary>
+    public void Discard()
+    {
+        _pending.Clear();
+        _pendingKeys!.Length = 0;
     }
 
     /// <summary>Hands out the pairs in blocks, each for one silo, and begins anew.</summary>
@@ -45,15 +88,20 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
     public void Take(StreamShare share, Action<int, byte[]> send)
     {
         var blocks = Array.ConvertAll(share.Silos, _ => new PairBlockWriter());
-        var (running, windowed) = (_running.Complete(), _windowed.Complete());
+        var running = _running.Complete();
         for (var i = 0; i < running.Count; i++)
         {
             Write(TimeWindow.Forever, running.KeyOf(i), running.ValueOf(i));
         }
 
-        for (var i = 0; i < windowed.Count; i++)
+        foreach (var windowed in new[] { _windowed.Complete(), _rows.Complete() })
         {
-            Write(TimeWindow.Read(windowed.KeyOf(i)), windowed.KeyOf(i)[TimeWindow.Bytes..], windowed.ValueOf(i));
+            for (var i = 0; i < windowed.Count; i++)
+            {
+                Write(TimeWindow.Read(windowed.KeyOf(i)), windowed.KeyOf(i)[TimeWindow.Bytes..], windowed.ValueOf(i));
+            }
+
+            windowed.Clear();
         }
 
         foreach (var (silo, block) in blocks.Index().Where(block => block.Item.Length > 0))
@@ -62,17 +110,28 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
         }
 
         running.Clear();
-        windowed.Clear();
 
         void Write(in TimeWindow window, ReadOnlySpan<byte> key, long value)
         {
-            var silo = share.Owners[KeyGroups.Of(node, key)];
+            var silo = share.Owners[KeyGroups.Of(Stragglers.NameOf(node, window, key))];
             blocks[silo].Write(window, key, value);
             if (blocks[silo].Length >= MessageBytes)
             {
                 send(silo, blocks[silo].Take());
             }
         }
+    }
+
+    private void Add(Folding table, ReadOnlySpan<byte> key, long value)
+    {
+        if (_pendingKeys is null)
+        {
+            table.Add(key, value);
+            return;
+        }
+
+        _pendingKeys.Write(key);
+        _pending.Add((_pendingKeys.Length, value, table));
     }
 
     private ReadOnlySpan<byte> Behind(in TimeWindow window, ReadOnlySpan<byte> key)
@@ -83,10 +142,10 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
         return _key.Written;
     }
 
-    /// <summary>Folds pairs into a table: at once while it is small, and then in batches.</summary>
-    private sealed class Folding(IGatheringNode node, int windowBytes)
+    /// <summary>Folds pairs into a table: at once while it is small, and then in batches. Without a node it adds the values.</summary>
+    private sealed class Folding(IGatheringNode? node, int windowBytes)
     {
-        private readonly bool _sums = node.Sums;
+        private readonly bool _sums = node?.Sums ?? true;
         private readonly PairTable _table = new();
         private readonly PairBatch _batch = new();
 
@@ -123,7 +182,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
         private void Fold(ReadOnlySpan<byte> key, long value)
         {
             ref var folded = ref _table.ValueOf(_table.FindOrAdd(key, out var isNew));
-            folded = isNew ? value : _sums ? checked(folded + value) : node.Fold(key[windowBytes..], folded, value);
+            folded = isNew ? value : _sums ? checked(folded + value) : node!.Fold(key[windowBytes..], folded, value);
         }
     }
 }

@@ -7,8 +7,17 @@ namespace Cluster.Streams.Pipelines;
 /// <summary>An output of a stream.</summary>
 internal interface IOutputNode
 {
+    /// <summary>The description of its sink.</summary>
+    object Sink { get; }
+
+    /// <summary>Whether a result replaces the one with the same key, so that results can be taken back.</summary>
+    bool HasKeys { get; }
+
+    /// <summary>Whether it takes what the stream sets aside. It has no input then.</summary>
+    bool TakesDeadLetters { get; }
+
     /// <summary>Writes the results to a buffer.</summary>
-    void Feed(StreamFlow flow, RowWriter to);
+    void Feed(StreamFlow flow, ResultBuffer to);
 
     /// <summary>Opens the sink.</summary>
     Publisher Open(IConnections connections, int output);
@@ -24,29 +33,62 @@ internal sealed class OutputsNode(NodeParts parts) : Node(parts)
     private static NotSupportedException NoDataset() => new("A stream has no result of its own.");
 }
 
-/// <summary>Results that go to a sink. In a simulation each is written behind the place that it has among the results of its operator: a later one of the same place stands for a newer value.</summary>
+/// <summary>
+/// Results that go to a sink. Each is written after its place among the results of its operator, which only simulations fill in. The place
+/// of a result that is taken back begins with <see cref="Publisher.Removed"/>.
+/// </summary>
 internal sealed class OutputNode<T, TSink>(NodeParts parts) : Node<T>(parts), IOutputNode
     where TSink : StreamSink<T>
 {
+    public object Sink { get; } = JsonSerializer.Deserialize<TSink>(parts.Settings!)!;
+
+    public bool HasKeys => Sink is PostgresOutput<T> { Keys.Count: > 0 } or SimulatedSink<T>
+        || (typeof(TSink).IsGenericType && typeof(TSink).GetGenericTypeDefinition() == typeof(RegisterOutput<>));
+
+    public bool TakesDeadLetters => Parts.Inputs.Count == 0;
+
     public override void Connect(Flow flow, Receiver<T> next) => throw new NotSupportedException("Nothing follows an output.");
 
-    public void Feed(StreamFlow flow, RowWriter to) => flow.Connect(Input<T>(), new Writing(flow, to));
+    public void Feed(StreamFlow flow, ResultBuffer to)
+    {
+        var writing = new Writing(flow, to.Rows, HasKeys, TakesDeadLetters);
+        if (TakesDeadLetters)
+        {
+            flow.LetterReceivers.Add((Receiver<DeadLetter>)(object)writing);
+        }
+        else
+        {
+            flow.Connect(Input<T>(), writing);
+        }
+    }
 
-    public Publisher Open(IConnections connections, int output) => new Publisher<T>(connections.Open(JsonSerializer.Deserialize<TSink>(Parts.Settings!)!, output));
+    public Publisher Open(IConnections connections, int output) => new Publisher<T>(connections.Open((TSink)Sink, output));
 
-    private sealed class Writing(StreamFlow flow, RowWriter to) : Receiver<T>
+    private sealed class Writing(StreamFlow flow, RowWriter to, bool hasKeys, bool isLetters) : Receiver<T>
     {
         private readonly Codec<T> _rows = flow.Rows.Get<T>();
         private readonly RowWriter _place = new();
 
         public override void Take(T item)
         {
+            var sign = isLetters ? 1 : flow.Sign;
+            if (sign == 0 || (sign < 0 && !hasKeys))
+            {
+                return;
+            }
+
             _place.Length = 0;
-            if (typeof(TSink) == typeof(SimulatedSink<T>))
+            if (sign < 0)
+            {
+                _place.Write(Publisher.Removed);
+            }
+
+            if (typeof(TSink) == typeof(SimulatedSink<T>) && !isLetters)
             {
                 flow.WritePlace(_place);
             }
 
+            flow.Fates.Used();
             to.WriteCount(_place.Length);
             to.Write(_place.Written);
             _rows.Write(to, item);
@@ -56,59 +98,4 @@ internal sealed class OutputNode<T, TSink>(NodeParts parts) : Node<T>(parts), IO
         {
         }
     }
-}
-
-/// <summary>A sink that keeps the newest result of each place.</summary>
-internal interface IStreamTable<T> : IStreamSink<T>
-{
-    /// <summary>As <see cref="IStreamSink{T}.PublishAsync"/>, with the results' places. Results without a place are all kept.</summary>
-    ValueTask PublishAsync(long epoch, IReadOnlyList<KeyValuePair<byte[], T>> items, CancellationToken cancellationToken);
-}
-
-/// <summary>Hands an output's results to its sink.</summary>
-internal abstract class Publisher : IAsyncDisposable
-{
-    /// <summary>The epoch that the sink has from an earlier stream of the name, or 0.</summary>
-    public abstract ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken);
-
-    /// <summary>Publishes what the silos have written of an epoch.</summary>
-    public abstract ValueTask<int> PublishAsync(long epoch, IEnumerable<byte[]> parts, CancellationToken cancellationToken);
-
-    public abstract ValueTask DisposeAsync();
-}
-
-/// <inheritdoc cref="Publisher"/>
-internal sealed class Publisher<T>(IStreamSink<T> sink) : Publisher
-{
-    private readonly Codec<T> _rows = new CodecSet(forKeys: false).Get<T>();
-
-    public override ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => sink.LastPublishedAsync(cancellationToken);
-
-    public override async ValueTask<int> PublishAsync(long epoch, IEnumerable<byte[]> parts, CancellationToken cancellationToken)
-    {
-        var items = new List<KeyValuePair<byte[], T>>();
-        var reader = new RowReader();
-        foreach (var part in parts)
-        {
-            reader.Load(part);
-            while (!reader.IsAtEnd)
-            {
-                var place = reader.Read(reader.ReadCount()).ToArray();
-                items.Add(new(place, _rows.Read(reader)));
-            }
-        }
-
-        if (items.Count > 0 && sink is IStreamTable<T> table)
-        {
-            await table.PublishAsync(epoch, items, cancellationToken).ConfigureAwait(false);
-        }
-        else if (items.Count > 0)
-        {
-            await sink.PublishAsync(epoch, [.. items.Select(item => item.Value)], cancellationToken).ConfigureAwait(false);
-        }
-
-        return items.Count;
-    }
-
-    public override ValueTask DisposeAsync() => sink.DisposeAsync();
 }

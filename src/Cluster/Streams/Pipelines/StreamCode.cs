@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Reflection;
+using System.Text.Json;
 using Cluster.Data.Pipelines;
 using Cluster.Streams.Protocol;
 
@@ -6,29 +8,44 @@ namespace Cluster.Streams.Pipelines;
 
 /// <summary>
 /// A stream's pipeline, cut into tasks that each silo has: task 0 reads the sources, and each operator that gathers items by their keys is a task of its own.
-/// Tasks come after those that feed them.
 /// </summary>
 internal sealed class StreamCode
 {
     private readonly Dictionary<Node, HashSet<int>> _tasks = new(ReferenceEqualityComparer.Instance);
-    private readonly List<IEventNode> _sources = [];
-    private readonly List<IGatheringNode> _gatherings = [];
+    private readonly List<Node> _nodes = [];
+    private readonly List<IGatheringNode> _gatherings;
+    private readonly ConcurrentDictionary<int, string> _titles = [];
     private readonly List<StreamEdge> _edges = [];
 
     public StreamCode(Node root, StreamPlan? slots = null)
     {
         Outputs = [.. root.Parts.Inputs.OfType<IOutputNode>()];
         Views = [.. root.Parts.Inputs.OfType<IViewNode>()];
-        foreach (var output in root.Parts.Inputs)
+        Collect(root);
+        Sources = [.. _nodes.OfType<IEventNode>()];
+        _gatherings = [.. _nodes.OfType<IGatheringNode>()];
+        _nodes.ForEach(node => TasksOf(node));
+        for (var task = 1; task < Tasks; task++)
         {
-            TasksOf(output);
+            foreach (var from in ((Node)NodeOf(task)).Parts.Inputs.SelectMany(TasksOf).Distinct().Order())
+            {
+                _edges.Add(new StreamEdge(_edges.Count, from, task));
+            }
         }
 
         StateSlots = [.. slots?.Of(PieceKind.State).Select(piece => piece.Slot) ?? Enumerable.Range(0, _gatherings.Count)];
         SinkSlots = [.. slots?.Of(PieceKind.Sink).Select(piece => piece.Slot) ?? Enumerable.Range(0, Outputs.Count)];
+        Timelines = new Timelines(this, _nodes);
     }
 
-    public IReadOnlyList<IEventNode> Sources => _sources;
+    public IReadOnlyList<IEventNode> Sources { get; }
+
+    public Timelines Timelines { get; }
+
+    /// <summary>For events as text. The options keep the user's types loaded, so each pipeline has its own.</summary>
+    public JsonSerializerOptions Json { get; } = EventJson.Create();
+
+    public bool HasDeadLetters => Outputs.Any(output => output.TakesDeadLetters);
 
     public IReadOnlyList<IOutputNode> Outputs { get; }
 
@@ -47,7 +64,7 @@ internal sealed class StreamCode
     public IReadOnlyList<StreamEdge> Edges => _edges;
 
     /// <summary>Writes a stream down, with the assemblies that its functions are in.</summary>
-    /// <exception cref="ArgumentException">A function uses, or an event is, what cannot be sent.</exception>
+    /// <exception cref="ArgumentException">A function uses, or an event is, what cannot be sent; or changes would be lost.</exception>
     public static PipelinePlan Write(IEnumerable<Node> outputs, out IReadOnlyList<Assembly> assemblies)
     {
         var root = new OutputsNode(new NodeParts([.. outputs.Select(WordsNode.Replace)], []));
@@ -58,9 +75,10 @@ internal sealed class StreamCode
         {
             // The silos connect the operators in the same way, and need the same codecs.
             var code = new StreamCode(root);
+            ChangingResults.Check(code);
             for (var task = 0; task < code.Tasks; task++)
             {
-                _ = new StreamFlow(code, task);
+                _ = new StreamFlow(code, task, new BadEvents(hasSink: false, null));
             }
         }
         catch (CannotTravelException e)
@@ -82,33 +100,43 @@ internal sealed class StreamCode
 
     public bool IsIn(Node node, int task) => _tasks.TryGetValue(node, out var tasks) && tasks.Contains(task);
 
-    /// <summary>The tasks that a node's items come from.</summary>
-    private HashSet<int> TasksOf(Node node)
+    public string TitleOf(int task) => _titles.GetOrAdd(task, known => StreamPieces.TitleOf((Node)NodeOf(known)));
+
+    /// <summary>Whether a task has groups that never end, so that its results change.</summary>
+    public bool IsRunning(int task) => task > 0 && NodeOf(task) is Node node and not IKeptRowsNode && !EventTime.HasWindows(node);
+
+    /// <summary>Whether a task groups running groups. Its state follows from theirs.</summary>
+    public bool IsRegrouped(int task) => IsRunning(task) && _edges.TrueForAll(edge => edge.To != task || IsRunning(edge.From));
+
+    /// <summary>The task that decides which events are late for some sessions: the first that gathers them. Null for other nodes.</summary>
+    public int? JudgeOf(Node windows) => windows is IWindowNode { Settings: { IsSession: true } settings }
+        && _gatherings.FindIndex(node => EventTime.WindowsOf(node) == settings with { IsLate = false }
+            && ((Node)node).Parts.Inputs[0].Parts.Inputs[0] == windows.Parts.Inputs[0]) is >= 0 and var index
+        ? index + 1
+        : null;
+
+    /// <summary>Whether <c>Late()</c> takes the late events of some sessions.</summary>
+    public bool KeepsLate(Node windows) =>
+        JudgeOf(windows) is { } judge && _nodes.Exists(node => node is IWindowNode { Settings.IsLate: true } && JudgeOf(node) == judge);
+
+    /// <summary>Lists the nodes, each after its inputs. Stored streams rely on this order of their sources and operators.</summary>
+    private void Collect(Node node)
     {
-        if (_tasks.TryGetValue(node, out var known))
+        if (!_nodes.Contains(node))
         {
-            return known;
+            node.Parts.Inputs.ToList().ForEach(Collect);
+            _nodes.Add(node);
         }
-
-        HashSet<int> tasks = [.. node.Parts.Inputs.SelectMany(TasksOf)];
-        if (node is IEventNode source)
-        {
-            _sources.Add(source);
-            tasks = [0];
-        }
-        else if (node is IGatheringNode gathering)
-        {
-            _gatherings.Add(gathering);
-            foreach (var task in tasks.Order())
-            {
-                _edges.Add(new StreamEdge(_edges.Count, task, _gatherings.Count));
-            }
-
-            tasks = [_gatherings.Count];
-        }
-
-        return _tasks[node] = tasks;
     }
+
+    /// <summary>The tasks that a node's items come from.</summary>
+    private HashSet<int> TasksOf(Node node) => _tasks.GetValueOrDefault(node) ?? (_tasks[node] = node switch
+    {
+        IEventNode => [0],
+        IGatheringNode gathering => [_gatherings.IndexOf(gathering) + 1],
+        IWindowNode { Settings.IsLate: true } when JudgeOf(node) is { } judge => [judge],
+        _ => [.. node.Parts.Inputs.SelectMany(TasksOf)],
+    });
 }
 
 /// <summary>A way that pairs take from one task to another, between each two silos.</summary>

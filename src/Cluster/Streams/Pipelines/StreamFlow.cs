@@ -1,30 +1,39 @@
+using System.Text.Json;
 using Cluster.Data.Pipelines;
 using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>Connects what one task of a stream does: from its sources, or the windows that have closed, to the pairs and results that it puts out. For one thread at a time.</summary>
+/// <summary>
+/// Connects what one task of a stream does: from its sources, or the windows that have closed, to the pairs and results that it puts out.
+/// For one thread at a time.
+/// </summary>
 internal sealed class StreamFlow : Flow
 {
     private static readonly List<TimeWindow> WithoutWindow = [TimeWindow.Forever];
-    private readonly StreamCode _code;
     private readonly int _task;
-    private readonly Dictionary<IEventNode, object> _receivers = new(ReferenceEqualityComparer.Instance);
-    private readonly List<Func<Draining>> _drainings = [];
+    private readonly Dictionary<Node, object> _branches = new(ReferenceEqualityComparer.Instance);
     private readonly List<EdgeOutput> _edges = [];
-    private readonly List<(int Output, RowWriter Written)> _outputs = [];
+    private readonly List<ResultBuffer> _outputs = [];
+    private readonly long[] _watermarks;
+    private readonly long[] _markedClocks;
+    private Func<Draining>? _drain;
+    private Action<byte[]>? _late;
+    private long _watermark;
+    private List<TimeWindow> _markedWindows = WithoutWindow;
+    private ItemTime _markedTime;
 
     /// <summary>A flow that serves a view and nothing else: the view connects itself.</summary>
-    public StreamFlow(StreamCode code, int task, Action<StreamFlow>? connect)
+    public StreamFlow(StreamCode code, int task, Action<StreamFlow>? connect, BadEvents? policy = null)
     {
-        _code = code;
-        _task = task;
-        Origin = (byte)task;
+        (Code, _task, Origin) = (code, task, (byte)task);
+        (Policy, HandlesErrors) = (policy ?? new BadEvents(hasSink: false, null), policy is not null);
+        (_watermarks, _markedClocks) = (new long[code.Timelines.Count], new long[code.Timelines.Count]);
         connect?.Invoke(this);
     }
 
-    public StreamFlow(StreamCode code, int task)
-        : this(code, task, null)
+    public StreamFlow(StreamCode code, int task, BadEvents policy)
+        : this(code, task, null, policy)
     {
         foreach (var edge in code.Edges.Where(edge => edge.From == task))
         {
@@ -33,45 +42,52 @@ internal sealed class StreamFlow : Flow
             code.NodeOf(edge.To).Feed(this, output);
         }
 
-        for (var i = 0; i < code.Outputs.Count; i++)
+        foreach (var (number, output) in code.Outputs.Index().Where(output => output.Item.TakesDeadLetters || code.IsIn((Node)output.Item, task)))
         {
-            if (code.IsIn((Node)code.Outputs[i], task))
-            {
-                var written = new RowWriter();
-                _outputs.Add((i, written));
-                code.Outputs[i].Feed(this, written);
-            }
+            _outputs.Add(new ResultBuffer(number));
+            output.Feed(this, _outputs[^1]);
         }
     }
+
+    public StreamCode Code { get; }
+
+    public BadEvents Policy { get; }
+
+    public ItemFates Fates { get; } = new();
 
     /// <summary>The pairs for the tasks that come next.</summary>
     public IReadOnlyList<EdgeOutput> Edges => _edges;
 
+    /// <summary>Take the dead letters.</summary>
+    public List<Receiver<DeadLetter>> LetterReceivers { get; } = [];
+
     /// <summary>Whether an operator or a sink takes the task's items. Views read the state when they are asked.</summary>
-    public bool IsDrained => _drainings.Count > 0;
+    public bool IsDrained => _drain is not null;
+
+    /// <summary>Whether an operator or a sink follows the changes of the task's running groups.</summary>
+    public bool TakesBack => Code.IsRunning(_task)
+        && (_edges.Exists(edge => edge.TakesBack) || _outputs.Exists(output => Code.Outputs[output.Number].HasKeys));
 
     /// <summary>The size of the results that wait for the end of the epoch.</summary>
-    public long ResultBytes => _outputs.Sum(output => (long)output.Written.Length);
+    public long ResultBytes => _outputs.Sum(output => (long)output.Rows.Length);
 
     /// <summary>The part of a source that is being read, in task 0.</summary>
     public PartInput? Part { get; set; }
 
-    /// <summary>The windows up to here have closed.</summary>
-    public long Watermark { get; set; }
+    /// <summary>The silo's clock when the part was read, in ticks.</summary>
+    public long Now { get; set; }
 
-    /// <summary>Windows that end here or before take no more events. It follows from the order of a part's events, so it is the same when these are read again.</summary>
-    public long Clock => Math.Max(Watermark, Part?.Clock ?? 0);
-
-    /// <summary>The time of the item at work, in ticks.</summary>
-    public long Time { get; private set; }
-
-    public DateTimeKind Kind { get; private set; }
+    /// <summary>The time of the item at work.</summary>
+    public ItemTime Time { get; set; }
 
     /// <summary>The windows of the item at work.</summary>
     public List<TimeWindow> Windows { get; set; } = WithoutWindow;
 
-    /// <summary>How many events came too late for all their windows since the last epoch.</summary>
-    public long Late { get; set; }
+    /// <summary>What is to be kept of the item at work in case its session finds it late; see <see cref="Stragglers"/>.</summary>
+    public byte[]? Straggler { get; set; }
+
+    /// <summary>What the items at work mean to sinks: 1 adds them, -1 takes them back, 0 is nothing.</summary>
+    public int Sign { get; private set; } = 1;
 
     public override void Connect<T>(Node<T> node, Receiver<T> next)
     {
@@ -79,66 +95,130 @@ internal sealed class StreamFlow : Flow
         {
             node.Connect(this, next);
         }
-        else if (_code.IsIn(node, _task))
+        else if (Code.IsIn(node, _task))
         {
-            _drainings.Add(() => gathering.Drain(this, next));
+            BranchesOf(node).Receivers.Add(next);
+            _drain = () => gathering.Drain(this, BranchesOf(node));
         }
     }
 
     public override void Read<T>(SourceNode<T> source, Receiver<T> next) =>
         throw new NotSupportedException("A stream reads no datasets of files.");
 
-    public void Read<T>(EventNode<T> source, Receiver<T> next)
+    public void Read<T>(EventNode<T> source, Receiver<T> next) => BranchesOf(source).Receivers.Add(next);
+
+    /// <summary>Connects a receiver to the events that the sessions of a task find late.</summary>
+    public void ReadLate<T>(int task, Receiver<T> next)
     {
-        if (_task == 0)
+        if (task == _task)
         {
-            ReceiversOf(source).Add(next);
+            var branch = new Branches<T>(this) { Receivers = { next } };
+            _late += row => branch.Take(JsonSerializer.Deserialize<T>(row, Code.Json)!);
         }
     }
 
-    /// <summary>What takes the events of a source.</summary>
-    public List<Receiver<T>> ReceiversOf<T>(EventNode<T> source)
+    /// <summary>What takes the items of a source or an operator.</summary>
+    public Branches<T> BranchesOf<T>(Node<T> origin) =>
+        (Branches<T>)(_branches.GetValueOrDefault(origin) ?? (_branches[origin] = new Branches<T>(this)));
+
+    /// <summary>The windows that a clock's events go to have closed up to here.</summary>
+    public long WatermarkOf(int clock) => _watermarks[clock];
+
+    /// <summary>Says up to where the tasks that follow have closed their windows.</summary>
+    public void SetWatermarks(Watermarks watermarks)
     {
-        if (!_receivers.TryGetValue(source, out var receivers))
+        _watermark = _edges.Select(edge => watermarks.Of(Code.StateSlots[edge.Edge.To - 1])).DefaultIfEmpty(watermarks.All).Max();
+        for (var clock = 0; clock < _watermarks.Length; clock++)
         {
-            _receivers.Add(source, receivers = new List<Receiver<T>>());
+            _watermarks[clock] = Code.Timelines.WatermarkOf(clock, watermarks);
         }
-
-        return (List<Receiver<T>>)receivers;
-    }
-
-    public void SetTime(long ticks, DateTimeKind kind, long lateness)
-    {
-        Time = ticks;
-        Kind = kind;
-        Part?.Advance(ticks, lateness);
     }
 
     /// <summary>Makes items of a block of pairs from the task's state, and hands them on.</summary>
-    public void Drain(byte[] pairs)
+    /// <param name="pairs">The pairs.</param>
+    /// <param name="sign">The items' <see cref="Sign"/>.</param>
+    /// <param name="regroupSign">Their sign for the operators that follow changes.</param>
+    public void Drain(byte[] pairs, int sign = 1, int regroupSign = 1)
     {
-        List<Draining> drainings = [];
+        Sign = sign;
+        _edges.ForEach(edge => edge.Sign = edge.TakesBack ? regroupSign : Math.Max(0, sign));
+        Draining? draining = null;
         for (var pair = new PairBlockReader(pairs); pair.MoveNext();)
         {
             if (pair.BeginsWindow)
             {
-                drainings.ForEach(draining => draining.Complete());
-                Windows = [pair.Window with { Merges = false }];
-                (Time, Kind) = (pair.Window.End - 1, pair.Window.Kind);
-                drainings = _drainings.ConvertAll(drain => drain());
+                draining?.Complete();
+                var window = pair.Window;
+                Windows = window.HasRows ? WithoutWindow : [window with { Merges = false }];
+                Time = new ItemTime(window.HasRows ? window.Start : window.End - 1, window.Kind, 0, _watermark);
+                draining = window.HasRows ? null : _drain?.Invoke();
             }
 
-            foreach (var draining in drainings)
+            if (pair.Window.HasRows)
             {
-                draining.Take(pair.Key, pair.Value);
+                TakeLate(pair.Window, pair.Key, pair.Value);
             }
+
+            draining?.Take(pair.Key, pair.Value);
         }
 
-        drainings.ForEach(draining => draining.Complete());
+        draining?.Complete();
         Windows = WithoutWindow;
     }
 
-    /// <summary>Writes what tells a result from others. What is newer than another has the same place; results that come straight from events have none.</summary>
+    /// <summary>Remembers how things are before an item.</summary>
+    public void Mark()
+    {
+        (_markedWindows, _markedTime) = (Windows, Time);
+        Part?.Clocks.Times.CopyTo(_markedClocks, 0);
+        _outputs.ForEach(static output => output.Marked = output.Rows.Length);
+    }
+
+    /// <summary>Lets the pairs of the item count.</summary>
+    public void Accept() => _edges.ForEach(static edge => edge.Accept());
+
+    /// <summary>Undoes what an item has done since <see cref="Mark"/>. A task that may not undo ends with the error.</summary>
+    public void Undo()
+    {
+        if (Policy.MayUndo)
+        {
+            (Windows, Time, Straggler) = (_markedWindows, _markedTime, null);
+            _markedClocks.CopyTo(Part?.Clocks.Times ?? _markedClocks, 0);
+            _outputs.ForEach(static output => output.Rows.Length = output.Marked);
+            _edges.ForEach(static edge => edge.Discard());
+        }
+    }
+
+    /// <exception cref="HeldException">The policy is to wait.</exception>
+    public override void Fail<T>(T item, Exception error)
+    {
+        var letter = LetterOf(item, error.Message);
+        if (!Policy.Allows(letter))
+        {
+            throw new HeldException(letter);
+        }
+
+        // What is taken back was set aside when it came.
+        if (Sign >= 0)
+        {
+            SetAside(letter);
+        }
+    }
+
+    public DeadLetter LetterOf<T>(T item, string error)
+    {
+        var window = Windows[0].IsForever ? "" : $", from {Windows[0].StartTime:O}";
+        var place = Part?.Place ?? $"a result of {Code.TitleOf(_task)}{window}";
+        return new DeadLetter(BadEvents.TextOf(item, Code.Json), place, error);
+    }
+
+    public void SetAside(DeadLetter letter)
+    {
+        Fates.Add(new EventCounts { SetAside = 1, LastSetAside = letter });
+        LetterReceivers.ForEach(receiver => receiver.Take(letter));
+    }
+
+    /// <summary>Writes what tells a result from others. A newer value has the same place; results straight from events have none.</summary>
     public void WritePlace(RowWriter to)
     {
         if (_task > 0)
@@ -151,15 +231,44 @@ internal sealed class StreamFlow : Flow
     /// <summary>Gives the results written since the last call, by their outputs.</summary>
     public void TakeResults(IDictionary<int, List<byte[]>> into)
     {
-        foreach (var (output, written) in _outputs.Where(output => output.Written.Length > 0))
+        foreach (var output in _outputs.Where(output => output.Rows.Length > 0))
         {
-            if (!into.TryGetValue(output, out var parts))
+            if (!into.TryGetValue(output.Number, out var parts))
             {
-                into.Add(output, parts = []);
+                into.Add(output.Number, parts = []);
             }
 
-            parts.Add(written.Written.ToArray());
-            written.Length = 0;
+            parts.Add(output.Rows.Written.ToArray());
+            output.Rows.Length = 0;
         }
     }
+
+    private void TakeLate(in TimeWindow window, ReadOnlySpan<byte> key, long count)
+    {
+        if (Code.JudgeOf(((Node)Code.NodeOf(_task)).Parts.Inputs[0]) != _task)
+        {
+            return;
+        }
+
+        var row = Stragglers.RowOf(key, out var isByIdleness).ToArray();
+        Fates.Add(new EventCounts { Late = count, LateByIdleness = isByIdleness ? count : 0 });
+        var place = new RowWriter();
+        window.Write(place);
+        place.Write(key);
+        for (Begin(place.Written); count > 0 && row.Length > 0; count--)
+        {
+            _late?.Invoke(row);
+        }
+    }
+}
+
+/// <summary>The results that a task has for an output.</summary>
+internal sealed class ResultBuffer(int number)
+{
+    public int Number { get; } = number;
+
+    public RowWriter Rows { get; } = new();
+
+    /// <summary>The length before the item at work.</summary>
+    public int Marked { get; set; }
 }

@@ -23,6 +23,13 @@ internal static class StreamPieces
         .. code.Views.Select(view => view.Settings.Name).Select((name, i) => new StreamPiece(PieceKind.View, $"view {name}", Hash("view", name), "", i, name)),
     ];
 
+    /// <summary>What people call a source, a sink or an operator with state.</summary>
+    public static string TitleOf(Node node) => node is IGatheringNode ? State(node, 0).Title : $"{KindOf(node)} {NameOf(node)}".TrimEnd();
+
+    /// <summary>Whether an operator is a group that asks for no aggregate but <c>Min</c> and <c>Max</c>.</summary>
+    public static bool HasOnlyExtremes(Node node) => OperatorOf(node) == "group" && !AggregatesOf(node.Parts.Functions[1].Method)
+        .Any(aggregate => aggregate.Split(' ')[0] is nameof(Group<,>.Count) or nameof(Group<,>.Sum) or nameof(Group<,>.Average));
+
     private static StreamPiece Source(Node node, int slot) => new(
         PieceKind.Source, $"source {TitleOf(node)}", Hash(KindOf(node), node.Parts.Settings), "", slot, KindOf(node) == nameof(PushedEvents<>) ? NameOf(node) : null);
 
@@ -44,7 +51,7 @@ internal static class StreamPieces
             "distinct" => ("Distinct", types, []),
             _ => ("Rows", types, Enumerable.Empty<Delegate>()),
         };
-        var window = node.Parts.Inputs[0] is IWindowNode { Settings: { IsLate: false } settings } ? settings : null;
+        var window = EventTime.WindowsOf((IGatheringNode)node);
         var form = Hash([title, window?.Write(), .. stored.Select(type => ShapeOf(type, [])), .. keys.Select(TextOf), .. title == "GroupBy" ? AggregatesOf(functions[1].Method) : []]);
         var within = window is null ? "" : $" in {(window.IsSession ? "sessions with gaps" : "windows")} of {new TimeSpan(window.Size)}";
         return new(PieceKind.State, $"{title} of {TypeNames.Of(stored[^1])}{within}", form, LineageOf(node), slot);
@@ -91,8 +98,6 @@ internal static class StreamPieces
     private static string KindOf(Node connector) => TypesOf(connector)[1].Name.Split('`')[0];
 
     private static string? NameOf(Node connector) => Naming.Select(key => (string?)JsonNode.Parse(connector.Parts.Settings!)![key]).FirstOrDefault(name => name is not null);
-
-    private static string TitleOf(Node connector) => $"{KindOf(connector)} {NameOf(connector)}".TrimEnd();
 
     private static string Hash(params string?[] parts) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', parts))), 0, 12);
 }

@@ -29,7 +29,7 @@ internal sealed class ViewNode<T>(NodeParts parts) : Node<T>(parts), IViewNode
     /// <summary>A view of running groups shows their state. Other items get an operator that keeps them.</summary>
     public static ViewNode<T> Of(Node<T> items, ViewSettings settings, TimeSpan? keep)
     {
-        var running = Origins(items).Select(origin => origin is IGatheringNode && !HasWindows(origin)).Distinct().ToList();
+        var running = Origins(items).Select(origin => origin is IGatheringNode && !EventTime.HasWindows(origin)).Distinct().ToList();
         if (running.Count > 1)
         {
             throw new InvalidOperationException($"The view {settings.Name} would mix running groups with other rows. Make two views, and unite them in SQL.");
@@ -67,8 +67,6 @@ internal sealed class ViewNode<T>(NodeParts parts) : Node<T>(parts), IViewNode
 
     private static IEnumerable<Node> Origins(Node node) => node is IGatheringNode or IEventNode ? [node] : node.Parts.Inputs.SelectMany(Origins);
 
-    private static bool HasWindows(Node node) => node is IWindowNode { Settings.IsLate: false } || node.Parts.Inputs.Any(HasWindows);
-
     private sealed class Writing(string view, ViewFormat<T> format, RowWriter to) : Receiver<T>
     {
         public override void Take(T item)
@@ -83,9 +81,17 @@ internal sealed class ViewNode<T>(NodeParts parts) : Node<T>(parts), IViewNode
     }
 }
 
-/// <summary>Keeps rows for a view, each as a key with its count. Rows that expire lie in a window that ends then. The settings are the ticks to keep them for, or null.</summary>
-internal sealed class KeptRowsNode<T>(NodeParts parts) : GatheringNode<T>(parts)
+/// <summary>Keeps rows for a view.</summary>
+internal interface IKeptRowsNode
 {
+    bool Expires { get; }
+}
+
+/// <summary>Keeps rows for a view, each as a key with its count. Rows that expire lie in a window that ends then. The settings are the ticks to keep them for, or null.</summary>
+internal sealed class KeptRowsNode<T>(NodeParts parts) : GatheringNode<T>(parts), IKeptRowsNode
+{
+    public bool Expires => Parts.Settings is not null;
+
     public override void Feed(Flow flow, MapOutput output) =>
         flow.Connect(Input<T>(), new Keeping((StreamFlow)flow, output, Parts.Settings is { } ticks ? long.Parse(ticks, CultureInfo.InvariantCulture) : null));
 
@@ -104,7 +110,7 @@ internal sealed class KeptRowsNode<T>(NodeParts parts) : GatheringNode<T>(parts)
             if (keep is { } ticks)
             {
                 var step = ticks / Steps;
-                var start = flow.Time - (flow.Time % step);
+                var start = flow.Time.Ticks - (flow.Time.Ticks % step);
                 _window[0] = new TimeWindow(start, start + step + ticks);
             }
 

@@ -38,3 +38,20 @@ internal sealed class ReadingMeter(Func<long> clock)
         (_began, _blocked) = (now, 0);
     }
 }
+
+/// <summary>The events that are in no result, by the reason.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Streams.EventCounts")]
+internal readonly record struct EventCounts(
+    [property: Id(0)] long Late,
+    [property: Id(1)] long LateByIdleness,
+    [property: Id(2)] long Filtered,
+    [property: Id(3)] long SetAside,
+    [property: Id(4)] DeadLetter? LastSetAside)
+{
+    public static EventCounts operator +(EventCounts first, EventCounts next) => new(
+        first.Late + next.Late,
+        first.LateByIdleness + next.LateByIdleness,
+        first.Filtered + next.Filtered,
+        first.SetAside + next.SetAside,
+        next.LastSetAside ?? first.LastSetAside);
+}

@@ -12,7 +12,10 @@ internal static class KeyGroups
     public const int Count = 256;
 
     /// <summary>The group of a pair's key, without its window.</summary>
-    public static int Of(IGatheringNode node, ReadOnlySpan<byte> key) => node.IsWhole ? 0 : (int)(Hash(key[..node.PlaceLength(key)]) % Count);
+    public static int Of(IGatheringNode node, ReadOnlySpan<byte> key) => Of(key[..node.PlaceLength(key)]);
+
+    /// <summary>The group of the part of a key that says where it belongs.</summary>
+    public static int Of(ReadOnlySpan<byte> name) => (int)(Hash(name) % Count);
 
     /// <summary>Gives each silo its share. Silos keep what they have as far as the shares are equal then.</summary>
     /// <param name="before">The groups that silos had.</param>

@@ -19,7 +19,7 @@ internal abstract class KeyedState(long epoch)
     protected long Sealed { get; private set; } = epoch;
 
     public static KeyedState Of(IGatheringNode node, long epoch) =>
-        ((Node)node).Parts.Inputs[0] is IWindowNode { Settings: { IsSession: true, IsLate: false } } ? new SessionState(node, epoch) : new WindowState(node, epoch);
+        EventTime.WindowsOf(node) is { IsSession: true } sessions ? new SessionState(node, sessions.Size, epoch) : new WindowState(node, epoch);
 
     public bool CanGoBackTo(long epoch) => epoch == Sealed || epoch == _oldest;
 
@@ -29,7 +29,8 @@ internal abstract class KeyedState(long epoch)
     /// <summary>Removes the windows that end at the watermark or before.</summary>
     /// <param name="watermark">The watermark.</param>
     /// <param name="results">Receives their pairs in the order of time and keys, and those of the running groups that have changed. Null when no operator follows.</param>
-    public abstract void Close(long watermark, PairBlockWriter? results);
+    /// <param name="earlier">Receives the pairs that those running groups had before the epoch. Null when nothing follows changes.</param>
+    public abstract void Close(long watermark, PairBlockWriter? results, PairBlockWriter? earlier);
 
     /// <summary>Ends an epoch. Returns what it has changed, or the whole state.</summary>
     public byte[] Seal(long epoch, bool isWhole)

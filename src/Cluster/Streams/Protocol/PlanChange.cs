@@ -41,11 +41,11 @@ internal sealed class PlanChange
             from source in _next.Of(PieceKind.Source).Index()
             where _continued.ContainsKey(source.Item)
             join part in record.Parts on before.IndexOf(_continued[source.Item]) equals AssignedPart.Of(part.Key).Source
-            select KeyValuePair.Create((AssignedPart.Of(part.Key) with { Source = source.Index }).Key, part.Value);
+            select KeyValuePair.Create((AssignedPart.Of(part.Key) with { Source = source.Index }).Key, part.Value with { Clocks = null });
 
         // Sinks remember epochs by slot, also those of forgotten streams, so a counter would not do.
         var pieces = _next.Pieces.Select(piece => piece with { Slot = _continued.GetValueOrDefault(piece)?.Slot ?? RandomNumberGenerator.GetInt32(FirstAddedSlot, int.MaxValue) });
-        return (_next with { Life = _before.Life, Pieces = [.. pieces] }, record with { Parts = parts.ToDictionary() });
+        return (_next with { Life = _before.Life, Format = _before.Format, Pieces = [.. pieces] }, record with { Parts = parts.ToDictionary(), IsRebuilt = false });
     }
 
     private void Continue(StreamPiece piece, StreamPiece? old)

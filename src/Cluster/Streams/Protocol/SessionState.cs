@@ -6,6 +6,7 @@ namespace Cluster.Streams.Protocol;
 internal sealed class SessionState : KeyedState
 {
     private readonly IGatheringNode _node;
+    private readonly long _gap;
     private readonly Dictionary<byte[], KeyedPanes> _keys = new(KeyComparer.Instance);
     private readonly Dictionary<byte[], KeyedPanes>.AlternateLookup<ReadOnlySpan<byte>> _lookup;
 
@@ -15,10 +16,10 @@ internal sealed class SessionState : KeyedState
     private Dictionary<byte[], KeyedPanes?> _old = new(KeyComparer.Instance);
     private long _layer = 1;
 
-    public SessionState(IGatheringNode node, long epoch)
+    public SessionState(IGatheringNode node, long gap, long epoch)
         : base(epoch)
     {
-        _node = node;
+        (_node, _gap) = (node, gap);
         _lookup = _keys.GetAlternateLookup<ReadOnlySpan<byte>>();
     }
 
@@ -34,11 +35,11 @@ internal sealed class SessionState : KeyedState
 
     private void Add(TimeWindow window, ReadOnlySpan<byte> key, long value)
     {
-        var name = key[.._node.PlaceLength(key)];
+        var name = Stragglers.NameOf(_node, window, key);
         if (!_lookup.TryGetValue(name, out var owned, out var panes))
         {
             owned = name.ToArray();
-            panes = new KeyedPanes(KeyGroups.Of(_node, key)) { Layer = _layer };
+            panes = new KeyedPanes(KeyGroups.Of(name)) { Layer = _layer };
             _keys.Add(owned, panes);
             _old.TryAdd(owned, null);
         }
@@ -50,7 +51,7 @@ internal sealed class SessionState : KeyedState
         }
     }
 
-    public override void Close(long watermark, PairBlockWriter? results)
+    public override void Close(long watermark, PairBlockWriter? results, PairBlockWriter? earlier)
     {
         var closed = new List<ClosedWindow>();
         while (_ends.Count > 0 && _ends.First() is var (end, names) && end <= watermark)
@@ -61,7 +62,7 @@ internal sealed class SessionState : KeyedState
                 if (_keys.TryGetValue(name, out var panes) && panes.HasEnded(watermark))
                 {
                     Touch(name, panes);
-                    closed.AddRange(panes.TakeEnded(watermark).Select(pane => new ClosedWindow(name, pane)));
+                    closed.AddRange(panes.TakeEnded(_node, _gap, watermark, end => NoteEnd(end, name)).Select(pane => new ClosedWindow(name, pane)));
                     if (panes.IsEmpty)
                     {
                         _keys.Remove(name);
@@ -195,140 +196,5 @@ internal sealed record ClosedWindow(byte[] Name, Pane Pane) : IComparable<Closed
     {
         var byTime = (Pane.Window.End, Pane.Window.Start).CompareTo((other!.Pane.Window.End, other.Pane.Window.Start));
         return byTime != 0 ? byTime : Name.AsSpan().SequenceCompareTo(other.Name);
-    }
-}
-
-/// <summary>The windows of one key.</summary>
-internal sealed class KeyedPanes(int group)
-{
-    private List<Pane> _panes = [];
-
-    public int Group { get; } = group;
-
-    /// <summary>The epoch, as the state counts them, in which this was changed last.</summary>
-    public long Layer { get; set; }
-
-    public bool IsEmpty => _panes.Count == 0;
-
-    public IEnumerable<long> Ends => _panes.Select(pane => pane.Window.End);
-
-    public static KeyedPanes Read(RowReader from)
-    {
-        var panes = new KeyedPanes(from.ReadByte());
-        for (var left = from.ReadCount(); left > 0; left--)
-        {
-            panes._panes.Add(Pane.Read(from));
-        }
-
-        return panes;
-    }
-
-    public void Write(RowWriter to)
-    {
-        to.Write((byte)Group);
-        to.WriteCount(_panes.Count);
-        foreach (var pane in _panes)
-        {
-            pane.Write(to);
-        }
-    }
-
-    public KeyedPanes Copy() => new(Group) { _panes = _panes.ConvertAll(pane => pane.Copy()), Layer = Layer };
-
-    public Pane? Find(TimeWindow window) => _panes.Find(pane => pane.Window == window);
-
-    public bool HasEnded(long watermark) => _panes.Exists(pane => pane.Window.End <= watermark);
-
-    public List<Pane> TakeEnded(long watermark)
-    {
-        var ended = _panes.FindAll(pane => pane.Window.End <= watermark);
-        _panes.RemoveAll(pane => pane.Window.End <= watermark);
-        return ended;
-    }
-
-    /// <summary>Folds a pair into its window. Gives the window's end when the window is new or has grown.</summary>
-    public long? Fold(IGatheringNode node, TimeWindow window, ReadOnlySpan<byte> key, long value)
-    {
-        if (Find(window) is { } found)
-        {
-            found.Fold(node, key, value);
-            return null;
-        }
-
-        var pane = new Pane(window);
-        var merged = _panes.FindAll(other => other.Window.Overlaps(window));
-        foreach (var other in merged)
-        {
-            pane.Merge(node, other);
-            _panes.Remove(other);
-        }
-
-        pane.Fold(node, key, value);
-        _panes.Add(pane);
-        return merged.Exists(other => other.Window.End == pane.Window.End) ? null : pane.Window.End;
-    }
-}
-
-/// <summary>The folded pairs of one key in one window, in the order of their bytes.</summary>
-internal sealed class Pane(TimeWindow window)
-{
-    private List<KeyValuePair<byte[], long>> _pairs = [];
-
-    public TimeWindow Window { get; private set; } = window;
-
-    public IReadOnlyList<KeyValuePair<byte[], long>> Pairs => _pairs;
-
-    public static Pane Read(RowReader from)
-    {
-        var pane = new Pane(TimeWindow.Read(from.Read(TimeWindow.Bytes)));
-        for (var left = from.ReadCount(); left > 0; left--)
-        {
-            var key = from.Read(from.ReadCount()).ToArray();
-            pane._pairs.Add(new(key, (long)from.ReadWord(sizeof(long))));
-        }
-
-        return pane;
-    }
-
-    public void Write(RowWriter to)
-    {
-        Window.Write(to);
-        to.WriteCount(_pairs.Count);
-        foreach (var (key, value) in _pairs)
-        {
-            to.WriteCount(key.Length);
-            to.Write(key);
-            to.WriteWord((ulong)value, sizeof(long));
-        }
-    }
-
-    public Pane Copy() => new(Window) { _pairs = [.. _pairs] };
-
-    public void Merge(IGatheringNode node, Pane other)
-    {
-        Window = Window.With(other.Window);
-        foreach (var (key, value) in other._pairs)
-        {
-            Fold(node, key, value);
-        }
-    }
-
-    public void Fold(IGatheringNode node, ReadOnlySpan<byte> key, long value)
-    {
-        var (from, to) = (0, _pairs.Count);
-        while (from < to)
-        {
-            var middle = (from + to) / 2;
-            var order = _pairs[middle].Key.AsSpan().SequenceCompareTo(key);
-            if (order == 0)
-            {
-                _pairs[middle] = new(_pairs[middle].Key, node.Fold(key, _pairs[middle].Value, value));
-                return;
-            }
-
-            (from, to) = order < 0 ? (middle + 1, to) : (from, middle);
-        }
-
-        _pairs.Insert(from, new(key.ToArray(), value));
     }
 }

@@ -1,43 +1,54 @@
-using Cluster.Streams.Pipelines;
-
 namespace Cluster.Streams.Protocol;
 
 /// <summary>
-/// How far event time is on a silo. Inputs that are being read hold the watermark back. One that was silent for longer than events may be late does not; if all are, time goes on
-/// from the latest of them as fast as the clock does, so that windows close without a further event.
+/// How far event time is on a silo. Inputs hold the watermark back until they are idle. When all are idle, the latest of them counts.
 /// </summary>
-/// <param name="IsHeld">Whether a part has not been read at all: its events may be of any time.</param>
-/// <param name="Active">The least clock of the parts that are being read, or null.</param>
-/// <param name="Idle">The greatest clock of the silent parts, or null.</param>
+/// <param name="IsHeld">Whether a part has had no event yet, and is not idle: its events may be of any time.</param>
+/// <param name="Active">The least clock of the parts that are not idle, or null.</param>
+/// <param name="Idle">The greatest clock of the idle parts, or null.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.SiloClock")]
 internal readonly record struct SiloClock([property: Id(0)] bool IsHeld, [property: Id(1)] long? Active, [property: Id(2)] long? Idle)
 {
-    private const long ShortestSilence = TimeSpan.TicksPerSecond;
-
-    public static SiloClock Of(IEnumerable<PartInput> parts, long now)
-    {
-        var clock = default(SiloClock);
-        foreach (var part in parts)
-        {
-            if (part.LastTaken is not { } taken)
-            {
-                clock = clock with { IsHeld = true };
-            }
-            else if (part.Clock is { } time)
-            {
-                var silence = now - taken;
-                clock = part.IsAtEnd && silence > Math.Max(part.Lateness, ShortestSilence)
-                    ? clock with { Idle = Math.Max(clock.Idle ?? 0, time + silence) }
-                    : clock with { Active = Math.Min(clock.Active ?? long.MaxValue, time) };
-            }
-        }
-
-        return clock;
-    }
+    /// <summary>The clocks of inputs that are never idle and are spread over all silos. The greatest time of each counts.</summary>
+    [Id(3)]
+    public Dictionary<int, long>? Shared { get; init; }
 
     /// <summary>The watermark after the silos have reported.</summary>
-    public static long Next(long watermark, IReadOnlyCollection<SiloClock> clocks) =>
-        clocks.Any(clock => clock.IsHeld)
-            ? watermark
-            : Math.Max(watermark, clocks.Min(clock => clock.Active) ?? clocks.Max(clock => clock.Idle) ?? watermark);
+    public static long Next(long watermark, IReadOnlyCollection<SiloClock> clocks)
+    {
+        var shared = clocks.SelectMany(clock => clock.Shared ?? []).GroupBy(input => input.Key, input => (long?)input.Value);
+        var active = clocks.Select(clock => clock.Active).Concat(shared.Select(times => times.Max())).Min();
+        return clocks.Any(clock => clock.IsHeld) ? watermark : Math.Max(watermark, active ?? clocks.Max(clock => clock.Idle) ?? watermark);
+    }
+
+    public SiloClock WithShared(int input, long time) =>
+        this with { Shared = new(Shared ?? []) { [input] = Math.Max(time, Shared?.GetValueOrDefault(input) ?? 0) } };
+
+    /// <summary>The clock with other times. The function must keep their order.</summary>
+    public SiloClock Select(Func<long, long> map) => new(IsHeld, Active is { } active ? map(active) : null, Idle is { } idle ? map(idle) : null)
+    {
+        Shared = Shared?.ToDictionary(input => input.Key, input => map(input.Value)),
+    };
+}
+
+/// <summary>Up to where the windows of a stream have closed, in ticks.</summary>
+/// <param name="All">The watermark that all operators have reached.</param>
+/// <param name="Slots">Those of single operators, by their slots; null if all have one time.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Streams.Watermarks")]
+internal sealed record Watermarks([property: Id(0)] long All, [property: Id(1)] Dictionary<int, long>? Slots)
+{
+    public long Of(int slot) => Math.Max(All, Slots?.GetValueOrDefault(slot) ?? 0);
+
+    /// <summary>The watermarks after the silos have reported.</summary>
+    public Watermarks Next(IReadOnlyList<EpochReport> reports)
+    {
+        if (reports.Any(report => report.Clocks is null))
+        {
+            return this with { All = SiloClock.Next(All, [.. reports.Select(report => report.Clock)]) };
+        }
+
+        var slots = reports[0].Clocks!.Keys.ToDictionary(
+            slot => slot, slot => SiloClock.Next(Of(slot), [.. reports.Select(report => report.Clocks![slot])]));
+        return new(slots.Values.DefaultIfEmpty(All).Min(), slots);
+    }
 }

@@ -32,7 +32,8 @@ internal static class StoredSections
     }
 
     /// <summary>Loads some key groups of a silo's documents into the states of some slots.</summary>
-    public static async Task LoadAsync(IStreamDocuments documents, StoredGroups stored, IEnumerable<(int Slot, KeyedState State)> states, HashSet<int> groups, long watermark)
+    public static async Task LoadAsync(
+        IStreamDocuments documents, StoredGroups stored, IEnumerable<(int Slot, KeyedState State)> states, HashSet<int> groups, Watermarks closed)
     {
         foreach (var name in groups.Count > 0 ? stored.Documents : [])
         {
@@ -41,7 +42,7 @@ internal static class StoredSections
             {
                 foreach (var section in Read(document, slot))
                 {
-                    state.Load(section, groups.Contains, watermark);
+                    state.Load(section, groups.Contains, closed.Of(slot));
                 }
             }
         }

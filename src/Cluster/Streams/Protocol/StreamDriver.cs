@@ -1,3 +1,5 @@
+using Cluster.Streams.Pipelines;
+
 namespace Cluster.Streams.Protocol;
 
 /// <summary>What a driver needs of the cluster. A call to a silo is repeated until it is answered or the silo is gone.</summary>
@@ -21,8 +23,9 @@ internal interface IStreamSilos
     /// <summary>The last epoch that the sinks have, from this stream or an earlier one of its name; or 0.</summary>
     Task<long> LastPublishedAsync();
 
-    /// <summary>Hands an epoch's results to the sinks, again and again until they have them. False when another driver has taken over.</summary>
-    Task<bool> PublishAsync(long epoch, IReadOnlyList<string> documents);
+    /// <summary>Hands a record's results or dead letters to the sinks, again and again until they have them or refuse some.</summary>
+    /// <returns>Whether another driver has taken over, and the results to set aside before the next attempt.</returns>
+    Task<(bool IsReplaced, Refusal? Refusal)> PublishAsync(StreamRecord record, bool letters);
 
     /// <summary>Begins a run on a silo. It is not open when the silo is gone, or follows a later run.</summary>
     Task<ShareAnswer> OpenAsync(string silo, StreamShare share);
@@ -60,7 +63,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     private StreamRecord _saved = record;
     private int[] _owners = [];
     private Task _left = Task.CompletedTask;
-    private long _watermark;
+    private Watermarks _watermarks = record.Watermarks;
     private int _epochs;
 
     /// <summary>The stream as it is now. Epochs in which nothing happened are not stored.</summary>
@@ -110,7 +113,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
 
         var shares = KeyGroups.Share(Record.State.ToDictionary(stored => stored.Silo, IReadOnlyList<int> (stored) => stored.Groups), active);
         _owners = [.. Enumerable.Range(0, KeyGroups.Count).Select(group => shares.Index().First(share => share.Item.Contains(group)).Index)];
-        _watermark = Record.Watermark;
+        _watermarks = Record.Watermarks;
         _epochs = 0;
         _assigned.Clear();
         _left = silos.LeftAsync(active);
@@ -125,6 +128,10 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             Watermark = Record.Watermark,
             State = Record.State,
             Parts = parts[i],
+            SlotWatermarks = Record.SlotWatermarks,
+            Rewound = Record.Rewound,
+            Rebuilds = !Record.IsRebuilt,
+            Skipped = Record.Skipped,
         }))).ConfigureAwait(false);
         return answers.Select(answer => answer.Error).FirstOrDefault(error => error is not null) is { } failure
             ? await FailAsync(failure).ConfigureAwait(false)
@@ -153,10 +160,10 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         }
 
         var epoch = Record.Epoch + 1;
-        var watermark = _watermark;
+        var watermarks = _watermarks;
         var parts = await NewPartsAsync().ConfigureAwait(false);
         var answers = Record.Silos.Select((silo, i) =>
-            silos.EndAsync(silo, new EpochEnd(Record.Run, epoch, watermark, parts[i], _saved.DocumentOf(i)))).ToList();
+            silos.EndAsync(silo, new EpochEnd(Record.Run, epoch, watermarks.All, parts[i], _saved.DocumentOf(i), watermarks.Slots))).ToList();
 
         for (var waiting = answers.ToList(); waiting.Count > 0;)
         {
@@ -170,18 +177,18 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             var answer = await answered.ConfigureAwait(false);
             if (answer is not { Error: null })
             {
-                return answer is null ? Next.Run : await FailAsync(answer.Error!).ConfigureAwait(false);
+                return answer is null ? Next.Run : await FailAsync(answer.Error!, answer.Held).ConfigureAwait(false);
             }
         }
 
         var reports = (await Task.WhenAll(answers).ConfigureAwait(false)).OfType<EpochReport>().ToList();
         Reports = reports;
-        var next = Record.With(epoch, watermark, _owners, reports);
+        var next = Record.With(epoch, watermarks, _owners, reports);
         next = ++_epochs == EpochsOfSuccess ? next with { Failures = 0, Error = null } : next;
-        _watermark = SiloClock.Next(watermark, [.. reports.Select(report => report.Clock)]);
+        _watermarks = watermarks.Next(reports);
         if (!rules.CommitsFirst)
         {
-            await silos.PublishAsync(epoch, next.Results).ConfigureAwait(false);
+            await silos.PublishAsync(next, letters: false).ConfigureAwait(false);
         }
 
         // The first empty epoch is stored to say that the results before it are published.
@@ -206,11 +213,12 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     }
 
     /// <summary>Counts a failure of the pipeline. One too many ends the stream at its last epoch.</summary>
-    private async Task<Next> FailAsync(string error)
+    private async Task<Next> FailAsync(string error, HeldEvent? held = null)
     {
         var failures = Record.Failures + 1;
         var isOver = failures >= MostFailures;
-        var next = Record with { Failures = failures, Error = error, Results = [], Phase = isOver ? StreamPhase.Failed : StreamPhase.Running };
+        var phase = isOver ? StreamPhase.Failed : StreamPhase.Running;
+        var next = Record with { Failures = failures, Error = error, Held = held, Results = [], Phase = phase };
         if (!await SaveAsync(next).ConfigureAwait(false) || isOver)
         {
             return Next.End;
@@ -220,7 +228,25 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         return Next.Run;
     }
 
-    private Task<bool> PublishAsync() => Record.Results.Count == 0 ? Task.FromResult(true) : silos.PublishAsync(Record.Epoch, Record.Results);
+    /// <summary>
+    /// Publishes the results, and then the dead letters. The record is stored in between: a driver that was replaced may find the results
+    /// published, and does not know which of them its successor has set aside.
+    /// </summary>
+    private async Task<bool> PublishAsync() => Record.Results.Count == 0 || (await PublishAsync(letters: false).ConfigureAwait(false)
+        && (!Record.HasLetters || (await SaveAsync(Record).ConfigureAwait(false) && await PublishAsync(letters: true).ConfigureAwait(false))));
+
+    /// <summary>What a sink refuses is stored before the sink gets the rest, since it will not refuse an epoch that it has.</summary>
+    private async Task<bool> PublishAsync(bool letters)
+    {
+        while (true)
+        {
+            var (isReplaced, refusal) = await silos.PublishAsync(Record, letters).ConfigureAwait(false);
+            if (refusal is null || !await SaveAsync(Record.With(refusal)).ConfigureAwait(false))
+            {
+                return refusal is null && !isReplaced;
+            }
+        }
+    }
 
     private async Task<bool> SaveAsync(StreamRecord next)
     {

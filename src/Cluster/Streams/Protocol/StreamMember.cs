@@ -111,7 +111,7 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
     {
         Attempt attempt;
         TaskCompletionSource<EpochReport?> report;
-        Dictionary<string, PartPosition> positions;
+        EpochReport reading;
         using (Enter())
         {
             if (_attempt is not { Worker: { } worker } current || (current.Share.Run != end.Run && rules.ChecksRuns))
@@ -128,18 +128,16 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
             attempt.Ending = end.Epoch;
             attempt.Report = report = new TaskCompletionSource<EpochReport?>();
             attempt.Ended = new TaskCompletionSource<SealedEpoch?>();
-            positions = attempt.TakePositions();
-            attempt.Problem = attempt.Parts.Select(part => part.Problem).FirstOrDefault(problem => problem is not null);
-            attempt.Meter.EndEpoch(attempt.Parts.Min(part => part.BehindSince));
+            reading = ReportReading(attempt, end);
             Try(attempt, () =>
             {
                 worker.Commit(end.Epoch - 1);
-                worker.End(end.Epoch, end.Watermark, positions, SiloClock.Of(attempt.Parts, clock()));
+                worker.End(end.Epoch, new Watermarks(end.Watermark, end.SlotWatermarks));
             });
             attempt.Parts.AddRange(end.NewParts.Select(PartOf));
         }
 
-        return ReportAsync(attempt, end, report);
+        return ReportAsync(attempt, end, reading, report);
     }
 
     /// <summary>
@@ -168,12 +166,16 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         var taken = 0;
         try
         {
-            await part.FillAsync(limit, cancellationToken).ConfigureAwait(false);
+            await part.FillAsync(limit, attempt.Worker.Policy, cancellationToken).ConfigureAwait(false);
             Work(attempt, worker => taken = worker.Take(part, clock()));
         }
         catch (Exception e)
         {
-            part.Problem = e.Message;
+            using (Enter())
+            {
+                part.Fail(e, clock());
+            }
+
             throw;
         }
         finally
@@ -276,10 +278,11 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         }
 
         var states = kept ?? [.. Enumerable.Range(1, code.Tasks - 1).Select(task => KeyedState.Of(code.NodeOf(task), share.Epoch))];
+        var closed = share.Rewound ?? share.Watermarks;
         foreach (var stored in share.State)
         {
             var lacking = stored.Groups.Where(group => IsOwn(group) && (kept is null || !IsKept(group))).ToHashSet();
-            await StoredSections.LoadAsync(documents, stored, code.StateSlots.Zip(states), lacking, share.Watermark).ConfigureAwait(false);
+            await StoredSections.LoadAsync(documents, stored, code.StateSlots.Zip(states), lacking, closed).ConfigureAwait(false);
         }
 
         return states;
@@ -294,9 +297,30 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         }
     }
 
-    private PartInput PartOf(AssignedPart part) => _inputs[part.Source].PartOf(part);
+    private PartInput PartOf(AssignedPart part) => _inputs[part.Source].PartOf(part, code);
 
-    private async Task<EpochReport?> ReportAsync(Attempt attempt, EpochEnd end, TaskCompletionSource<EpochReport?> report)
+    /// <summary>The part of a report that is known when the silo stops reading the epoch.</summary>
+    private EpochReport ReportReading(Attempt attempt, EpochEnd end)
+    {
+        attempt.Meter.EndEpoch(attempt.Parts.Min(part => part.BehindSince));
+        var (now, (all, slots)) = (clock(), code.Timelines.Read(attempt.Parts));
+        var troubled = attempt.Parts.Find(part => part.Held is not null) ?? attempt.Parts.Find(part => part.ProblemAt(now) is not null);
+        var silent = attempt.Parts.MaxBy(part => part.Clocks.HoldingSilence());
+        return new EpochReport
+        {
+            Run = end.Run,
+            Epoch = end.Epoch,
+            Parts = attempt.TakePositions(),
+            Clock = all,
+            Clocks = slots,
+            Reading = attempt.Meter.Last,
+            Problem = troubled?.ProblemAt(now),
+            Held = troubled?.Held,
+            Silence = silent?.Clocks.HoldingSilence() is { } ticks ? $"{silent.Title} has been silent for {ticks / TimeSpan.TicksPerSecond:N0} s" : null,
+        };
+    }
+
+    private async Task<EpochReport?> ReportAsync(Attempt attempt, EpochEnd end, EpochReport reading, TaskCompletionSource<EpochReport?> report)
     {
         EpochReport? made = null;
         try
@@ -304,7 +328,7 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
             Signal(attempt);
             if (await attempt.Ended.Task.ConfigureAwait(false) is { } ended)
             {
-                made = await StoreAsync(ended, end).ConfigureAwait(false) with { Problem = attempt.Problem, Reading = attempt.Meter.Last };
+                made = await StoreAsync(ended, end, reading).ConfigureAwait(false);
             }
         }
         catch (Exception e) when (e is not OperationCanceledException)
@@ -313,12 +337,12 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
             Fail(attempt, e);
         }
 
-        made = attempt.Error is { } error ? new EpochReport { Run = end.Run, Epoch = end.Epoch, Parts = new Dictionary<string, PartPosition>(), Clock = default, Error = error } : made;
+        made = attempt.Error is { } error ? reading with { Error = error.Message, Held = (error as HeldException)?.Held } : made;
         report.TrySetResult(made);
         return made;
     }
 
-    private async Task<EpochReport> StoreAsync(SealedEpoch ended, EpochEnd end)
+    private async Task<EpochReport> StoreAsync(SealedEpoch ended, EpochEnd end, EpochReport reading)
     {
         string? state = null;
         string? results = null;
@@ -335,17 +359,14 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
             await documents.WriteAsync(results, StoredSections.Write(sections)).ConfigureAwait(false);
         }
 
-        return new EpochReport
+        return reading with
         {
-            Run = end.Run,
-            Epoch = end.Epoch,
             State = state,
             IsWhole = ended.IsWhole,
             Results = results,
-            Parts = ended.Parts,
-            Clock = ended.Clock,
             Events = ended.Events,
-            Late = ended.Late,
+            Late = ended.Counts.Late,
+            Counts = ended.Counts with { LastSetAside = ended.Counts.LastSetAside is { } last ? BadEvents.Shorten(last) : null },
             Stages = ended.Stages,
         };
     }
@@ -376,13 +397,13 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         catch (Exception e)
         {
             // Not hidden: the driver gets it with the next report.
-            attempt.Error ??= e.Message;
+            attempt.Error ??= e;
         }
     }
 
     private void Fail(Attempt attempt, Exception e)
     {
-        attempt.Error ??= e.Message;
+        attempt.Error ??= e;
         Signal(attempt);
     }
 
@@ -430,10 +451,7 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         public StreamWorker? Worker { get; set; }
 
         /// <summary>What a function has thrown: the attempt is over.</summary>
-        public string? Error { get; set; }
-
-        /// <summary>What a source has thrown that is tried again.</summary>
-        public string? Problem { get; set; }
+        public Exception? Error { get; set; }
 
         public TaskCompletionSource<bool> Opening { get; } = new();
 

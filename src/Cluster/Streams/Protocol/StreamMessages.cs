@@ -1,12 +1,19 @@
 using System.Globalization;
+using System.Text.Json.Serialization;
+using Cluster.Streams.Pipelines;
 
 namespace Cluster.Streams.Protocol;
 
 /// <summary>How far a part of a source has been read.</summary>
 /// <param name="Position">The reader's position.</param>
-/// <param name="Clock">The latest time of its events less the lateness, in ticks; null when there was none with a time.</param>
+/// <param name="Clock">The latest time of its events less the lateness, in ticks; null when there was none. Of several clocks, the least.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.PartPosition")]
-internal sealed record PartPosition([property: Id(0)] string Position, [property: Id(1)] long? Clock);
+internal sealed record PartPosition([property: Id(0)] string Position, [property: Id(1)] long? Clock)
+{
+    /// <summary>All its clocks, with spaces between, if it has several.</summary>
+    [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Clocks { get; init; }
+}
 
 /// <summary>A part of a source for a silo to read.</summary>
 /// <param name="Source">The source's number in the pipeline.</param>
@@ -65,6 +72,24 @@ internal sealed record StreamShare
 
     [Id(7)]
     public required AssignedPart[] Parts { get; init; }
+
+    /// <inheritdoc cref="StreamRecord.SlotWatermarks"/>
+    [Id(8)]
+    public Dictionary<int, long>? SlotWatermarks { get; init; }
+
+    /// <inheritdoc cref="StreamRecord.Rewound"/>
+    [Id(9)]
+    public Watermarks? Rewound { get; init; }
+
+    /// <summary>Whether the first epoch makes the groups of running groups anew.</summary>
+    [Id(10)]
+    public bool Rebuilds { get; init; }
+
+    /// <inheritdoc cref="StreamRecord.Skipped"/>
+    [Id(11)]
+    public string[]? Skipped { get; init; }
+
+    public Watermarks Watermarks => new(Watermark, SlotWatermarks);
 }
 
 /// <summary>Ends an epoch on a silo.</summary>
@@ -73,13 +98,15 @@ internal sealed record StreamShare
 /// <param name="Watermark">Windows that end here or before close with the epoch.</param>
 /// <param name="NewParts">Parts of sources to read from now on.</param>
 /// <param name="Document">What the names of the silo's documents begin with.</param>
+/// <param name="SlotWatermarks">The watermarks of single operators.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.EpochEnd")]
 internal sealed record EpochEnd(
     [property: Id(0)] long Run,
     [property: Id(1)] long Epoch,
     [property: Id(2)] long Watermark,
     [property: Id(3)] AssignedPart[] NewParts,
-    [property: Id(4)] string Document);
+    [property: Id(4)] string Document,
+    [property: Id(5)] Dictionary<int, long>? SlotWatermarks);
 
 /// <summary>A silo's answer to the beginning of a run.</summary>
 /// <param name="IsOpen">Whether it takes part.</param>
@@ -139,6 +166,22 @@ internal sealed record EpochReport
     [Id(12)]
     public StageReport[] Stages { get; init; } = [];
 
+    /// <summary>The clocks by the slots of the operators, if these differ.</summary>
+    [Id(13)]
+    public Dictionary<int, SiloClock>? Clocks { get; init; }
+
+    /// <summary>The events that are in no result. Earlier releases give <see cref="Late"/> alone.</summary>
+    [Id(14)]
+    public EventCounts Counts { get; init; }
+
+    /// <summary>The event behind <see cref="Error"/> or <see cref="Problem"/>, if there is one.</summary>
+    [Id(15)]
+    public HeldEvent? Held { get; init; }
+
+    /// <summary>Says which silent input holds event time back, if one does.</summary>
+    [Id(16)]
+    public string? Silence { get; init; }
+
     /// <summary>Whether nothing has happened that must be stored.</summary>
     public bool IsEmpty => State is null && Results is null && !IsWhole && Parts.Count == 0;
 }
@@ -168,6 +211,7 @@ internal sealed record StreamMessage(
 /// <param name="Watermark">The watermark that it ended with.</param>
 /// <param name="Silos">The silos that have the state in memory; none when the stream does not run.</param>
 /// <param name="State">The state in the shared storage.</param>
+/// <param name="Closed">Up to where the windows in that state have closed.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamLocation")]
 internal sealed record StreamLocation(
     [property: Id(0)] StreamPlan Plan,
@@ -175,7 +219,8 @@ internal sealed record StreamLocation(
     [property: Id(2)] long Epoch,
     [property: Id(3)] long Watermark,
     [property: Id(4)] string[] Silos,
-    [property: Id(5)] StoredGroups[] State);
+    [property: Id(5)] StoredGroups[] State,
+    [property: Id(6)] Watermarks? Closed);
 
 /// <summary>Rows of a view.</summary>
 /// <param name="Columns">Their names and types in SQL, as DuckDB's <c>read_json</c> takes them.</param>

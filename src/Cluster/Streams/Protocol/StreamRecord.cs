@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Cluster.Streams.Pipelines;
 
 namespace Cluster.Streams.Protocol;
 
@@ -17,11 +18,18 @@ internal sealed record StreamRecord
 {
     public const string StateEnding = ".state";
     public const string ResultsEnding = ".results";
+    private const int MostSkipped = 1000;
 
     public StreamPhase Phase { get; init; }
 
     /// <summary>Why it has failed.</summary>
     public string? Error { get; init; }
+
+    /// <summary>The event behind <see cref="Error"/>, if there is one.</summary>
+    public HeldEvent? Held { get; init; }
+
+    /// <summary>The ids of the last events that were skipped.</summary>
+    public string[] Skipped { get; init; } = [];
 
     /// <summary>How often it broke off without getting on.</summary>
     public int Failures { get; init; }
@@ -38,6 +46,18 @@ internal sealed record StreamRecord
     /// <summary>Windows that end here or before have closed.</summary>
     public long Watermark { get; init; }
 
+    /// <summary>The watermarks of single operators by their slots, where these are further.</summary>
+    public Dictionary<int, long>? SlotWatermarks { get; init; }
+
+    /// <summary>The watermarks before time was set back. The stored state has windows that closed by them, until it is stored whole.</summary>
+    public Watermarks? Rewound { get; init; }
+
+    /// <summary>Whether the groups of running groups follow from those, by this build. Otherwise the next epoch makes them anew.</summary>
+    public bool IsRebuilt { get; init; }
+
+    [JsonIgnore]
+    public Watermarks Watermarks => new(Watermark, SlotWatermarks);
+
     /// <summary>How far the sources have been read.</summary>
     public IReadOnlyDictionary<string, PartPosition> Parts { get; init; } = new Dictionary<string, PartPosition>();
 
@@ -47,9 +67,18 @@ internal sealed record StreamRecord
     /// <summary>The documents with the epoch's results.</summary>
     public IReadOnlyList<string> Results { get; init; } = [];
 
+    /// <summary>The epoch's results that their sinks refused, and that are set aside.</summary>
+    public RefusedResult[] Refused { get; init; } = [];
+
+    /// <summary>Whether the epoch has set anything aside.</summary>
+    public bool HasLetters { get; init; }
+
     public long Events { get; init; }
 
     public long Late { get; init; }
+
+    /// <summary>The events that are in no result. Its late ones are in <see cref="Late"/>, with those that earlier releases counted.</summary>
+    public EventCounts Counts { get; init; }
 
     /// <summary>The documents that are needed.</summary>
     [JsonIgnore]
@@ -64,10 +93,10 @@ internal sealed record StreamRecord
 
     /// <summary>The record after an epoch that all silos have reported.</summary>
     /// <param name="epoch">The epoch.</param>
-    /// <param name="watermark">The watermark that it ended with.</param>
+    /// <param name="watermarks">The watermarks that it ended with.</param>
     /// <param name="owners">The silo's number for each key group.</param>
     /// <param name="reports">The reports in the order of the silos.</param>
-    public StreamRecord With(long epoch, long watermark, IReadOnlyList<int> owners, IReadOnlyList<EpochReport> reports)
+    public StreamRecord With(long epoch, Watermarks watermarks, IReadOnlyList<int> owners, IReadOnlyList<EpochReport> reports)
     {
         var parts = Parts;
         if (reports.Any(report => report.Parts.Count > 0))
@@ -84,14 +113,42 @@ internal sealed record StreamRecord
         return this with
         {
             Epoch = epoch,
-            Watermark = watermark,
+            Watermark = watermarks.All,
+            SlotWatermarks = watermarks.Slots,
+            Rewound = null,
+            IsRebuilt = true,
+            Held = null,
             Parts = parts,
             State = [.. reports.Select((report, i) => StateOf(i, owners, report))],
             Results = [.. reports.Select(report => report.Results).OfType<string>()],
             Events = Events + reports.Sum(report => report.Events),
             Late = Late + reports.Sum(report => report.Late),
+            Counts = reports.Aggregate(Counts, (counts, report) => counts + report.Counts),
+            Refused = [],
+            HasLetters = reports.Any(report => report.Counts.SetAside > 0),
         };
     }
+
+    /// <summary>The record after a sink has refused some of the epoch's results.</summary>
+    public StreamRecord With(Refusal refusal) => this with
+    {
+        Refused = [.. Refused, .. refusal.Results],
+        HasLetters = true,
+        Counts = Counts + new EventCounts { SetAside = refusal.Results.Length, LastSetAside = BadEvents.Shorten(refusal.Last) },
+    };
+
+    /// <summary>The record of a stream that sets an event aside when it meets it.</summary>
+    public StreamRecord Skipping(HeldEvent held) =>
+        this with { Skipped = [.. Skipped.TakeLast(MostSkipped - 1), held.Id], Held = null, Error = null, Failures = 0 };
+
+    /// <summary>The record with no watermark and no clock beyond a time.</summary>
+    public StreamRecord RewoundTo(long time) => this with
+    {
+        Rewound = Rewound ?? Watermarks,
+        Watermark = Math.Min(Watermark, time),
+        SlotWatermarks = SlotWatermarks?.ToDictionary(slot => slot.Key, slot => Math.Min(slot.Value, time)),
+        Parts = Parts.ToDictionary(part => part.Key, part => new PartPosition(part.Value.Position, part.Value.Clock > time ? time : part.Value.Clock)),
+    };
 
     private StoredGroups StateOf(int silo, IReadOnlyList<int> owners, EpochReport report)
     {
@@ -101,3 +158,12 @@ internal sealed record StreamRecord
             : State.First(stored => stored.Silo == Silos[silo]) is var before && written.Length == 0 ? before : before with { Documents = [.. before.Documents, .. written] };
     }
 }
+
+/// <summary>A result that a sink cannot take.</summary>
+/// <param name="Slot">The sink's slot.</param>
+/// <param name="Index">The result's index among those of its epoch and sink.</param>
+/// <param name="Error">The reason.</param>
+internal sealed record RefusedResult(int Slot, int Index, string Error);
+
+/// <summary>Results that must be set aside before a sink takes their epoch, and the last of them in words.</summary>
+internal sealed record Refusal(RefusedResult[] Results, DeadLetter Last);

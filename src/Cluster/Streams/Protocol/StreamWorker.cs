@@ -58,7 +58,20 @@ internal sealed class StreamWorker
         // A silo whose groups are others than before begins with all that it has.
         var own = share.Owners.Index().Where(group => group.Item == share.Index).Select(group => group.Index);
         _isWholeNext = !share.State.Any(stored => stored.Silo == share.Silos[share.Index] && stored.Groups.SequenceEqual(own));
-        _flows = [.. Enumerable.Range(0, code.Tasks).Select(task => new StreamFlow(code, task) { Watermark = share.Watermark })];
+        _isWholeNext |= share.Rewound is not null;
+        foreach (var regrouped in Enumerable.Range(1, code.Tasks - 1).Where(code.IsRegrouped).Select(task => (WindowState)states[task - 1]))
+        {
+            regrouped.TakesBack = true;
+            if (share.Rebuilds)
+            {
+                regrouped.Rebuild();
+                _isWholeNext = true;
+            }
+        }
+
+        Policy = new BadEvents(code.HasDeadLetters, share.Skipped);
+        _flows = [.. Enumerable.Range(0, code.Tasks).Select(task => new StreamFlow(code, task, Policy))];
+        Array.ForEach(_flows, flow => flow.SetWatermarks(share.Watermarks));
         _epochs = [.. Enumerable.Repeat(share.Epoch + 1, code.Tasks)];
         _inbound = new Inbound[share.Silos.Length, code.Edges.Count];
         _outbound = new Queue<StreamMessage>[share.Silos.Length, code.Edges.Count];
@@ -74,6 +87,8 @@ internal sealed class StreamWorker
     }
 
     public IReadOnlyList<KeyedState> States { get; }
+
+    public BadEvents Policy { get; }
 
     /// <summary>The epoch that is being read.</summary>
     public long Epoch => _epochs[0];
@@ -113,7 +128,7 @@ internal sealed class StreamWorker
     }
 
     /// <summary>Ends the epoch that is being read. A second time it does nothing.</summary>
-    public void End(long epoch, long watermark, IReadOnlyDictionary<string, PartPosition> parts, SiloClock clock)
+    public void End(long epoch, Watermarks watermarks)
     {
         if (epoch != _epochs[0])
         {
@@ -121,11 +136,11 @@ internal sealed class StreamWorker
         }
 
         var ended = SealedOf(epoch);
-        (ended.Parts, ended.Clock, ended.Events) = (parts, clock, _events);
+        (ended.Watermarks, ended.Events) = (watermarks, _events);
         ended.IsWhole = _isWholeNext || _changes >= MostChanges || _changedBytes > Math.Max(_wholeBytes, LeastChanges);
         ended.Began = _clock();
         ended.Items[0] = _events;
-        Pass(0, watermark);
+        Pass(0);
         (_events, _sentBytes) = (0, 0);
         Work();
     }
@@ -192,7 +207,6 @@ internal sealed class StreamWorker
         for (var task = 1; task < _code.Tasks; task++)
         {
             var hasAllMarks = true;
-            long watermark = 0;
             foreach (var edge in _code.Edges.Where(edge => edge.To == task))
             {
                 for (var silo = 0; silo < _share.Silos.Length; silo++)
@@ -200,13 +214,12 @@ internal sealed class StreamWorker
                     var inbound = _inbound[silo, edge.Number];
                     hasWorked |= Fold(task, inbound);
                     hasAllMarks &= inbound.Marked is not null;
-                    watermark = inbound.Marked?.Watermark ?? watermark;
                 }
             }
 
             if (hasAllMarks)
             {
-                Close(task, watermark);
+                Close(task);
                 hasWorked = true;
             }
         }
@@ -239,7 +252,7 @@ internal sealed class StreamWorker
         return hasWorked;
     }
 
-    private void Close(int task, long watermark)
+    private void Close(int task)
     {
         foreach (var edge in _code.Edges.Where(edge => edge.To == task))
         {
@@ -249,14 +262,20 @@ internal sealed class StreamWorker
             }
         }
 
-        var results = _flows[task].IsDrained ? new PairBlockWriter() : null;
-        States[task - 1].Close(watermark, results);
-        _flows[task].Drain(results?.Take() ?? []);
-        Pass(task, watermark);
+        var (flow, state) = (_flows[task], States[task - 1]);
+        var (results, earlier) = (flow.IsDrained ? new PairBlockWriter() : null, flow.TakesBack ? new PairBlockWriter() : null);
+        state.Close(SealedOf(_epochs[task]).Watermarks.Of(_code.StateSlots[task - 1]), results, earlier);
+
+        // Groups that are made anew get all running groups, in place of the changes.
+        var rebuilds = _share.Rebuilds && _epochs[task] == _share.Epoch + 1 && flow.Edges.Any(edge => edge.TakesBack);
+        flow.Drain(earlier?.Take() ?? [], sign: -1, regroupSign: rebuilds ? 0 : -1);
+        flow.Drain(results?.Take() ?? [], sign: 1, regroupSign: rebuilds ? 0 : 1);
+        flow.Drain(rebuilds ? ((WindowState)state).Snapshot(null) : [], sign: 0, regroupSign: 1);
+        Pass(task);
     }
 
     /// <summary>A task has ended its epoch: it sends what is left, and the mark behind it.</summary>
-    private void Pass(int task, long watermark)
+    private void Pass(int task)
     {
         var ended = SealedOf(_epochs[task]);
         SendPairs(task, 1);
@@ -266,14 +285,13 @@ internal sealed class StreamWorker
             edge.Emitted = 0;
             for (var silo = 0; silo < _share.Silos.Length; silo++)
             {
-                Send(silo, edge.Edge.Number, _epochs[task], null, watermark);
+                Send(silo, edge.Edge.Number, _epochs[task], null, ended.Watermarks.All);
             }
         }
 
         _flows[task].TakeResults(ended.Results);
-        ended.Late += _flows[task].Late;
-        _flows[task].Late = 0;
-        _flows[task].Watermark = watermark;
+        ended.Counts += _flows[task].Fates.Take();
+        _flows[task].SetWatermarks(ended.Watermarks);
         if (task > 0)
         {
             ended.States[task - 1] = States[task - 1].Seal(_epochs[task], ended.IsWhole);
@@ -363,11 +381,10 @@ internal sealed class SealedEpoch(int states)
     /// <summary>The results by their outputs.</summary>
     public Dictionary<int, List<byte[]>> Results { get; } = [];
 
-    public IReadOnlyDictionary<string, PartPosition> Parts { get; set; } = new Dictionary<string, PartPosition>();
-
-    public SiloClock Clock { get; set; }
+    /// <summary>Known before any task but the first ends the epoch, since each waits for a mark of its own silo.</summary>
+    public Watermarks Watermarks { get; set; } = new(0, null);
 
     public long Events { get; set; }
 
-    public long Late { get; set; }
+    public EventCounts Counts { get; set; }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Cluster.Data.Pipelines;
 
@@ -15,7 +16,7 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
     private UndoLog _sealed = new();
     private int _stamp = 1;
 
-    public TimeWindow Window { get; } = window;
+    public TimeWindow Window { get; set; } = window;
 
     public int Count => _pairs.Count;
 
@@ -24,15 +25,27 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
         _pairs.Prefetch(batch);
         for (var i = 0; i < batch.Count; i++)
         {
-            var index = FindOrAdd(batch.KeyOf(i), out var isNew);
-            ref var folded = ref _pairs.ValueOf(index);
-            if (index < _open.Count && Mark(_pairs, index))
-            {
-                _open.Old.Add((index, folded));
-            }
-
-            folded = isNew ? batch.ValueOf(i) : node.Fold(batch.KeyOf(i), folded, batch.ValueOf(i));
+            Fold(batch.KeyOf(i), batch.ValueOf(i));
         }
+    }
+
+    /// <summary>The same sums and open epoch, without the pairs that were zero before it and still are.</summary>
+    public WindowPairs WithoutZeros()
+    {
+        var (kept, before) = (new WindowPairs(node, Window), Values());
+        var count = _open.Undo(before);
+        foreach (var index in All(count).Where(index => before[index] != 0))
+        {
+            kept._pairs.ValueOf(kept.FindOrAdd(_pairs.KeyOf(index), out _)) = before[index];
+        }
+
+        kept._open.Count = kept._sealed.Count = kept.Count;
+        foreach (var index in Changed())
+        {
+            kept.Fold(_pairs.KeyOf(index), _pairs.ValueOf(index) - (index < count ? before[index] : 0));
+        }
+
+        return kept;
     }
 
     /// <summary>Sets committed values, before anything is folded.</summary>
@@ -65,19 +78,27 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
         Write(to, indexes);
     }
 
-    /// <summary>Writes all pairs of the groups that the open epoch has changed.</summary>
-    public void WriteChangedGroups(PairBlockWriter to) => Write(
-        to, _groups is null ? Changed() : PairsOf(Changed().Select(index => GroupOf(_pairs.KeyOf(index))).Where(group => Mark(_groups, group)), Count));
+    /// <summary>Writes all pairs of the groups that the open epoch has changed: as they are, and as they were before it.</summary>
+    public void WriteChangedGroups(PairBlockWriter to, PairBlockWriter? earlier)
+    {
+        var indexes = _groups is null
+            ? Changed()
+            : PairsOf(Changed().Select(index => GroupOf(_pairs.KeyOf(index))).Where(group => Mark(_groups, group)), Count);
+        Write(to, indexes);
+        if (earlier is not null)
+        {
+            var old = _open.Old.ToDictionary();
+            foreach (var index in indexes.Where(index => index < _open.Count))
+            {
+                earlier.Write(Window, _pairs.KeyOf(index), old.GetValueOrDefault(index, _pairs.ValueOf(index)));
+            }
+        }
+    }
 
     /// <summary>Writes all pairs as they were before the open epoch, before the sealed one, or are now. The pairs of a running group are together.</summary>
     public void WriteGroups(PairBlockWriter to, bool undoesOpen, bool undoesSealed)
     {
-        var values = new long[Count];
-        for (var index = 0; index < values.Length; index++)
-        {
-            values[index] = _pairs.ValueOf(index);
-        }
-
+        var values = Values();
         var count = undoesOpen ? _open.Undo(values) : Count;
         count = undoesSealed ? _sealed.Undo(values) : count;
         foreach (var index in _groups is null ? All(count) : PairsOf(All(_groups.Count), count))
@@ -87,6 +108,30 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
     }
 
     private static int[] All(int count) => Enumerable.Range(0, count).ToArray();
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void Fold(ReadOnlySpan<byte> key, long value)
+    {
+        var index = FindOrAdd(key, out var isNew);
+        ref var folded = ref _pairs.ValueOf(index);
+        if (index < _open.Count && Mark(_pairs, index))
+        {
+            _open.Old.Add((index, folded));
+        }
+
+        folded = isNew ? value : node.Fold(key, folded, value);
+    }
+
+    private long[] Values()
+    {
+        var values = new long[Count];
+        for (var index = 0; index < values.Length; index++)
+        {
+            values[index] = _pairs.ValueOf(index);
+        }
+
+        return values;
+    }
 
     /// <summary>Where much has changed, a walk through the table is faster than the jumps of the undo log.</summary>
     private int[] Changed() => (_open.Old.Count > Count / 8 ? Enumerable.Range(0, _open.Count).Where(index => _pairs.StampOf(index) == _stamp) : _open.Old.Select(old => old.Index))

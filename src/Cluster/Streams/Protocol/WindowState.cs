@@ -12,18 +12,32 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
     // The windows that the last sealed epoch closed. Going back before it opens them again.
     private List<WindowPairs> _closed = [];
 
+    // The running groups that Rebuild has replaced, with the epoch that they belong to.
+    private (long Epoch, WindowPairs? Pairs)? _replaced;
+
+    /// <summary>Whether pairs are taken back. A pair whose value is zero is then as good as none.</summary>
+    public bool TakesBack { get; set; }
+
     public override long Count => _open.Values.Sum(window => (long)window.Count);
+
+    /// <summary>Begins the open epoch without any running group. The epoch must be stored whole.</summary>
+    public void Rebuild() => _replaced = (Sealed, _open.Remove(TimeWindow.Forever, out var pairs) ? pairs : null);
 
     public override void Add(byte[] pairs) => InBatches(pairs, null, long.MinValue, (window, batch) => window.Fold(batch));
 
-    public override void Close(long watermark, PairBlockWriter? results)
+    public override void Close(long watermark, PairBlockWriter? results, PairBlockWriter? earlier)
     {
         _closed = [.. _open.Values.Where(pairs => pairs.Window.End <= watermark).OrderBy(pairs => (pairs.Window.End, pairs.Window.Start))];
-        _closed.ForEach(pairs => _open.Remove(pairs.Window));
+        _closed.ForEach(pairs => _open.Remove(pairs.Window with { Kind = default }));
         if (results is not null)
         {
             _closed.ForEach(pairs => pairs.WriteSorted(results));
-            _open.GetValueOrDefault(TimeWindow.Forever)?.WriteChangedGroups(results);
+            _open.GetValueOrDefault(TimeWindow.Forever)?.WriteChangedGroups(results, earlier);
+        }
+
+        if (earlier is not null && _replaced?.Epoch == Sealed)
+        {
+            _replaced.Value.Pairs?.WriteGroups(earlier, undoesOpen: false, undoesSealed: false);
         }
     }
 
@@ -33,6 +47,12 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
     public byte[] Snapshot(long? epoch)
     {
         var block = new PairBlockWriter();
+        if (_replaced is var (replacedAt, replaced) && epoch == replacedAt)
+        {
+            replaced?.WriteGroups(block, undoesOpen: false, undoesSealed: false);
+            return block.Take();
+        }
+
         foreach (var window in epoch < Sealed ? _open.Values.Concat(_closed) : _open.Values)
         {
             window.WriteGroups(block, undoesOpen: epoch is not null, undoesSealed: epoch < Sealed);
@@ -43,6 +63,12 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
 
     protected override byte[] SealChanges(bool isWhole)
     {
+        _replaced = _replaced?.Epoch == Sealed - 1 ? _replaced : null;
+        if (isWhole && TakesBack && _open.TryGetValue(TimeWindow.Forever, out var groups))
+        {
+            _open[TimeWindow.Forever] = groups.WithoutZeros();
+        }
+
         var block = new PairBlockWriter();
         foreach (var window in _open.Values)
         {
@@ -59,6 +85,7 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
         var pairs = Snapshot(epoch);
         _open.Clear();
         _closed.Clear();
+        _replaced = null;
         Load(pairs, isOwn, long.MinValue);
     }
 
@@ -92,5 +119,11 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
         }
     }
 
-    private WindowPairs Open(TimeWindow window) => CollectionsMarshal.GetValueRefOrAddDefault(_open, window, out _) ??= new WindowPairs(node, window);
+    /// <summary>Times of different kinds share their windows.</summary>
+    private WindowPairs Open(TimeWindow window)
+    {
+        var pairs = CollectionsMarshal.GetValueRefOrAddDefault(_open, window with { Kind = default }, out _) ??= new WindowPairs(node, window);
+        pairs.Window = pairs.Window.With(window);
+        return pairs;
+    }
 }

@@ -11,11 +11,23 @@ internal sealed class SimulatedEvents : IConnections
     private readonly Dictionary<string, int> _lengths = [];
     private readonly Dictionary<int, object> _sinks = [];
 
+    /// <summary>Whether the producers pause, so that all parts seem to be at their ends.</summary>
+    public bool IsPaused { get; set; }
+
+    /// <summary>Whether the parts say that they wait while they pause.</summary>
+    public bool IsWaiting { get; set; }
+
+    /// <summary>How often time has passed while the parts waited. A part that was not read meanwhile says at its next read that it waits.</summary>
+    public int Waits { get; set; }
+
+    /// <summary>Says which results the sinks refuse.</summary>
+    public Func<object?, bool> Refuses { get; init; } = _ => false;
+
     /// <summary>Adds a source with some parts.</summary>
     public EventStream<T> Add<T>(params IReadOnlyList<T>[] parts)
     {
         var number = _sources.Count;
-        _sources.Add(new PartedSource<T>(parts));
+        _sources.Add(new PartedSource<T>(this, parts));
         for (var i = 0; i < parts.Length; i++)
         {
             _lengths.Add(new AssignedPart(number, i.ToString(CultureInfo.InvariantCulture), null).Key, parts[i].Count);
@@ -37,41 +49,51 @@ internal sealed class SimulatedEvents : IConnections
     {
         if (!_sinks.TryGetValue(output, out var known))
         {
-            _sinks.Add(output, known = new KeepingSink<T>());
+            _sinks.Add(output, known = new KeepingSink<T>(Refuses));
         }
 
         return (KeepingSink<T>)known;
     }
 
-    private sealed class PartedSource<T>(IReadOnlyList<IReadOnlyList<T>> parts) : IStreamSource<T>
+    private sealed class PartedSource<T>(SimulatedEvents owner, IReadOnlyList<IReadOnlyList<T>> parts) : IStreamSource<T>
     {
         public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) =>
             new([.. Enumerable.Range(0, parts.Count).Select(part => part.ToString(CultureInfo.InvariantCulture))]);
 
         public ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken) =>
-            new(new PartReader<T>(parts[int.Parse(part, CultureInfo.InvariantCulture)], int.Parse(position ?? "0", CultureInfo.InvariantCulture)));
+            new(new PartReader<T>(owner, part, parts[Number(part)], Number(position ?? "0")));
+
+        private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
     }
 
-    private sealed class PartReader<T>(IReadOnlyList<T> events, int next) : IStreamReader<T>
+    private sealed class PartReader<T>(SimulatedEvents owner, string part, IReadOnlyList<T> events, int next) : IStreamReader<T>
     {
         private int _next = next;
+        private int _first;
+        private int _waits = owner.Waits;
 
         public string Position => _next.ToString(CultureInfo.InvariantCulture);
 
+        public string? Waiting { get; private set; }
+
+        public string PlaceOf(int index) => $"event {_first + index + 1} of input {part}";
+
         public ValueTask<bool> ReadAsync(ICollection<T> read, int limit, CancellationToken cancellationToken)
         {
-            for (var left = limit; left > 0 && _next < events.Count; left--)
+            Waiting = owner is { IsPaused: true, IsWaiting: true } || _waits != owner.Waits ? "The source waits." : null;
+            (_first, _waits) = (_next, owner.Waits);
+            for (var left = owner.IsPaused ? 0 : limit; left > 0 && _next < events.Count; left--)
             {
                 read.Add(events[_next++]);
             }
 
-            return new(_next < events.Count);
+            return new(!owner.IsPaused && _next < events.Count);
         }
 
         public ValueTask DisposeAsync() => default;
     }
 
-    private sealed class KeepingSink<T> : IStreamTable<T>
+    private sealed class KeepingSink<T>(Func<object?, bool> refuses) : IStreamTable<T>
     {
         private readonly SortedDictionary<byte[], T> _byPlace = new(Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y)));
         private readonly List<T> _others = [];
@@ -82,11 +104,22 @@ internal sealed class SimulatedEvents : IConnections
         public ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => new(_last);
 
         public ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken) =>
-            PublishAsync(epoch, [.. items.Select(item => KeyValuePair.Create(Array.Empty<byte>(), item))], cancellationToken);
+            PublishAsync(epoch, [.. items.Select(item => KeyValuePair.Create(Array.Empty<byte>(), item))], []);
 
-        public ValueTask PublishAsync(long epoch, IReadOnlyList<KeyValuePair<byte[], T>> items, CancellationToken cancellationToken)
+        public ValueTask PublishAsync(long epoch, IReadOnlyList<KeyValuePair<byte[], T>> items, IEnumerable<byte[]> removed)
         {
-            foreach (var (place, item) in epoch > _last ? items : [])
+            if (epoch <= _last)
+            {
+                return default;
+            }
+
+            if (items.Index().Where(item => refuses(item.Item.Value)).ToDictionary(item => item.Index, _ => "It is refused.") is { Count: > 0 } bad)
+            {
+                throw new BadResultsException(bad);
+            }
+
+            removed.ToList().ForEach(place => _byPlace.Remove(place));
+            foreach (var (place, item) in items)
             {
                 if (place.Length == 0)
                 {
@@ -98,7 +131,7 @@ internal sealed class SimulatedEvents : IConnections
                 }
             }
 
-            _last = Math.Max(_last, epoch);
+            _last = epoch;
             return default;
         }
 

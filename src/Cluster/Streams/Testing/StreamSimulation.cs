@@ -4,7 +4,8 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Streams.Testing;
 
 /// <summary>
-/// Runs a stream in memory, on one thread, with silos and drivers that die or are taken for dead at any point, silos that join, and messages that are late, lost and repeated.
+/// Runs a stream in memory, on one thread, with silos and drivers that die or are taken for dead at any point, silos that join,
+/// inputs that pause or wait, and messages that are late, lost and repeated.
 /// What happens next is drawn at random, so one sequence of numbers always gives the same course.
 /// </summary>
 /// <param name="code">The pipeline.</param>
@@ -16,18 +17,20 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
 {
     private const int MostSteps = 100_000;
     private const int MostRuns = 100;
-    private const int SilentEpochs = 10;
     private const int FirstSilos = 3;
     private const int MostSilos = 5;
+    private const long End = long.MaxValue - 1;
     private readonly bool _isFenced = isFenced;
     private readonly Func<int, int> _draw = draw;
     private readonly List<Action> _waiting = [];
     private readonly List<Action> _lookers = [];
     private readonly Dictionary<string, byte[]> _documents = [];
     private readonly List<SimulatedSilo> _silos = [];
-    private readonly List<Publisher> _publishers = [.. code.Outputs.Select((output, i) => output.Open(events, i))];
-    private long _now = new DateTime(2000, 1, 1).Ticks;
+    private long _now = DateTime.UtcNow.Ticks;
+    private long _pauses;
+    private bool _isOver;
     private Driver _driver = null!;
+    private StreamDriver _stream = null!;
     private Task _driving = Task.CompletedTask;
     private int _named;
     private int _steps;
@@ -54,11 +57,15 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
                 AddSilo();
             }
 
+            // All pauses together are too short for an input to become idle, which would change the results by design.
+            var clocks = Enumerable.Range(0, code.Timelines.Count).Select(clock => code.Timelines.SettingsOf(clock).Patience());
+            _pauses = clocks.Append(TimeSpan.TicksPerHour).Min();
             StartDriver();
             while (troubles > 0 || !events.AreRead(Record))
             {
                 Step();
                 observe?.Invoke();
+                Pause();
                 if (troubles > 0 && _draw(60) == 0)
                 {
                     troubles--;
@@ -66,16 +73,10 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
                 }
             }
 
-            // All inputs are silent for so long that time goes on without them.
-            var silence = TimeSpan.FromDays(180_000).Ticks;
-            for (var (epoch, last) = (_driver.Epochs, _driver.Epochs + SilentEpochs); epoch < last; Step())
+            (_isOver, events.IsPaused) = (true, false);
+            while (_stream.Record.Watermark < End || Record.Results.Count > 0 || Record.Run != _stream.Record.Run)
             {
-                if (epoch < _driver.Epochs)
-                {
-                    epoch = _driver.Epochs;
-                    _now += silence;
-                    _silos.ForEach(silo => silo.ReadAll());
-                }
+                Step();
             }
         }
         finally
@@ -91,13 +92,27 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
         return parts.Contains(null) ? null : (Record, [.. parts.SelectMany(rows => rows!.Lines)]);
     }
 
+    /// <summary>Lets the inputs pause and go on. While they say that they wait, any time may pass.</summary>
+    private void Pause()
+    {
+        if (_draw(events.IsPaused ? 80 : 200) == 0)
+        {
+            (events.IsPaused, events.IsWaiting) = (!events.IsPaused, _draw(2) == 0);
+        }
+        else if (events.IsPaused && _draw(40) == 0)
+        {
+            _now += events.IsWaiting ? TimeSpan.TicksPerMinute * _draw(30) : _pauses /= 2;
+            events.Waits += events.IsWaiting ? 1 : 0;
+        }
+    }
+
     private void Later(Action act) => _waiting.Add(act);
 
     private void Step()
     {
         if (Record.Phase == StreamPhase.Failed)
         {
-            throw new InvalidOperationException(Record.Error);
+            throw new InvalidOperationException(Record.Held?.Letter.Error ?? Record.Error);
         }
 
         if (_driving.IsCompleted)
@@ -205,8 +220,9 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
 
     private void StartDriver()
     {
-        _driver = new Driver(this, _version);
-        _driving = new StreamDriver(Record, _driver, rules).RunAsync();
+        _driver = new Driver(this, _version, new StreamSinks(code, events));
+        _stream = new StreamDriver(Record, _driver, rules);
+        _driving = _stream.RunAsync();
     }
 
     private sealed class SimulatedSilo(string name)
@@ -216,14 +232,6 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
         public StreamMember Member { get; set; } = null!;
 
         public bool IsActive { get; set; } = true;
-
-        public void ReadAll()
-        {
-            for (var part = 0; part < Member.PartCount; part++)
-            {
-                _ = Member.ReadAsync(part, 1, CancellationToken.None);
-            }
-        }
 
         public void Read(Func<int, int> draw)
         {
@@ -279,13 +287,11 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
     }
 
     /// <summary>The cluster as one driver sees it.</summary>
-    private sealed class Driver(StreamSimulation world, int version) : IStreamSilos
+    private sealed class Driver(StreamSimulation world, int version, StreamSinks sinks) : IStreamSilos
     {
         private int _version = version;
 
         public bool IsDead { get; set; }
-
-        public int Epochs { get; private set; }
 
         public IReadOnlyList<string> Active => [.. world._silos.Where(silo => silo.IsActive).Select(silo => silo.Name)];
 
@@ -315,41 +321,31 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
 
         public Task<IReadOnlyList<AssignedPart>> FindPartsAsync() => world._silos[0].Member.FindPartsAsync(CancellationToken.None);
 
-        public async Task<long> LastPublishedAsync()
-        {
-            long last = 0;
-            foreach (var publisher in world._publishers)
-            {
-                last = Math.Max(last, await publisher.LastPublishedAsync(CancellationToken.None).ConfigureAwait(false));
-            }
+        public Task<long> LastPublishedAsync() => sinks.LastPublishedAsync(CancellationToken.None);
 
-            return last;
-        }
-
-        public async Task<bool> PublishAsync(long epoch, IReadOnlyList<string> documents)
+        public async Task<(bool IsReplaced, Refusal? Refusal)> PublishAsync(StreamRecord record, bool letters)
         {
-            for (var i = 0; i < world._publishers.Count; i++)
+            foreach (var output in sinks.Outputs(letters))
             {
-                var output = i;
-                if (!await Call(() => Publish(epoch, documents, output)).ConfigureAwait(false))
+                if (await Call(() => Publish(record, output)).ConfigureAwait(false) is not (false, null) and var outcome)
                 {
-                    return false;
+                    return outcome;
                 }
             }
 
-            return true;
+            return (false, null);
         }
 
         public Task<ShareAnswer> OpenAsync(string silo, StreamShare share) =>
             Ask(silo, async member => new ShareAnswer(await member.OpenAsync(share).ConfigureAwait(false)), new ShareAnswer(false));
 
-        public Task<EpochReport?> EndAsync(string silo, EpochEnd end) => Ask(silo, member => member.EndAsync(end), null);
+        /// <summary>After the last event, time goes to its end.</summary>
+        public async Task<EpochReport?> EndAsync(string silo, EpochEnd end) =>
+            await Ask(silo, member => member.EndAsync(end), null).ConfigureAwait(false) is var report && report is not null && world._isOver
+                ? report with { Clock = new SiloClock(false, End, null), Clocks = null }
+                : report;
 
-        public async Task PaceAsync()
-        {
-            await Call(() => true).ConfigureAwait(false);
-            Epochs++;
-        }
+        public Task PaceAsync() => Call(() => true);
 
         public Task LeftAsync(IReadOnlyList<string> silos)
         {
@@ -393,16 +389,9 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
             return answer.Task;
         }
 
-        private bool Publish(long epoch, IReadOnlyList<string> documents, int output)
-        {
-            if (!documents.All(world._documents.ContainsKey))
-            {
-                return false;
-            }
-
-            var published = world._publishers[output].PublishAsync(epoch, documents.SelectMany(name => StoredSections.Read(world._documents[name], output)), CancellationToken.None);
-            return published.IsCompletedSuccessfully;
-        }
+        private (bool IsReplaced, Refusal? Refusal) Publish(StreamRecord record, int output) => record.Results.All(world._documents.ContainsKey)
+            ? (false, sinks.PublishAsync(output, record, [.. record.Results.Select(name => world._documents[name])], default).GetAwaiter().GetResult())
+            : (true, null);
 
         /// <summary>Calls a silo, again while an answer is lost, until the silo is taken for dead.</summary>
         private Task<T> Ask<T>(string name, Func<StreamMember, Task<T>> call, T ifGone)

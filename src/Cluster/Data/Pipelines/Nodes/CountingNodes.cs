@@ -46,9 +46,13 @@ internal sealed class CountByKeyNode<T>(NodeParts parts) : GatheringNode<KeyValu
 
         public override void Take(ReadOnlySpan<byte> key, long value)
         {
-            flow.Begin(key);
-            _key.Load(key);
-            next.Take(new KeyValuePair<T, long>(_keys.Read(_key), value));
+            // A stream may have taken all items of a key back.
+            if (value != 0)
+            {
+                flow.Begin(key);
+                _key.Load(key);
+                next.Take(new KeyValuePair<T, long>(_keys.Read(_key), value));
+            }
         }
 
         public override void Complete() => next.Complete();

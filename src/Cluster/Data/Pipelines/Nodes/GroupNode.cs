@@ -78,13 +78,28 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
 
         private void EndGroup()
         {
-            if (_current.Length > 0)
+            if (_current.Length > 0 && _aggregates.Begin() && TrySelect(out var result))
             {
-                _aggregates.Begin();
                 flow.Begin(_current.Written);
-                next.Take(resultSelector(new Group<TKey, T>(_key, _aggregates)));
-                _aggregates.Clear();
-                _current.Length = 0;
+                next.Take(result);
+            }
+
+            _aggregates.Clear();
+            _current.Length = 0;
+        }
+
+        private bool TrySelect(out TResult result)
+        {
+            try
+            {
+                result = resultSelector(new Group<TKey, T>(_key, _aggregates));
+                return true;
+            }
+            catch (Exception e) when (flow.HandlesErrors)
+            {
+                flow.Fail(_key, e);
+                result = default!;
+                return false;
             }
         }
     }

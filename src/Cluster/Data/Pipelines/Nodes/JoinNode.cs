@@ -80,7 +80,18 @@ internal sealed class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : Gather
             var right = _rights.Read(_row);
             foreach (var left in Enumerable.Repeat(_left, (int)value).SelectMany(lefts => lefts))
             {
-                next.Take(selector(left, right));
+                T result;
+                try
+                {
+                    result = selector(left, right);
+                }
+                catch (Exception e) when (flow.HandlesErrors)
+                {
+                    flow.Fail((left, right), e);
+                    continue;
+                }
+
+                next.Take(result);
             }
         }
 

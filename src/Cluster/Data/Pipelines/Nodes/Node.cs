@@ -68,6 +68,12 @@ internal abstract class Flow
     /// <summary>Codecs that keep values as they are.</summary>
     public CodecSet Rows { get; } = new(forKeys: false);
 
+    /// <summary>Whether <see cref="Fail"/> gets what the user's functions throw. Otherwise that ends the task.</summary>
+    public bool HandlesErrors { get; protected init; }
+
+    /// <summary>Sets an item aside for which a function has thrown, or throws an exception that names it.</summary>
+    public virtual void Fail<T>(T item, Exception error) => throw new NotSupportedException("This flow handles no errors.");
+
     /// <summary>Connects a node to what receives its items.</summary>
     public abstract void Connect<T>(Node<T> node, Receiver<T> next);
 

@@ -1,0 +1,23 @@
+using Cluster.Silo.Streams.Hosting;
+using Cluster.Streams.Protocol;
+
+namespace Cluster.Silo.Streams.Driving;
+
+/// <summary>Logs that a stream has lost events to idleness or has set some aside: at once, and then once a minute while it goes on.</summary>
+internal sealed class LossLog(StoredStream stream, StreamServices services)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
+    private EventCounts _logged = stream.Record.Counts;
+    private long? _loggedAt;
+
+    public void Note(StreamRecord record)
+    {
+        var counts = record.Counts;
+        if ((counts.LateByIdleness, counts.SetAside) != (_logged.LateByIdleness, _logged.SetAside)
+            && (_loggedAt is not { } at || services.Time.GetElapsedTime(at) > Pause))
+        {
+            services.Logger.EventsMissing(stream.Plan.Name, string.Join(' ', StreamStatuses.Losses(counts)));
+            (_logged, _loggedAt) = (counts, services.Time.GetTimestamp());
+        }
+    }
+}

@@ -1,0 +1,59 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+
+namespace Cluster.Streams.Pipelines;
+
+/// <summary>The policy for events that cannot be read, processed or written: set them aside, or wait.</summary>
+/// <param name="hasSink">Whether the stream has a sink for dead letters.</param>
+/// <param name="skipped">The ids of the events that an operator has skipped.</param>
+internal sealed class BadEvents(bool hasSink, IReadOnlyCollection<string>? skipped)
+{
+    private const int ShortText = 300;
+
+    /// <summary>Whether an event may be set aside, so that what it has done so far must be undone.</summary>
+    public bool MayUndo { get; } = hasSink || skipped?.Count > 0;
+
+    public static string IdOf(DeadLetter letter) =>
+        Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes($"{letter.Place}\0{letter.Event}")), 0, 12);
+
+    public static string TextOf<T>(T item, JsonSerializerOptions options)
+    {
+        try
+        {
+            return item as string ?? JsonSerializer.Serialize(item, options);
+        }
+        catch (Exception e)
+        {
+            // A property of the user's type may throw anything. The letter says so.
+            return $"({typeof(T).Name}, which cannot be written as JSON: {e.Message})";
+        }
+    }
+
+    /// <summary>The letter in a form that any sink takes: short, and without control characters.</summary>
+    public static DeadLetter Shorten(DeadLetter letter) => new(Shorten(letter.Event), Shorten(letter.Place), Shorten(letter.Error));
+
+    public static string Describe(DeadLetter letter) =>
+        $"{Shorten(letter.Place)}: {Shorten(letter.Error).TrimEnd('.')}. The event: {Shorten(letter.Event)}";
+
+    public bool Allows(DeadLetter letter) => hasSink || (MayUndo && skipped!.Contains(IdOf(letter)));
+
+    private static string Shorten(string text)
+    {
+        var letters = text.EnumerateRunes().Take(ShortText + 1).Select(letter => Rune.IsControl(letter) ? $"\\u{letter.Value:x4}" : $"{letter}").ToList();
+        return letters.Count > ShortText ? $"{string.Concat(letters[..ShortText])}... ({text.Length:N0} characters)" : string.Concat(letters);
+    }
+}
+
+/// <summary>A bad event holds the stream up.</summary>
+internal sealed class HeldException(DeadLetter letter) : Exception(
+    $"{BadEvents.Describe(letter)} (Correct the cause, pass the event with 'cluster streams skip', or give the stream WithDeadLetters.)")
+{
+    public HeldEvent Held { get; } = new(BadEvents.IdOf(letter), letter with { Event = BadEvents.Shorten(letter).Event });
+}
+
+/// <summary>An event that holds a stream up.</summary>
+/// <param name="Id">What the stream knows it by once it is skipped.</param>
+/// <param name="Letter">The event, shortened.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Streams.HeldEvent")]
+internal sealed record HeldEvent([property: Id(0)] string Id, [property: Id(1)] DeadLetter Letter);

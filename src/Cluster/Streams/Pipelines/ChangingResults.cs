@@ -1,0 +1,31 @@
+using Cluster.Data.Pipelines;
+
+namespace Cluster.Streams.Pipelines;
+
+/// <summary>Refuses pipelines in which an operator or a sink could not follow the changes of running groups.</summary>
+internal static class ChangingResults
+{
+    /// <exception cref="ArgumentException">A change would be lost or counted again.</exception>
+    public static void Check(StreamCode code)
+    {
+        if (code.Edges.FirstOrDefault(edge => code.IsRunning(edge.From) && !code.IsRegrouped(edge.To)) is { } edge)
+        {
+            throw new ArgumentException(
+                $"The results of the running {code.TitleOf(edge.From)} change, and the {code.TitleOf(edge.To)} would count each change. "
+                + "Windows take no running groups, and a group takes them only with other running groups. Group the events themselves.");
+        }
+
+        foreach (var output in code.Outputs.Where(output => !output.HasKeys).Cast<Node>())
+        {
+            // The values of running groups, and their extremes, make a log whose last row of a key is right.
+            if (Enumerable.Range(1, code.Tasks - 1)
+                .FirstOrDefault(task => code.IsIn(output, task) && code.IsRegrouped(task) && !StreamPieces.HasOnlyExtremes((Node)code.NodeOf(task)))
+                is > 0 and var regrouped)
+            {
+                throw new ArgumentException(
+                    $"The {code.TitleOf(regrouped)} groups running groups, so its rows can disappear, and {StreamPieces.TitleOf(output)} can only "
+                    + "append. Use ToView, a PostgresOutput with keys, or a RegisterOutput.");
+            }
+        }
+    }
+}

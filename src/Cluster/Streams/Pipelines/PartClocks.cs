@@ -1,0 +1,100 @@
+using System.Globalization;
+using Cluster.Data.Pipelines;
+using Cluster.Streams.Protocol;
+
+namespace Cluster.Streams.Pipelines;
+
+/// <summary>The clocks of one part of a source, and for how long each has been silent. In ticks.</summary>
+internal sealed class PartClocks
+{
+    private const long None = long.MinValue;
+
+    /// <summary>A shorter silence is not worth a word in the status.</summary>
+    private const long NotableSilence = 10 * TimeSpan.TicksPerSecond;
+
+    private readonly Timelines _timelines;
+    private readonly int _source;
+    private readonly bool _isShared;
+
+    // Null when the clock had an event in the last read, or the part was not at its end.
+    private readonly long?[] _silentSince;
+    private long? _atEnd;
+    private bool _hasEnded;
+
+    /// <param name="code">The pipeline.</param>
+    /// <param name="part">The part.</param>
+    /// <param name="isShared">Whether the parts of the source have the same producers.</param>
+    public PartClocks(StreamCode code, AssignedPart part, bool isShared)
+    {
+        (_timelines, _source, _isShared) = (code.Timelines, part.Source, isShared);
+        Own = _timelines.ClocksOf((Node)code.Sources[part.Source]);
+        Times = [.. Enumerable.Repeat(None, _timelines.Count)];
+        _silentSince = new long?[Times.Length];
+        foreach (var (index, clock) in Own.Index())
+        {
+            Times[clock] = part.Position?.Clocks?.Split(' ') is { } each && each.Length == Own.Length
+                ? long.Parse(each[index], CultureInfo.InvariantCulture)
+                : part.Position?.Clock ?? None;
+        }
+    }
+
+    /// <summary>The clocks that the part's events reach.</summary>
+    public int[] Own { get; }
+
+    /// <summary>For each clock of the pipeline, the latest time of an event less the lateness.</summary>
+    public long[] Times { get; }
+
+    /// <summary>Moves a clock forward, and returns its time.</summary>
+    public long Advance(int clock, long time)
+    {
+        _silentSince[clock] = null;
+        return Times[clock] = Math.Max(Times[clock], time);
+    }
+
+    /// <summary>Notes a read. Silence lasts only as long as reads show it: a source that waits or fails is not silent.</summary>
+    public void NoteRead(long now, bool isAtEnd, bool hasEnded = false)
+    {
+        (_atEnd, _hasEnded) = (isAtEnd ? now : null, hasEnded);
+        foreach (var clock in Own)
+        {
+            _silentSince[clock] = isAtEnd ? _silentSince[clock] ?? now : null;
+        }
+    }
+
+    public PartPosition At(string position) => new(position, Own.Min(clock => Times[clock] == None ? null : (long?)Times[clock]))
+    {
+        Clocks = Own.Length > 1 ? string.Join(' ', Own.Select(clock => Times[clock].ToString(CultureInfo.InvariantCulture))) : null,
+    };
+
+    /// <summary>The longest silence during which the part has held event time, if it is notable.</summary>
+    public long? HoldingSilence() => Own.Max(clock =>
+        _timelines.SettingsOf(clock).Idle is not null && !IsIdle(clock) && SilenceOf(clock) > NotableSilence ? SilenceOf(clock) : null);
+
+    /// <summary>Adds one of the part's clocks to those of other parts.</summary>
+    public SiloClock AddTo(SiloClock others, int clock)
+    {
+        var (time, rule) = (Times[clock], _timelines.SettingsOf(clock));
+        var isNever = rule.Idle == Idleness.Never.Ticks;
+        if (isNever && _isShared)
+        {
+            others = others.WithShared((_source * Times.Length) + clock, Math.Max(0, time));
+        }
+
+        if (time == None)
+        {
+            // Its first event may be of any time.
+            var holds = _atEnd is null || (rule.Idle is not null && !_isShared && !IsIdle(clock));
+            return others with { IsHeld = others.IsHeld || holds };
+        }
+
+        return IsIdle(clock)
+            ? others with { Idle = Math.Max(others.Idle ?? 0, isNever ? time : time + SilenceOf(clock)!.Value) }
+            : others with { Active = Math.Min(others.Active ?? long.MaxValue, time) };
+    }
+
+    private long? SilenceOf(int clock) => _atEnd - _silentSince[clock];
+
+    /// <summary>A part that no producer has to itself says nothing about a producer's pause.</summary>
+    private bool IsIdle(int clock) => _timelines.SettingsOf(clock).Patience() is var patience
+        && SilenceOf(clock) > (patience == Idleness.Never.Ticks && (_isShared || _hasEnded) ? TimeSpan.TicksPerSecond : patience);
+}

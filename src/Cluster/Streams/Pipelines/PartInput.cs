@@ -1,0 +1,164 @@
+using System.Runtime.InteropServices;
+using Cluster.Streams.Protocol;
+
+namespace Cluster.Streams.Pipelines;
+
+/// <summary>A part of a source that a silo reads: how far its events have been taken, and their time.</summary>
+internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsyncDisposable
+{
+    /// <summary>Sources wait for moments all the time.</summary>
+    private const long NotableWait = 3 * TimeSpan.TicksPerSecond;
+
+    private (string Reason, long Since)? _waiting;
+    private Exception? _failure;
+
+    /// <summary>The part's name among those of all sources.</summary>
+    public string Key { get; } = part.Key;
+
+    /// <summary>How far the events have been taken; null before the first.</summary>
+    public PartPosition? Position { get; private set; } = part.Position;
+
+    public PartClocks Clocks { get; } = clocks;
+
+    /// <summary>Since when the part has had unread events, by the silo's clock.</summary>
+    public long? BehindSince { get; private set; }
+
+    /// <summary>The unreadable event that the part waits at, or null.</summary>
+    public HeldEvent? Held => (_failure as HeldException)?.Held;
+
+    /// <summary>What people call the part.</summary>
+    public abstract string Title { get; }
+
+    /// <summary>The place of the event that <see cref="Take"/> is handing on.</summary>
+    public abstract string Place { get; }
+
+    /// <inheritdoc cref="IStreamReader{T}.Arrival"/>
+    public abstract Task? Arrival { get; }
+
+    /// <summary>What keeps the part from being read, or null.</summary>
+    public string? ProblemAt(long now) => _failure?.Message ?? (now - _waiting?.Since > NotableWait ? _waiting?.Reason : null);
+
+    /// <summary>Notes that a read has failed. That shows until the part gets on again.</summary>
+    public void Fail(Exception failure, long now)
+    {
+        (_failure, BehindSince) = (failure, BehindSince ?? now);
+        Clocks.NoteRead(now, isAtEnd: false);
+    }
+
+    /// <summary>Reads events ahead, unless some have not been taken. After a failure, the next call begins anew from the position.</summary>
+    /// <exception cref="HeldException">The next event cannot be read, and the policy is to wait.</exception>
+    public abstract ValueTask FillAsync(int limit, BadEvents policy, CancellationToken cancellationToken);
+
+    /// <summary>Hands the events that were read to the task. Yields how many.</summary>
+    /// <param name="flow">The task.</param>
+    /// <param name="now">The silo's clock.</param>
+    public abstract int Take(StreamFlow flow, long now);
+
+    public abstract ValueTask DisposeAsync();
+
+    protected void NoteRead(ReadEnd read, int count, long now)
+    {
+        var isAtEnd = read is { HasMore: false, Waiting: null };
+        Clocks.NoteRead(now, isAtEnd, read.HasEnded);
+        BehindSince = isAtEnd || (count > 0 && !read.HasMore) ? null : BehindSince ?? now;
+        _waiting = read.Waiting is { } reason && count == 0 ? (reason, _waiting?.Since ?? now) : null;
+        _failure = count > 0 || isAtEnd || (read.Waiting is not null && now - _waiting?.Since > NotableWait) ? null : _failure;
+        Position = Clocks.At(read.Position);
+    }
+
+    /// <summary>What a reader said after a read. <paramref name="Bad"/> is an event that it has passed.</summary>
+    protected sealed record ReadEnd(string Position, bool HasMore, string? Waiting, bool HasEnded, DeadLetter? Bad);
+}
+
+/// <inheritdoc cref="PartInput"/>
+internal sealed class PartInput<T>(AssignedPart part, PartClocks clocks, EventNode<T> node, IStreamSource<T> source) : PartInput(part, clocks)
+{
+    private readonly string _name = part.Name;
+    private readonly List<T> _read = [];
+    private IStreamReader<T>? _reader;
+    private ReadEnd? _end;
+    private bool _isAtBad;
+    private int _index;
+
+    public override string Title => _reader?.Title ?? $"{StreamPieces.TitleOf(node)}, part {_name}";
+
+    public override string Place => _reader?.PlaceOf(_index) ?? Title;
+
+    public override Task? Arrival => _reader?.Arrival;
+
+    public override async ValueTask FillAsync(int limit, BadEvents policy, CancellationToken cancellationToken)
+    {
+        if (_end is not null)
+        {
+            return;
+        }
+
+        try
+        {
+            if (_isAtBad)
+            {
+                await DisposeAsync().ConfigureAwait(false);
+            }
+
+            _reader ??= await source.OpenAsync(_name, Position?.Position, cancellationToken).ConfigureAwait(false);
+            var hasMore = await _reader.ReadAsync(_read, limit, cancellationToken).ConfigureAwait(false);
+            var bad = _reader.Bad;
+            _isAtBad = bad is not null && !policy.Allows(bad);
+            if (_isAtBad && _read.Count == 0)
+            {
+                throw new HeldException(bad!);
+            }
+
+            if (bad is not null && !_isAtBad)
+            {
+                _reader.PassBad();
+            }
+
+            _end = new ReadEnd(_reader.Position, hasMore || bad is not null, _reader.Waiting, _reader.HasEnded, _isAtBad ? null : bad);
+        }
+        catch
+        {
+            _read.Clear();
+            await DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    public override int Take(StreamFlow flow, long now)
+    {
+        if (_end is not { } end)
+        {
+            return 0;
+        }
+
+        (flow.Part, flow.Now) = (this, now);
+        var branches = flow.BranchesOf(node);
+        var events = CollectionsMarshal.AsSpan(_read);
+        for (var index = 0; index < events.Length; index++)
+        {
+            _index = index;
+            branches.Take(events[index]);
+        }
+
+        flow.Part = null;
+        if (end.Bad is not null)
+        {
+            flow.SetAside(end.Bad);
+        }
+
+        var count = events.Length + (end.Bad is null ? 0 : 1);
+        NoteRead(end, count, now);
+        _read.Clear();
+        _end = null;
+        return count;
+    }
+
+    public override async ValueTask DisposeAsync()
+    {
+        if (_reader is { } reader)
+        {
+            _reader = null;
+            await reader.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+}

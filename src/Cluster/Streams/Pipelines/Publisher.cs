@@ -1,0 +1,108 @@
+using System.Text.Json;
+using Cluster.Data.Pipelines;
+
+namespace Cluster.Streams.Pipelines;
+
+/// <summary>A sink that keeps the newest result of each place.</summary>
+internal interface IStreamTable<T> : IStreamSink<T>
+{
+    /// <summary>As <see cref="IKeyedSink{T}"/> does, with places for keys. Results without a place are all kept.</summary>
+    ValueTask PublishAsync(long epoch, IReadOnlyList<KeyValuePair<byte[], T>> items, IEnumerable<byte[]> removed);
+}
+
+/// <summary>Hands an output's results to its sink. A result is known by its index among those that the silos wrote of its epoch.</summary>
+internal abstract class Publisher : IAsyncDisposable
+{
+    /// <summary>Begins the place of a result that is taken back.</summary>
+    public const byte Removed = 0xFF;
+
+    /// <summary>The epoch that the sink has from an earlier stream of the name, or 0.</summary>
+    public abstract ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken);
+
+    /// <summary>Publishes an epoch. If the sink refuses results, it publishes nothing and returns the reasons by the indexes.</summary>
+    /// <param name="epoch">The epoch.</param>
+    /// <param name="parts">What the silos wrote.</param>
+    /// <param name="without">The results to leave out.</param>
+    /// <param name="letters">Further results, for a sink of dead letters.</param>
+    /// <param name="cancellationToken">Ends the attempt.</param>
+    public abstract Task<Dictionary<int, string>> PublishAsync(
+        long epoch, IEnumerable<byte[]> parts, IReadOnlySet<int> without, IReadOnlyList<DeadLetter> letters, CancellationToken cancellationToken);
+
+    /// <summary>Gives the text of a result by its index.</summary>
+    public abstract Func<int, string> TextsOf(IEnumerable<byte[]> parts, IReadOnlyList<DeadLetter> letters, JsonSerializerOptions options);
+
+    public abstract ValueTask DisposeAsync();
+}
+
+/// <inheritdoc cref="Publisher"/>
+internal sealed class Publisher<T>(IStreamSink<T> sink) : Publisher
+{
+    private readonly Codec<T> _rows = new CodecSet(forKeys: false).Get<T>();
+
+    public override ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => sink.LastPublishedAsync(cancellationToken);
+
+    public override async Task<Dictionary<int, string>> PublishAsync(
+        long epoch, IEnumerable<byte[]> parts, IReadOnlySet<int> without, IReadOnlyList<DeadLetter> letters, CancellationToken cancellationToken)
+    {
+        var all = Read(parts, letters);
+        var removed = all.FindAll(result => result.Key is [Removed, ..]);
+        var indexes = Enumerable.Range(0, all.Count).Where(index => all[index].Key is not [Removed, ..] && !without.Contains(index)).ToList();
+        var shortened = new HashSet<int>();
+        while (indexes.Count + removed.Count > 0)
+        {
+            try
+            {
+                await PublishAsync(epoch, indexes.ConvertAll(index => all[index]), removed, cancellationToken).ConfigureAwait(false);
+                break;
+            }
+            catch (BadResultsException e)
+            {
+                // A dead letter has the event that a sink could not take, and this sink may be of the same kind.
+                var refused = e.Refused.ToDictionary(result => indexes[result.Key], result => result.Value);
+                var whole = refused.Keys.Where(index => all[index].Value is DeadLetter && shortened.Add(index)).ToList();
+                whole.ForEach(index => all[index] = new([], (T)(object)BadEvents.Shorten((DeadLetter)(object)all[index].Value!)));
+                if (whole.Count == 0)
+                {
+                    return refused;
+                }
+            }
+        }
+
+        return [];
+    }
+
+    public override Func<int, string> TextsOf(IEnumerable<byte[]> parts, IReadOnlyList<DeadLetter> letters, JsonSerializerOptions options)
+    {
+        var all = Read(parts, letters);
+        return index => BadEvents.TextOf(all[index].Value, options);
+    }
+
+    public override ValueTask DisposeAsync() => sink.DisposeAsync();
+
+    private ValueTask PublishAsync(
+        long epoch, List<KeyValuePair<byte[], T>> items, List<KeyValuePair<byte[], T>> removed, CancellationToken cancellationToken) => sink switch
+        {
+            IStreamTable<T> table => table.PublishAsync(epoch, items, removed.Select(result => result.Key[1..])),
+            _ when removed.Count > 0 => ((IKeyedSink<T>)sink).PublishAsync(
+                epoch, items.ConvertAll(result => result.Value), removed.ConvertAll(result => result.Value), cancellationToken),
+            _ => sink.PublishAsync(epoch, items.ConvertAll(result => result.Value), cancellationToken),
+        };
+
+    private List<KeyValuePair<byte[], T>> Read(IEnumerable<byte[]> parts, IReadOnlyList<DeadLetter> letters)
+    {
+        var items = new List<KeyValuePair<byte[], T>>();
+        var reader = new RowReader();
+        foreach (var part in parts)
+        {
+            reader.Load(part);
+            while (!reader.IsAtEnd)
+            {
+                var place = reader.Read(reader.ReadCount()).ToArray();
+                items.Add(new(place, _rows.Read(reader)));
+            }
+        }
+
+        items.AddRange(letters.Cast<T>().Select(letter => KeyValuePair.Create(Array.Empty<byte>(), letter)));
+        return items;
+    }
+}

@@ -1,0 +1,91 @@
+using Cluster.Data.Pipelines;
+using Cluster.Streams.Protocol;
+
+namespace Cluster.Streams.Pipelines;
+
+/// <summary>
+/// The event times of a pipeline. Each <c>WithTime</c> on events has a clock in each part of its sources. Clocks whose events meet in a
+/// window form a timeline, which has one watermark.
+/// </summary>
+internal sealed class Timelines
+{
+    private readonly StreamCode _code;
+    private readonly List<Node> _clocks;
+
+    // A timeline has the number of one of its clocks. A task without time has none.
+    private readonly int[] _lineOfClock;
+    private readonly int?[] _lineOfTask;
+
+    public Timelines(StreamCode code, IEnumerable<Node> nodes)
+    {
+        _code = code;
+        _clocks = [.. nodes.Where(node => node is ITimeNode && code.IsIn(node, 0))];
+        _lineOfClock = [.. Enumerable.Range(0, _clocks.Count)];
+        List<int>[] ofTasks = [[], .. Enumerable.Range(1, code.Tasks - 1).Select(task => (Node)code.NodeOf(task))
+            .Select(node => EventTime.HasWindows(node) || node is IKeptRowsNode { Expires: true } ? ClocksBefore(node).ToList() : [])];
+        foreach (var clocks in ofTasks)
+        {
+            clocks.ForEach(clock => _lineOfClock.AsSpan().Replace(_lineOfClock[clock], _lineOfClock[clocks[0]]));
+        }
+
+        _lineOfTask = [.. ofTasks.Select(clocks => clocks.Count > 0 ? _lineOfClock[clocks[0]] : (int?)null)];
+    }
+
+    /// <summary>How many clocks there are.</summary>
+    public int Count => _clocks.Count;
+
+    /// <summary>The number of a node's clock, or -1 if the node sees only results.</summary>
+    public int ClockOf(Node node) => _clocks.IndexOf(node);
+
+    public TimeSettings SettingsOf(int clock) => ((ITimeNode)_clocks[clock]).Settings;
+
+    /// <summary>The clocks that a source's events reach.</summary>
+    public int[] ClocksOf(Node source) => [.. Enumerable.Range(0, Count).Where(clock => Reads(_clocks[clock], source))];
+
+    /// <summary>Whether an operator's results keep the times of their events. Sessions have no bound on how far back these lie.</summary>
+    public bool KeepsTime(IGatheringNode node) => node is IDistinctNode && EventTime.WindowsOf(node) is { IsSession: false }
+        && _code.Edges.Any(edge => edge.From > 0 && _code.NodeOf(edge.From) == node && EventTime.WindowsOf(_code.NodeOf(edge.To)) is not null);
+
+    /// <summary>No window that a clock's events go to has closed after this.</summary>
+    public long WatermarkOf(int clock, Watermarks watermarks) => SlotsOf(_lineOfClock[clock]).Max(slot => watermarks.Of(slot.Slot));
+
+    /// <summary>How far time is on a silo: over all clocks, and by the slots of the operators if these differ.</summary>
+    public (SiloClock All, Dictionary<int, SiloClock>? Slots) Read(IReadOnlyList<PartInput> parts)
+    {
+        var lines = _lineOfClock.Distinct().ToList();
+        if (lines.Count < 2 && !Enumerable.Range(1, _code.Tasks - 1).Any(task => KeepsTime(_code.NodeOf(task))))
+        {
+            return (Of(null), null);
+        }
+
+        var slots =
+            from line in lines
+            let clock = Of(line)
+            from slot in SlotsOf(line)
+            select KeyValuePair.Create(slot.Slot, clock.Select(time => Reaches(slot.Task, time)));
+        return (Of(null), slots.ToDictionary());
+
+        SiloClock Of(int? line) => parts.Aggregate(default(SiloClock), (all, part) => part.Clocks.Own
+            .Where(clock => line is null || _lineOfClock[clock] == line)
+            .Aggregate(all, (found, clock) => part.Clocks.AddTo(found, clock)));
+    }
+
+    private static bool Reads(Node node, Node source) =>
+        node == source || (node is not IGatheringNode && node.Parts.Inputs.Any(input => Reads(input, source)));
+
+    /// <summary>A later <c>WithTime</c> replaces the time of events, but results still come when their windows close.</summary>
+    private IEnumerable<int> ClocksBefore(Node node, bool isReplaced = false) => node.Parts.Inputs
+        .SelectMany(input => ClocksBefore(input, node is ITimeNode || (isReplaced && node is not IGatheringNode)))
+        .Concat(!isReplaced && ClockOf(node) is >= 0 and var clock ? [clock] : []);
+
+    /// <summary>A timeline without an operator has a slot of its own, below zero.</summary>
+    private IEnumerable<(int Task, int Slot)> SlotsOf(int line) => Enumerable.Range(1, _code.Tasks - 1)
+        .Where(task => _lineOfTask[task] == line).Select(task => (task, _code.StateSlots[task - 1])).DefaultIfEmpty((0, -1 - line));
+
+    /// <summary>A task's watermark when that of its timeline is at a time. An open window may still yield events from its start on.</summary>
+    private long Reaches(int task, long time) => _code.Edges.Where(edge => edge.To == task && edge.From > 0)
+        .Select(edge => _code.NodeOf(edge.From) is var node && KeepsTime(node)
+            ? new FixedWindows(EventTime.WindowsOf(node)!).FirstOpen(Reaches(edge.From, time))
+            : Reaches(edge.From, time))
+        .DefaultIfEmpty(time).Min();
+}

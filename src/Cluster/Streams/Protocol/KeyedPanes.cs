@@ -1,0 +1,187 @@
+using Cluster.Data.Pipelines;
+
+namespace Cluster.Streams.Protocol;
+
+/// <summary>The windows of one key.</summary>
+internal sealed class KeyedPanes(int group)
+{
+    private static readonly Comparer<TimeWindow> ByClock = Comparer<TimeWindow>.Create(
+        (one, other) => (one.End, one.Start, one.HasRows, one.Kind).CompareTo((other.End, other.Start, other.HasRows, other.Kind)));
+
+    private List<Pane> _panes = [];
+
+    // Most keys have none.
+    private SortedDictionary<TimeWindow, Pane>? _stragglers;
+
+    public int Group { get; } = group;
+
+    /// <summary>The epoch, as the state counts them, in which this was changed last.</summary>
+    public long Layer { get; set; }
+
+    public bool IsEmpty => !All.Any();
+
+    public IEnumerable<long> Ends => All.Select(pane => pane.Window.End);
+
+    private IEnumerable<Pane> All => _stragglers is null ? _panes : _panes.Concat(_stragglers.Values);
+
+    public static KeyedPanes Read(RowReader from)
+    {
+        var panes = new KeyedPanes(from.ReadByte());
+        for (var left = from.ReadCount(); left > 0; left--)
+        {
+            panes.Add(Pane.Read(from));
+        }
+
+        return panes;
+    }
+
+    public void Write(RowWriter to)
+    {
+        to.Write((byte)Group);
+        to.WriteCount(All.Count());
+        foreach (var pane in All)
+        {
+            pane.Write(to);
+        }
+    }
+
+    public KeyedPanes Copy()
+    {
+        var copy = new KeyedPanes(Group) { Layer = Layer };
+        All.ToList().ForEach(pane => copy.Add(pane.Copy()));
+        return copy;
+    }
+
+    public bool HasEnded(long watermark) => All.Any(pane => pane.Window.End <= watermark);
+
+    /// <summary>Removes the sessions that have ended and the stragglers that are late. Reports the ends of sessions that others join.</summary>
+    public List<Pane> TakeEnded(IGatheringNode node, long gap, long watermark, Action<long> noteEnd)
+    {
+        List<Pane> ended = [];
+        foreach (var straggler in _stragglers?.Values.TakeWhile(pane => pane.Window.End <= watermark).ToList() ?? [])
+        {
+            var (window, clock) = (straggler.Window, straggler.Window.End - 1);
+            _stragglers!.Remove(window);
+            var own = new TimeWindow(window.Start, window.Start + gap, window.Kind, Merges: true);
+            var open = _panes.FindAll(pane => pane.Window.End > clock && pane.Window.Overlaps(own));
+            if (window.HasRows)
+            {
+                ended.AddRange(open.Count == 0 ? [straggler] : []);
+            }
+            else if (open.Count > 0 || own.End > clock)
+            {
+                straggler.Window = own;
+                Join(node, straggler, open);
+                noteEnd(straggler.Window.End);
+            }
+        }
+
+        ended.AddRange(_panes.FindAll(pane => pane.Window.End <= watermark));
+        _panes.RemoveAll(pane => pane.Window.End <= watermark);
+        return ended;
+    }
+
+    /// <summary>Folds a pair into its window. Gives the window's end when the window is new or has grown.</summary>
+    public long? Fold(IGatheringNode node, TimeWindow window, ReadOnlySpan<byte> key, long value)
+    {
+        if ((window.Merges ? _panes.Find(pane => pane.Window == window) : _stragglers?.GetValueOrDefault(window)) is { } found)
+        {
+            found.Fold(node, key, value);
+            return null;
+        }
+
+        var pane = new Pane(window);
+        var merged = window.Merges ? _panes.FindAll(other => other.Window.Overlaps(window)) : [];
+        Join(node, pane, merged);
+        pane.Fold(node, key, value);
+        return merged.Exists(other => other.Window.End == pane.Window.End) ? null : pane.Window.End;
+    }
+
+    private void Join(IGatheringNode node, Pane pane, List<Pane> others)
+    {
+        foreach (var other in others)
+        {
+            pane.Merge(node, other);
+            _panes.Remove(other);
+        }
+
+        Add(pane);
+    }
+
+    private void Add(Pane pane)
+    {
+        if (pane.Window.Merges)
+        {
+            _panes.Add(pane);
+        }
+        else
+        {
+            (_stragglers ??= new(ByClock)).Add(pane.Window, pane);
+        }
+    }
+}
+
+/// <summary>The folded pairs of one key in one window, in the order of their bytes.</summary>
+internal sealed class Pane(TimeWindow window)
+{
+    private List<KeyValuePair<byte[], long>> _pairs = [];
+
+    public TimeWindow Window { get; set; } = window;
+
+    public IReadOnlyList<KeyValuePair<byte[], long>> Pairs => _pairs;
+
+    public static Pane Read(RowReader from)
+    {
+        var pane = new Pane(TimeWindow.Read(from.Read(TimeWindow.Bytes)));
+        for (var left = from.ReadCount(); left > 0; left--)
+        {
+            var key = from.Read(from.ReadCount()).ToArray();
+            pane._pairs.Add(new(key, (long)from.ReadWord(sizeof(long))));
+        }
+
+        return pane;
+    }
+
+    public void Write(RowWriter to)
+    {
+        Window.Write(to);
+        to.WriteCount(_pairs.Count);
+        foreach (var (key, value) in _pairs)
+        {
+            to.WriteCount(key.Length);
+            to.Write(key);
+            to.WriteWord((ulong)value, sizeof(long));
+        }
+    }
+
+    public Pane Copy() => new(Window) { _pairs = [.. _pairs] };
+
+    public void Merge(IGatheringNode node, Pane other)
+    {
+        Window = Window.With(other.Window);
+        foreach (var (key, value) in other._pairs)
+        {
+            Fold(node, key, value);
+        }
+    }
+
+    public void Fold(IGatheringNode node, ReadOnlySpan<byte> key, long value)
+    {
+        var (from, to) = (0, _pairs.Count);
+        while (from < to)
+        {
+            var middle = (from + to) / 2;
+            var order = _pairs[middle].Key.AsSpan().SequenceCompareTo(key);
+            if (order == 0)
+            {
+                var before = _pairs[middle];
+                _pairs[middle] = new(before.Key, Window.HasRows ? before.Value + value : node.Fold(key, before.Value, value));
+                return;
+            }
+
+            (from, to) = order < 0 ? (middle + 1, to) : (from, middle);
+        }
+
+        _pairs.Insert(from, new(key.ToArray(), value));
+    }
+}

@@ -1,0 +1,35 @@
+using System.Buffers.Binary;
+using Cluster.Data.Pipelines;
+
+namespace Cluster.Streams.Protocol;
+
+/// <summary>
+/// Events of sessions that came after the clock of their input had passed their time. They wait in the key's state until the watermark has
+/// passed that clock. All events that came in time before them are then known, so the verdict does not depend on timing.
+/// </summary>
+internal static class Stragglers
+{
+    /// <summary>The window that a straggler waits in: from its time to just after its clock. It does not merge.</summary>
+    public static TimeWindow WindowOf(long time, DateTimeKind kind, long clock) => new(time, clock + 1, kind);
+
+    /// <summary>Writes the key of a pair that keeps the event itself, in case it is late: the session's key, the event, and the key's length.</summary>
+    public static void WriteKey(RowWriter to, ReadOnlySpan<byte> name, ReadOnlySpan<byte> row)
+    {
+        to.Write(name);
+        to.Write(row);
+        to.WriteWord((uint)name.Length, sizeof(int));
+    }
+
+    /// <summary>The part of a pair's key that names its group.</summary>
+    public static ReadOnlySpan<byte> NameOf(IGatheringNode node, in TimeWindow window, ReadOnlySpan<byte> key) =>
+        key[..(window.HasRows ? NameLength(key) : node.PlaceLength(key))];
+
+    /// <summary>Whether only idleness made the event late, and its JSON if that was kept.</summary>
+    public static ReadOnlySpan<byte> RowOf(ReadOnlySpan<byte> key, out bool isByIdleness)
+    {
+        isByIdleness = key[NameLength(key)] == 1;
+        return key[(NameLength(key) + 1)..^sizeof(int)];
+    }
+
+    private static int NameLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]);
+}

@@ -1,0 +1,103 @@
+using System.Text.Json;
+using Cluster.Data.Pipelines;
+using Cluster.Streams;
+using Cluster.Streams.Pipelines;
+using Cluster.Streams.Protocol;
+using Cluster.Streams.Testing;
+
+namespace Cluster.Tests.Streams;
+
+/// <summary>A stream on one silo in memory, whose clock and epochs the test moves.</summary>
+internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
+{
+    private readonly Dictionary<string, byte[]> _documents = [];
+    private readonly SimulatedEvents _events;
+    private StreamCode _code;
+    private StreamMember _member = null!;
+    private StreamDriver _driver = null!;
+    private StreamSinks _sinks = null!;
+    private Task _driving = Task.CompletedTask;
+    private TaskCompletionSource _pace = new();
+    private string _stored = JsonSerializer.Serialize(new StreamRecord());
+    private long _now = new DateTime(2026, 1, 1).Ticks;
+
+    public SteppedStream(SimulatedEvents events, params Node[] outputs)
+    {
+        (_events, _code) = (events, CodeOf(outputs));
+        Restart();
+    }
+
+    public StreamRecord Record => _driver.Record;
+
+    public EpochReport Report => _driver.Reports[0];
+
+    public IReadOnlyList<string> Active => ["silo"];
+
+    public bool IsStopping => false;
+
+    public static Node Output<T>(EventStream<T> results) => results.OutputOf(new SimulatedSink<T>());
+
+    /// <summary>Kills the silo and starts another from what is stored: with a changed record, or another build of the same pieces.</summary>
+    public void Restart(Func<StreamRecord, StreamRecord>? change = null, params Node[] outputs)
+    {
+        var record = JsonSerializer.Deserialize<StreamRecord>(_stored)!;
+        _code = outputs.Length > 0 ? CodeOf(outputs) : _code;
+        (_member, _sinks) = (new StreamMember(_code, _events, this, () => _now, StreamRules.Standard), new StreamSinks(_code, _events));
+        _driver = new StreamDriver(change?.Invoke(record) ?? record, this, StreamRules.Standard);
+        _driving = Task.Run(() => Task.FromResult(_driver.RunAsync())).Result;
+    }
+
+    /// <summary>Runs epochs, each after some seconds and a read of all parts.</summary>
+    public void Run(int epochs = 3, double seconds = 1) => Task.Run(async () =>
+    {
+        for (; epochs > 0 && !_driving.IsCompleted; epochs--)
+        {
+            _now += TimeSpan.FromSeconds(seconds).Ticks;
+            for (var part = 0; part < _member.PartCount; part++)
+            {
+                await _member.ReadAsync(part, int.MaxValue, default);
+            }
+
+            _pace.SetResult();
+        }
+
+        await (_driving.IsCompleted ? _driving : Task.CompletedTask);
+    }).GetAwaiter().GetResult();
+
+    public Task WriteAsync(string name, byte[] content) => Task.FromResult(_documents[name] = content);
+
+    public Task<byte[]> ReadAsync(string name) => Task.FromResult(_documents[name]);
+
+    public Task<bool> SaveAsync(StreamRecord record)
+    {
+        _stored = JsonSerializer.Serialize(record);
+        return Task.FromResult(true);
+    }
+
+    public Task DeleteAsync(IReadOnlyList<string> documents) => Task.FromResult(documents.Count(_documents.Remove));
+
+    public Task<IReadOnlyList<AssignedPart>> FindPartsAsync() => _member.FindPartsAsync(default);
+
+    public Task<long> LastPublishedAsync() => _sinks.LastPublishedAsync(default);
+
+    public async Task<(bool IsReplaced, Refusal? Refusal)> PublishAsync(StreamRecord record, bool letters)
+    {
+        Refusal? refusal = null;
+        foreach (var output in _sinks.Outputs(letters))
+        {
+            refusal ??= await _sinks.PublishAsync(output, record, [.. record.Results.Select(name => _documents[name])], default);
+        }
+
+        return (false, refusal);
+    }
+
+    public async Task<ShareAnswer> OpenAsync(string silo, StreamShare share) => new(await _member.OpenAsync(share));
+
+    public Task<EpochReport?> EndAsync(string silo, EpochEnd end) => _member.EndAsync(end);
+
+    public Task LeftAsync(IReadOnlyList<string> silos) => new TaskCompletionSource().Task;
+
+    public Task PaceAsync() => (_pace = new()).Task;
+
+    private static StreamCode CodeOf(Node[] outputs) => StreamCode.Read(StreamCode.Write(outputs, out var assemblies), assemblies);
+}
