@@ -49,6 +49,7 @@ namespace Cluster.Cli.Json;
 [JsonSerializable(typeof(SortedDictionary<string, string>))]
 [JsonSerializable(typeof(StatusDocument))]
 [JsonSerializable(typeof(StreamStatus))]
+[JsonSerializable(typeof(DeadLetter))]
 [JsonSerializable(typeof(IReadOnlyList<StreamStatus>))]
 [JsonSerializable(typeof(TransactionDocument))]
 [JsonSerializable(typeof(IReadOnlyList<TransactionDocument>))]

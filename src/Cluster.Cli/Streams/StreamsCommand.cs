@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using Cluster.Cli.Json;
 using Cluster.Streams;
 using Spectre.Console;
@@ -8,11 +9,13 @@ namespace Cluster.Cli.Streams;
 /// <summary><c>cluster streams</c>: the cluster's streams.</summary>
 internal sealed class StreamsCommand : Command
 {
-    public StreamsCommand() : base("streams", "Lists, shows and stops streams.")
+    public StreamsCommand() : base("streams", "Lists, shows, stops and repairs streams.")
     {
         Add(new StreamListCommand());
         Add(new StreamShowCommand());
         Add(new StreamStopCommand());
+        Add(new StreamSkipCommand());
+        Add(new StreamRewindCommand());
         Add(new StreamForgetCommand());
     }
 }
@@ -36,10 +39,12 @@ internal sealed class StreamListCommand() : CliCommand("list", "Lists all stream
         }
         else
         {
-            var table = PlainTable.Create("STREAM", "STATE", "EVENTS", "LATE", "EPOCH", "SILOS", "PROBLEM");
+            var table = PlainTable.Create("STREAM", "STATE", "EVENTS", "LATE", "SET ASIDE", "EPOCH", "SILOS", "PROBLEM");
             foreach (var stream in streams)
             {
-                table.AddTexts(stream.Name, stream.State.ToString(), $"{stream.Events:N0}", $"{stream.Late:N0}", $"{stream.Epoch}", $"{stream.Silos}", KeyText.Display(stream.Problem ?? "", 80));
+                table.AddTexts(
+                    stream.Name, stream.State.ToString(), $"{stream.Events:N0}", $"{stream.Late:N0}", $"{stream.SetAside:N0}", $"{stream.Epoch}",
+                    $"{stream.Silos}", KeyText.Display(stream.Problem ?? "", 80));
             }
 
             context.Terminal.OutputConsole().Write(table);
@@ -84,10 +89,16 @@ internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a strea
         context.WriteLine($"{status.Name}: {status.State.ToString().ToLowerInvariant()}, started {status.StartedAt.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC");
         if (status.Problem is { } problem)
         {
-            context.WriteLine($"Problem: {KeyText.Display(problem, 1000)}");
+            context.WriteLine($"Problem: {KeyText.Display(problem, 2000)}");
+        }
+
+        foreach (var warning in status.Warnings)
+        {
+            context.WriteLine($"Warning: {KeyText.Display(warning, 2000)}");
         }
 
         context.WriteLine($"{status.Events:N0} events from {status.Inputs:N0} inputs, {status.Late:N0} of them too late for their windows");
+        context.WriteLine($"{status.Filtered:N0} filtered, {status.SetAside:N0} set aside");
         context.WriteLine($"epoch {status.Epoch}, on {status.Silos} silos{(status.Watermark is { } watermark ? $"; windows have closed up to {watermark:yyyy-MM-dd HH:mm:ss}" : "")}");
         if (status.Views.Count > 0)
         {
@@ -124,6 +135,66 @@ internal sealed class StreamStopCommand() : StreamCommand("stop", "Stops a strea
         else
         {
             context.WriteLine($"Stream {status.Name}: {status.State.ToString().ToLowerInvariant()} after {status.Events:N0} events");
+        }
+    }
+}
+
+/// <summary><c>cluster streams skip NAME</c>.</summary>
+internal sealed class StreamSkipCommand() : StreamCommand("skip", "Sets aside the one bad event that holds a stream up.")
+{
+    public override IReadOnlyList<string> Examples => ["cluster streams skip page-clicks"];
+
+    protected override async Task RunAsync(CommandContext context, StreamJob stream, CancellationToken cancellationToken)
+    {
+        var letter = await stream.SkipAsync(cancellationToken);
+        if (context.Json)
+        {
+            context.WriteDocument(letter, CliJson.Documents.DeadLetter);
+        }
+        else
+        {
+            context.WriteLine($"Stream {stream.Name} skips {KeyText.Display($"{letter.Place}: {letter.Event}", 2000)}");
+        }
+    }
+}
+
+/// <summary><c>cluster streams rewind NAME</c>.</summary>
+internal sealed class StreamRewindCommand : StreamCommand
+{
+    private readonly Option<DateTimeOffset?> _to = new("--to")
+    {
+        Description = "Windows that end after this time take events again. UTC unless it has an offset. By default, now.",
+        HelpName = "TIME",
+        CustomParser = result =>
+        {
+            string[] forms = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"];
+            var text = result.Tokens[0].Value.Replace(' ', 'T');
+            if (!DateTimeOffset.TryParseExact(text, forms, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time))
+            {
+                result.AddError($"--to takes a time such as 2026-03-01T12:00:00Z, and '{result.Tokens[0].Value}' is none.");
+            }
+
+            return time;
+        },
+    };
+
+    public StreamRewindCommand()
+        : base("rewind", "Sets a stream's event time back after a wrong date has moved it. No event is read again.") => Add(_to);
+
+    public override IReadOnlyList<string> Examples =>
+        ["cluster streams rewind page-clicks", "cluster streams rewind page-clicks --to 2026-03-01T12:00:00Z"];
+
+    protected override async Task RunAsync(CommandContext context, StreamJob stream, CancellationToken cancellationToken)
+    {
+        var time = context.Arguments.GetValue(_to) ?? DateTimeOffset.UtcNow;
+        await stream.RewindAsync(time, cancellationToken);
+        if (context.Json)
+        {
+            context.WriteDocument(await stream.GetStatusAsync(cancellationToken), CliJson.Documents.StreamStatus);
+        }
+        else
+        {
+            context.WriteLine($"Stream {stream.Name}: its time is at most {time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC now.");
         }
     }
 }

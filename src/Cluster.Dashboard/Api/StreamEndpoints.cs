@@ -19,6 +19,9 @@ internal static class StreamEndpoints
         var stream = streams.MapGroup("/{name}").ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status404NotFound);
         stream.MapGet("/", GetAsync).WithName("GetStream").WithSummary("How far a stream is, and what keeps it from going on");
         stream.MapPost("/stop", StopAsync).WithName("StopStream").WithSummary("Stop a stream behind what it has read; started again, it goes on from there");
+        stream.MapPost("/skip", SkipAsync).WithName("SkipEvent").WithSummary("Set aside the one bad event that holds a stream up")
+            .ProducesProblem(StatusCodes.Status409Conflict);
+        stream.MapPost("/rewind", RewindAsync).WithName("RewindStream").WithSummary("Set a stream's event time back; no event is read again");
         stream.MapPost("/events", PushAsync).WithName("PushEvents").WithSummary("Give a stream an event or an array of events; answered when they are on the disks of two silos")
             .ProducesProblem(StatusCodes.Status504GatewayTimeout);
     }
@@ -32,6 +35,31 @@ internal static class StreamEndpoints
     {
         await cluster.Client.Streams.Get(name).PushAsync(events.ValueKind == JsonValueKind.Array ? events.EnumerateArray().AsEnumerable() : [events], input, cancellationToken);
         return TypedResults.NoContent();
+    }
+
+    private static async Task<Results<Ok<DeadLetter>, ProblemHttpResult>> SkipAsync(
+        [Description(NameIs)] string name, ClusterConnection cluster, CancellationToken cancellationToken)
+    {
+        var stream = cluster.Client.Streams.Get(name);
+        try
+        {
+            return TypedResults.Ok(await stream.SkipAsync(cancellationToken));
+        }
+        catch (InvalidOperationException e)
+        {
+            return TypedResults.Problem(e.Message, statusCode: StatusCodes.Status409Conflict);
+        }
+    }
+
+    private static async Task<Ok<StreamStatus>> RewindAsync(
+        [Description(NameIs)] string name,
+        [Description("Windows that end after this time take events again. By default, now.")] DateTimeOffset? to,
+        ClusterConnection cluster,
+        CancellationToken cancellationToken)
+    {
+        var stream = cluster.Client.Streams.Get(name);
+        await stream.RewindAsync(to ?? DateTimeOffset.UtcNow, cancellationToken);
+        return TypedResults.Ok(await stream.GetStatusAsync(cancellationToken));
     }
 
     private static async Task<Ok<IReadOnlyList<StreamStatus>>> ListAsync(ClusterConnection cluster, CancellationToken cancellationToken) =>
