@@ -9,7 +9,7 @@ namespace Cluster.Streams;
 /// Runs streams in a unit test: in memory, without a cluster, and with all that may happen to them in one.
 /// <code>
 /// static EventStream&lt;PageClicks&gt; PerMinute(EventStream&lt;Click&gt; clicks) => clicks
-///     .WithTime(click => click.Time)
+///     .WithTime(click => click.Time, TimeSpan.Zero, Idleness.Never)
 ///     .TumblingWindow(TimeSpan.FromMinutes(1))
 ///     .GroupBy(click => click.Page)
 ///     .Select(g => new PageClicks(g.Key, g.Start, g.Count()));
