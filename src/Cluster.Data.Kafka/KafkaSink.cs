@@ -1,46 +1,74 @@
 using System.Globalization;
 using System.Reflection;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Cluster.Data.Pipelines;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Confluent.Kafka;
+using ErrorCode = Confluent.Kafka.ErrorCode;
 
 namespace Cluster.Data.Kafka;
 
-/// <summary>Produces a message for each item. An epoch that is published again is produced again, with the same ids.</summary>
+/// <summary>Produces a message for each item. An epoch that another sink publishes again is produced again, with the same ids.</summary>
 internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, KafkaClients clients) : IStreamSink<T>
 {
     /// <summary>librdkafka queues 100,000 messages at most.</summary>
     private const int AtOnce = 10_000;
 
+    private const string IdHeader = "cluster-id";
+
+    /// <summary>What librdkafka adds to a message with one header before it compares the size with its limit.</summary>
+    private const int Framing = 39;
+
     private readonly IReadOnlyDictionary<string, string> _settings = clients.SettingsOf(topic.Brokers);
     private readonly JsonSerializerOptions _options = EventJson.Create();
-    private readonly PropertyInfo? _key = topic.Key is null ? null : typeof(T).GetProperty(topic.Key, BindingFlags.Public | BindingFlags.Instance | BindingFlags.IgnoreCase)
-        ?? throw new ClusterException($"{TypeNames.Of(typeof(T))} has no property {topic.Key} for the keys of {topic.Topic}. It has {string.Join(", ", typeof(T).GetProperties().Select(property => property.Name))}.");
+    private readonly PropertyInfo? _key = topic.Key is null ? null
+        : typeof(T).GetProperty(topic.Key, BindingFlags.Public | BindingFlags.Instance | BindingFlags.IgnoreCase)
+        ?? throw new ClusterException($"{TypeNames.Of(typeof(T))} has no property {topic.Key} for the keys of {topic.Topic}. "
+            + $"It has {string.Join(", ", typeof(T).GetProperties().Select(property => property.Name))}.");
+
+    /// <summary>The messages of an epoch that has refused items, by their content. The next attempt finds which were delivered.</summary>
+    private readonly Dictionary<string, Outgoing> _pending = [];
 
     private IProducer<string?, byte[]>? _producer;
+    private volatile string? _failure;
     private long _published;
+    private long _turns;
 
-    public ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => new(_published);
+    public async ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken)
+    {
+        await ConnectAsync(cancellationToken).ConfigureAwait(false);
+        return _published;
+    }
 
     public async ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken)
     {
-        var producer = _producer ??= clients.Producer(_settings);
-        try
+        if (epoch <= _published)
         {
-            foreach (var some in epoch > _published ? items.Index().Chunk(AtOnce) : [])
-            {
-                await Task.WhenAll(some.Select(one => producer.ProduceAsync(topic.Topic, MessageOf(one.Item, $"{output.Life:N}.{output.Number}.{epoch}.{one.Index}"), cancellationToken))).ConfigureAwait(false);
-            }
-        }
-        catch (KafkaException e)
-        {
-            throw new ClusterException($"The topic {topic.Topic} cannot be written: {e.Message}. Check that it exists, and that the brokers of ConnectionStrings:{topic.Brokers} run.", e);
+            return;
         }
 
+        await ConnectAsync(cancellationToken).ConfigureAwait(false);
+        var messages = MessagesOf(epoch, items);
+        var limit = int.Parse(_settings.GetValueOrDefault("message.max.bytes", "1000000"), CultureInfo.InvariantCulture);
+        ThrowIfRefused(messages, message => message.Size > limit
+            ? $"it has {message.Size} bytes, and Cluster:Kafka:{topic.Brokers}:message_max_bytes allows {limit}"
+            : null);
+
+        _failure = null;
+        for (var due = messages.FindAll(message => message.Turn == 0); due.Count > 0; due = Overtaken(messages))
+        {
+            foreach (var some in due.Chunk(AtOnce))
+            {
+                await SendAsync(some, cancellationToken).ConfigureAwait(false);
+            }
+        }
+
+        ThrowIfRefused(messages, message => message.Refusal);
         _published = epoch;
+        _pending.Clear();
     }
 
     public ValueTask DisposeAsync()
@@ -49,10 +77,105 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
         return default;
     }
 
-    private Message<string?, byte[]> MessageOf(T item, string id) => new()
+    /// <summary>The messages that overtook an earlier one of their key. They go again, so that the newest value comes last.</summary>
+    private static List<Outgoing> Overtaken(List<Outgoing> messages)
     {
-        Key = _key?.GetValue(item) is { } key ? Convert.ToString(key, CultureInfo.InvariantCulture) : null,
-        Value = item is string text ? Encoding.UTF8.GetBytes(text) : JsonSerializer.SerializeToUtf8Bytes(item, _options),
-        Headers = [new Header("cluster-id", Encoding.UTF8.GetBytes(id))],
-    };
+        var (overtaken, newest) = (new List<Outgoing>(), new Dictionary<string, long>());
+        foreach (var message in messages.Where(message => message is { Turn: > 0, Key: not null }))
+        {
+            var isOvertaken = message.Turn < newest.GetValueOrDefault(message.Key!);
+            newest[message.Key!] = isOvertaken ? long.MaxValue : message.Turn;
+            if (isOvertaken)
+            {
+                overtaken.Add(message);
+            }
+        }
+
+        return overtaken;
+    }
+
+    private async Task ConnectAsync(CancellationToken cancellationToken)
+    {
+        if (_producer is null)
+        {
+            await clients.FindPartitionsAsync(topic.Brokers, topic.Topic, cancellationToken).ConfigureAwait(false);
+
+            // Another partitioner would move the keys of a running stream to other partitions.
+            _producer = clients.Producer(_settings, output.Format == 0 ? "consistent_random" : "murmur2_random", cause => _failure = cause);
+        }
+    }
+
+    /// <summary>A broker refuses a whole batch for one message, so refused messages are halved until each stands alone.</summary>
+    private async Task SendAsync(Outgoing[] messages, CancellationToken cancellationToken)
+    {
+        await Task.WhenAll(messages.Select(message => SendAsync(message, cancellationToken))).ConfigureAwait(false);
+        var refused = Array.FindAll(messages, message => message.Refusal is not null);
+        foreach (var half in messages.Length > 1 && refused.Length > 0 ? refused.Chunk((refused.Length + 1) / 2) : [])
+        {
+            await SendAsync(half, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task SendAsync(Outgoing message, CancellationToken cancellationToken)
+    {
+        (message.Turn, message.Refusal) = (++_turns, null);
+        try
+        {
+            Headers headers = [new Header(IdHeader, message.Id)];
+            var sent = new Message<string?, byte[]> { Key = message.Key, Value = message.Value, Headers = headers };
+            await _producer!.ProduceAsync(topic.Topic, sent, cancellationToken).ConfigureAwait(false);
+        }
+        catch (KafkaException e) when (e.Error.Code is ErrorCode.MsgSizeTooLarge or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord
+            or ErrorCode.Local_InvalidDifferentRecord)
+        {
+            (message.Turn, message.Refusal) = (0, $"{e.Message}. Check the topic's max.message.bytes and cleanup.policy");
+        }
+        catch (KafkaException e)
+        {
+            message.Turn = 0;
+            var cause = _failure is { } failure ? $"{e.Message} ({failure})" : e.Message;
+            throw new ClusterException(KafkaClients.Failure(topic.Brokers, topic.Topic, cause), e);
+        }
+    }
+
+    private void ThrowIfRefused(List<Outgoing> messages, Func<Outgoing, string?> reasonOf)
+    {
+        var refused = messages.Select(reasonOf).Index().Where(one => one.Item is not null)
+            .ToDictionary(one => one.Index, one => $"The topic {topic.Topic} does not take the message: {one.Item}.");
+        if (refused.Count > 0)
+        {
+            throw new BadResultsException(refused);
+        }
+    }
+
+    /// <summary>
+    /// An id names the message's content, so it stays the same when other items are left out. Older silos number an epoch's messages, and
+    /// streams that they started keep doing so.
+    /// </summary>
+    private List<Outgoing> MessagesOf(long epoch, IReadOnlyList<T> items)
+    {
+        var (messages, counts) = (new List<Outgoing>(items.Count), new Dictionary<string, int>());
+        foreach (var item in items)
+        {
+            var key = _key?.GetValue(item) is { } found ? Convert.ToString(found, CultureInfo.InvariantCulture) : null;
+            var value = item is string text ? Encoding.UTF8.GetBytes(text) : JsonSerializer.SerializeToUtf8Bytes(item, _options);
+            var hash = Convert.ToHexStringLower(SHA256.HashData([.. Encoding.UTF8.GetBytes($"{key?.Length}:{key}"), .. value]), 0, 12);
+            var content = $"{epoch}.{hash}-{counts[hash] = counts.GetValueOrDefault(hash) + 1}";
+            var id = $"{output.Life:N}.{output.Number}.{(output.Format == 0 ? $"{epoch}.{messages.Count}" : content)}";
+            _pending.TryAdd(content, new Outgoing(key, value, Encoding.UTF8.GetBytes(id)));
+            messages.Add(_pending[content]);
+        }
+
+        return messages;
+    }
+
+    private sealed record Outgoing(string? Key, byte[] Value, byte[] Id)
+    {
+        public int Size => Encoding.UTF8.GetByteCount(Key ?? "") + Value.Length + IdHeader.Length + Id.Length + Framing;
+
+        /// <summary>When it was sent among the sink's messages, or 0 if it has not been delivered.</summary>
+        public long Turn { get; set; }
+
+        public string? Refusal { get; set; }
+    }
 }

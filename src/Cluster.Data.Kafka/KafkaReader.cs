@@ -1,0 +1,143 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using Cluster.Data.Pipelines;
+using Cluster.Silo.Files.Records;
+using Cluster.Streams;
+using Confluent.Kafka;
+using ErrorCode = Confluent.Kafka.ErrorCode;
+
+namespace Cluster.Data.Kafka;
+
+/// <summary>Reads one partition.</summary>
+internal sealed class KafkaReader<T> : IStreamReader<T>
+{
+    private const int MostBytes = 4 << 20;
+    private static readonly TimeSpan ProbePeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
+    private readonly JsonRecord _record = new(typeof(T), JsonOrigin.Input);
+    private readonly List<long> _offsets = [];
+    private readonly IConsumer<Ignore, byte[]> _consumer;
+    private readonly TopicPartition _partition;
+    private readonly string _brokers;
+    private readonly string _group;
+    private readonly TimeProvider _time;
+    private long _next;
+    private bool _isAtEnd;
+    private Task _probe = Task.CompletedTask;
+    private long _probed;
+
+    /// <summary>The last connection error, until the partition's broker answers again.</summary>
+    private volatile string? _failure;
+
+    public KafkaReader(
+        KafkaClients clients, IReadOnlyDictionary<string, string> settings, string brokers, TopicPartitionOffset first, TimeProvider time)
+    {
+        (_partition, _next, _brokers, _group) = (first.TopicPartition, first.Offset, brokers, KafkaClients.GroupOf(settings));
+        (_time, _probed) = (time, time.GetTimestamp());
+        _consumer = clients.Consumer(settings, cause => _failure = cause);
+        _consumer.Assign(first);
+    }
+
+    public string Position => _next.ToString(CultureInfo.InvariantCulture);
+
+    public string? Waiting { get; private set; }
+
+    public DeadLetter? Bad { get; private set; }
+
+    private string Name => $"{_partition.Topic}, partition {_partition.Partition.Value}";
+
+    public void PassBad() => (_next, Bad) = (_next + 1, null);
+
+    public string PlaceOf(int index) => $"{Name}, offset {_offsets[index]}";
+
+    public ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken)
+    {
+        _offsets.Clear();
+        var count = 0;
+        for (var bytes = 0; Bad is null && count < limit && bytes < MostBytes && Consume() is { } result; count++)
+        {
+            (_isAtEnd, _failure) = (result.IsPartitionEOF, null);
+
+            // A message without a value deletes its key from a compacted topic, and is no event.
+            if (result.Message?.Value is { } value)
+            {
+                Add(events, value, result.Offset);
+                bytes += value.Length;
+            }
+
+            _next = result.Offset.Value + (_isAtEnd || Bad is not null ? 0 : 1);
+        }
+
+        Waiting = count == 0 && Bad is null ? FindReasonToWait() : null;
+        return new(!_isAtEnd && Waiting is null);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _probe.ConfigureAwait(false);
+        _consumer.Dispose();
+    }
+
+    private string? FindReasonToWait()
+    {
+        // A consumer reports neither that a broker has fallen silent nor that it is back.
+        if (_probe.IsCompleted && _time.GetElapsedTime(_probed) >= ProbePeriod)
+        {
+            _probed = _time.GetTimestamp();
+            _probe = Task.Factory.StartNew(Probe, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+
+        return _failure is { } cause ? KafkaClients.Failure(_brokers, Name, cause)
+            : _isAtEnd && _consumer.GetWatermarkOffsets(_partition).High.Value > _next
+                ? $"{Name} has messages from offset {_next} on that Kafka has not delivered yet, as behind a producer's open transaction."
+            : null;
+    }
+
+    private void Probe()
+    {
+        try
+        {
+            _consumer.QueryWatermarkOffsets(_partition, ProbeTimeout);
+            _failure = null;
+        }
+        catch (KafkaException e)
+        {
+            _failure ??= e.Message;
+        }
+    }
+
+    private ConsumeResult<Ignore, byte[]>? Consume()
+    {
+        try
+        {
+            return _consumer.Consume(TimeSpan.Zero);
+        }
+        catch (ConsumeException e) when (e.Error.Code is ErrorCode.Local_AutoOffsetReset or ErrorCode.OffsetOutOfRange)
+        {
+            throw new ClusterException($"Kafka no longer has offset {_next} of {Name}. "
+                + $"To go on without the deleted messages, set Cluster:Kafka:{_brokers}:auto_offset_reset to earliest.", e);
+        }
+        catch (ConsumeException e)
+        {
+            throw new ClusterException($"{Name} cannot be read: {e.Message.TrimEnd('.')}. The user needs Read on the topic and Describe on "
+                + $"the group {_group}; Cluster:Kafka:{_brokers}:group_id names another group.", e);
+        }
+    }
+
+    private void Add(ICollection<T> events, byte[] value, long offset)
+    {
+        try
+        {
+            var item = typeof(T) == typeof(string) ? Encoding.UTF8.GetString(value) : _record.Parse(value);
+            events.Add((T)(item ?? throw new JsonException("It is null.")));
+            _offsets.Add(offset);
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException or ArgumentException)
+        {
+            // The others come from field names that are not UTF-8, and from constructors that check their arguments.
+            var error = $"The message does not fit {TypeNames.Of(typeof(T))}: {e.Message}";
+            Bad = new(Encoding.UTF8.GetString(value), $"{Name}, offset {offset}", error);
+        }
+    }
+}

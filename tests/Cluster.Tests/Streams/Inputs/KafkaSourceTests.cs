@@ -1,0 +1,90 @@
+using Cluster.Data.Kafka;
+using Cluster.Streams;
+using Cluster.Tests.Hosting;
+using ErrorCode = Confluent.Kafka.ErrorCode;
+
+namespace Cluster.Tests.Streams.Inputs;
+
+/// <summary>A partition as a source.</summary>
+public sealed class KafkaSourceTests : IDisposable
+{
+    private readonly MockKafka _kafka = new(("sales", 1));
+    private readonly List<Purchase> _events = [];
+
+    private static CancellationToken Ended => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _kafka.Dispose();
+
+    [Fact]
+    public async Task Message_ThatDoesNotParse_IsBad_AndCanBePassed()
+    {
+        foreach (var value in new[] { """{"shop":"a","price":1}""", "oops", null, """{"shop":"b","price":2}""" })
+        {
+            await _kafka.ProduceAsync("sales", 0, value);
+        }
+
+        await using var reader = await Source("sales").OpenAsync("0", null, Ended);
+        await ReadUntilAsync(reader, _ => reader.Bad is not null);
+        Assert.Equal(("oops", "sales, partition 0, offset 1", "1"), (reader.Bad!.Event, reader.Bad.Place, reader.Position));
+
+        reader.PassBad();
+        Assert.Equal("2", reader.Position);
+        await ReadUntilAsync(reader, _ => _events.Count == 2);
+        Assert.Equal("sales, partition 0, offset 3", reader.PlaceOf(0));
+        Assert.Equal(["a", "b"], _events.Select(sale => sale.Shop));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Broker_DownOrSilent_IsWaitedForUntilItAnswers(bool isDown)
+    {
+        await using var reader = await Source("sales").OpenAsync("0", null, Ended);
+        await ReadUntilAsync(reader, hasMore => !hasMore);
+
+        (isDown ? (Action)_kafka.Stop : () => _kafka.Delay(TimeSpan.FromMinutes(10)))();
+        await ReadUntilAsync(reader, _ => reader.Waiting is not null);
+        Assert.Contains("ConnectionStrings:kafka", reader.Waiting);
+
+        _kafka.Stop();
+        _kafka.Delay(TimeSpan.Zero);
+        _kafka.Start();
+        await ReadUntilAsync(reader, hasMore => !hasMore && reader.Waiting is null);
+    }
+
+    [Fact]
+    public async Task Broker_ThatIsDown_IsNamedWithTheCause()
+    {
+        _kafka.Stop();
+
+        var error = await Assert.ThrowsAsync<ClusterException>(() => Source("sales").FindPartsAsync(Ended).AsTask());
+
+        Assert.Contains(_kafka.Address, error.Message);
+    }
+
+    [Fact]
+    public async Task Group_ThatIsNotAuthorized_IsNamed()
+    {
+        _kafka.Answer(MockKafka.FindCoordinator, ErrorCode.GroupAuthorizationFailed);
+        await using var reader = await Source("sales").OpenAsync("0", null, Ended);
+
+        var error = await Assert.ThrowsAsync<ClusterException>(() => ReadUntilAsync(reader, _ => false));
+
+        Assert.Contains("group cluster-streams", error.Message);
+    }
+
+    [Fact]
+    public async Task Topic_ThatIsMisspelt_IsNamed_AndNotCreated()
+    {
+        var error = await Assert.ThrowsAsync<ClusterException>(() => Source("slaes").FindPartsAsync(Ended).AsTask());
+
+        Assert.Contains("no topic slaes", error.Message);
+        Assert.Equal("sales", Assert.Single(_kafka.Describe().Topics).Topic);
+    }
+
+    private KafkaSource<Purchase> Source(string topic) =>
+        new(new KafkaTopic<Purchase>("kafka", topic), _kafka.Clients(), TimeProvider.System);
+
+    private Task ReadUntilAsync(IStreamReader<Purchase> reader, Func<bool, bool> isDone) =>
+        Eventually.GivesAsync(() => reader.ReadAsync(_events, 100, Ended).AsTask(), isDone);
+}

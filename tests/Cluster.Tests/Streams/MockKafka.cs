@@ -1,0 +1,104 @@
+using System.Diagnostics;
+using System.Reflection;
+using System.Runtime.InteropServices;
+using System.Text;
+using Cluster.Data.Kafka;
+using Confluent.Kafka;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging.Abstractions;
+using ErrorCode = Confluent.Kafka.ErrorCode;
+
+namespace Cluster.Tests.Streams;
+
+/// <summary>librdkafka's mock broker, which lives in a client and listens on loopback.</summary>
+internal sealed class MockKafka : IDisposable
+{
+    public const short Produce = 0;
+    public const short FindCoordinator = 10;
+    private const string Library = "librdkafka";
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
+    private readonly IProducer<Null, string?> _host =
+        new ProducerBuilder<Null, string?>([new("test.mock.num.brokers", "1")]).SetLogHandler((_, _) => { }).Build();
+
+    private readonly nint _cluster;
+
+    // The package has several builds of the library, and the client has chosen one.
+    static MockKafka() => NativeLibrary.SetDllImportResolver(
+        typeof(MockKafka).Assembly, (name, _, _) => name != Library ? 0 : NativeLibrary.Load(
+            Process.GetCurrentProcess().Modules.Cast<ProcessModule>().First(module => module.ModuleName.Contains(Library)).FileName));
+
+    public MockKafka(params (string Name, int Partitions)[] topics)
+    {
+        var native = typeof(Handle).GetProperty("LibrdkafkaHandle", BindingFlags.Instance | BindingFlags.NonPublic)!;
+        _cluster = ClusterOf((SafeHandle)native.GetValue(_host.Handle)!);
+        Assert.All(topics, topic => Assert.Equal(0, CreateTopic(_cluster, Encoding.UTF8.GetBytes($"{topic.Name}\0"), topic.Partitions, 1)));
+        Address = Describe().Brokers.Select(one => $"{one.Host}:{one.Port}").Single();
+    }
+
+    public string Address { get; }
+
+    /// <summary>Clients for which this broker is the connection string <c>kafka</c>.</summary>
+    public KafkaClients Clients(params (string Key, string Value)[] settings) => new(
+        new ConfigurationBuilder()
+            .AddInMemoryCollection([new("ConnectionStrings:kafka", Address), .. settings.Select(Setting)])
+            .Build(),
+        NullLogger<KafkaClients>.Instance);
+
+    public Metadata Describe()
+    {
+        using var admin = new DependentAdminClientBuilder(_host.Handle).Build();
+        return admin.GetMetadata(Limit);
+    }
+
+    public Task ProduceAsync(string topic, int partition, string? value) =>
+        _host.ProduceAsync(new TopicPartition(topic, partition), new() { Value = value });
+
+    /// <summary>All messages of a topic.</summary>
+    public List<ConsumeResult<string, string>> Read(string topic)
+    {
+        var config = new ConsumerConfig { BootstrapServers = Address, GroupId = "test", EnablePartitionEof = true, FetchWaitMaxMs = 10 };
+        using var consumer = new ConsumerBuilder<string, string>(config).Build();
+        var partitions = Describe().Topics.Single(one => one.Topic == topic).Partitions;
+        consumer.Assign(partitions.Select(one => new TopicPartitionOffset(topic, one.PartitionId, Offset.Beginning)));
+        var read = new List<ConsumeResult<string, string>>();
+        while (read.Count(one => one.IsPartitionEOF) < partitions.Count)
+        {
+            read.Add(consumer.Consume(Limit));
+        }
+
+        return read.FindAll(one => !one.IsPartitionEOF);
+    }
+
+    public void Stop() => Assert.Equal(0, SetDown(_cluster, 1));
+
+    public void Start() => Assert.Equal(0, SetUp(_cluster, 1));
+
+    /// <summary>Delays all answers.</summary>
+    public void Delay(TimeSpan delay) => Assert.Equal(0, SetRoundTrip(_cluster, 1, (int)delay.TotalMilliseconds));
+
+    /// <summary>Answers the next requests of a kind with these codes.</summary>
+    public void Answer(short request, params ErrorCode[] codes) => PushErrors(_cluster, request, codes.Length, codes);
+
+    public void Dispose() => _host.Dispose();
+
+    private static KeyValuePair<string, string?> Setting((string Key, string Value) one) =>
+        new($"Cluster:Kafka:kafka:{one.Key}", one.Value);
+
+    [DllImport(Library, EntryPoint = "rd_kafka_handle_mock_cluster")]
+    private static extern nint ClusterOf(SafeHandle client);
+
+    [DllImport(Library, EntryPoint = "rd_kafka_mock_topic_create")]
+    private static extern int CreateTopic(nint cluster, byte[] topic, int partitions, int replicas);
+
+    [DllImport(Library, EntryPoint = "rd_kafka_mock_broker_set_down")]
+    private static extern int SetDown(nint cluster, int broker);
+
+    [DllImport(Library, EntryPoint = "rd_kafka_mock_broker_set_up")]
+    private static extern int SetUp(nint cluster, int broker);
+
+    [DllImport(Library, EntryPoint = "rd_kafka_mock_broker_set_rtt")]
+    private static extern int SetRoundTrip(nint cluster, int broker, int milliseconds);
+
+    [DllImport(Library, EntryPoint = "rd_kafka_mock_push_request_errors_array")]
+    private static extern void PushErrors(nint cluster, short request, nint count, ErrorCode[] codes);
+}
