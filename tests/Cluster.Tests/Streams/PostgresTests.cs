@@ -2,45 +2,15 @@ using Cluster.Silo.Data.Results;
 using Cluster.Silo.Streams.Inputs;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Streams;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Streams.Inputs;
 using Cluster.Tests.Streams.Outputs;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
-using Npgsql;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>A PostgreSQL server for all tests of this file.</summary>
-public sealed class PostgresForStreams : IAsyncLifetime
-{
-    private PostgresServer? _server;
-
-    /// <summary>Null when PostgreSQL is not installed.</summary>
-    internal IConfiguration? Configuration { get; private set; }
-
-    public async ValueTask InitializeAsync()
-    {
-        _server = await PostgresServer.TryStartAsync("max_prepared_transactions=2");
-        Configuration = _server is null
-            ? null
-            : new ConfigurationBuilder().AddInMemoryCollection([new("ConnectionStrings:shop", _server.ConnectionString.Replace("Database=grains", "Database=postgres"))]).Build();
-    }
-
-    public ValueTask DisposeAsync() => _server?.DisposeAsync() ?? default;
-}
-
 /// <summary>Tables as sources and sinks, in a PostgreSQL server of the tests' own.</summary>
-public sealed class PostgresTests : IClassFixture<PostgresForStreams>
+public sealed class PostgresTests(PostgresForStreams server) : PostgresTestBase(server)
 {
-    private readonly IConfiguration _configuration;
-
-    public PostgresTests(PostgresForStreams server)
-    {
-        Assert.SkipWhen(server.Configuration is null, PostgresServer.WhyNot);
-        _configuration = server.Configuration;
-    }
-
     [Fact]
     public async Task Rows_OfTransactionsThatCommitLate_AreNotPassedOver()
     {
@@ -85,8 +55,8 @@ public sealed class PostgresTests : IClassFixture<PostgresForStreams>
             ["');--||3.00|2024-01-02 03:04:05|Monday", "Köln|1|2.50|2024-01-02 03:04:05|Friday", "Ulm|2|1.00|2024-01-02 03:04:05|Friday"],
             await QueryAsync("SELECT concat_ws('|', city, coalesce(product_id::text, ''), \"select\", at AT TIME ZONE 'UTC', kind) FROM \"odd \"\"name\" ORDER BY 1"));
 
-        var error = await Assert.ThrowsAsync<ResultException>(() => next.PublishAsync(3, [new("Hamburg", 2, 1, at, DayOfWeek.Friday)]));
-        Assert.Equal("The table odd \"name does not take epoch 3 of orders.0: value too long for type character varying(5).", error.Message);
+        var error = await Assert.ThrowsAsync<BadResultsException>(() => next.PublishAsync(3, [new("Hamburg", 2, 1, at, DayOfWeek.Friday)]));
+        Assert.Equal("The table odd \"name does not take the row: value too long for type character varying(5).", error.Message);
         Assert.Equal(2, await next.LastPublishedAsync());
     }
 
@@ -111,7 +81,8 @@ public sealed class PostgresTests : IClassFixture<PostgresForStreams>
             (await Assert.ThrowsAsync<ResultException>(() => Sink<Count>("visits").LastPublishedAsync())).Message);
         Assert.Equal(
             "The silos have no connection string named 'stock'. Set ConnectionStrings:stock on each of them.",
-            Assert.Throws<ClusterException>(() => new PostgresSink<Count>(new PostgresOutput<Count>("stock", "visits"), new StreamOutput("orders", 0), _configuration)).Message);
+            Assert.Throws<ClusterException>(() =>
+                new PostgresSink<Count>(new("stock", "visits"), new StreamOutput("orders", 0), Configuration)).Message);
 
         await ExecuteAsync("CREATE TABLE \"Purchases\" (id serial, name text)");
         Assert.Contains("has no column for ProductId. It has id, name.", (await Assert.ThrowsAsync<ClusterException>(() => Orders("Purchases").ReadAsync())).Message);
@@ -119,42 +90,11 @@ public sealed class PostgresTests : IClassFixture<PostgresForStreams>
         Assert.Contains("ALTER SEQUENCE \"Purchases_id_seq\" CACHE 1", (await Assert.ThrowsAsync<ClusterException>(() => Orders("Purchases").ReadAsync())).Message);
     }
 
-    private SourceRun<Order> Orders(string table = "Orders") => new(() => new PostgresRowSource<Order>(new PostgresRows<Order>("shop", table), _configuration, NullLogger<PostgresRowSource<Order>>.Instance));
+    private SourceRun<Order> Orders(string table = "Orders") => new(() =>
+        new PostgresRowSource<Order>(new PostgresRows<Order>("shop", table), Configuration, NullLogger<PostgresRowSource<Order>>.Instance));
 
-    private PostgresSink<T> Sink<T>(string table, params string[] keys) => new(new PostgresOutput<T>("shop", table, keys), new StreamOutput("orders", keys.Length), _configuration);
-
-    private async Task<NpgsqlConnection> OpenAsync()
-    {
-        var connection = new NpgsqlConnection(_configuration.GetConnectionString("shop"));
-        await connection.OpenAsync();
-        return connection;
-    }
-
-    private async Task ExecuteAsync(string sql)
-    {
-        await using var connection = await OpenAsync();
-        await ExecuteAsync(connection, sql);
-    }
-
-    private static async Task ExecuteAsync(NpgsqlConnection connection, string sql)
-    {
-        await using var command = new NpgsqlCommand(sql, connection);
-        await command.ExecuteNonQueryAsync();
-    }
-
-    private async Task<List<string>> QueryAsync(string sql)
-    {
-        await using var connection = await OpenAsync();
-        await using var command = new NpgsqlCommand(sql, connection);
-        await using var reader = await command.ExecuteReaderAsync();
-        var rows = new List<string>();
-        while (await reader.ReadAsync())
-        {
-            rows.Add(reader.GetString(0));
-        }
-
-        return rows;
-    }
+    private PostgresSink<T> Sink<T>(string table, params string[] keys) =>
+        new(new PostgresOutput<T>("shop", table, keys), new StreamOutput("orders", keys.Length), Configuration);
 
     private sealed record Order(int ProductId, string? City, DateTime? At);
 

@@ -29,6 +29,32 @@ public sealed class RegisterTests(RegisterCluster cluster)
     }
 
     [Fact]
+    public async Task RemovedKeys_ThatNoItemHas_AreDeleted()
+    {
+        var sink = new RegisterSink<int>(new RegisterOutput<int>("stock/"), new StreamOutput("stock", 0), cluster.Client);
+        await sink.PublishAsync(1, [new("a", 1), new("b", 1), new("c", 1)]);
+        await sink.ChangeAsync(2, [new("a", 2)], [new("a", 1), new("b", 1), new(new string('x', 600), 1)]);
+        await sink.ChangeAsync(3, [], [new("c", 1)]);
+
+        Assert.Equal([2, null, null], await Task.WhenAll(ReadAsync("stock/a"), ReadAsync("stock/b"), ReadAsync("stock/c")));
+
+        async Task<int?> ReadAsync(string name) =>
+            await cluster.Client.Registers.Get<int>(name).ReadAsync() is { Exists: true } found ? found.Value : null;
+    }
+
+    [Fact]
+    public async Task Items_ThatNoRegisterTakes_AreRefusedByIndex()
+    {
+        var sink = new RegisterSink<string>(new RegisterOutput<string>("notes/"), new StreamOutput("notes", 0), cluster.Client);
+
+        var error = await Assert.ThrowsAsync<BadResultsException>(
+            () => sink.PublishAsync(1, [new("a", new string('x', 70_000)), new("b", "short"), new(new string('x', 600), "short")]));
+
+        Assert.Equal([0, 2], error.Refused.Keys.Order());
+        Assert.Equal(0, await sink.LastPublishedAsync());
+    }
+
+    [Fact]
     public async Task Changes_GoOnBehindTheLastOne()
     {
         var limit = cluster.Client.Registers.Get<int>("limits/a");

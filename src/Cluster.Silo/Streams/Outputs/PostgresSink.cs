@@ -1,85 +1,138 @@
 using System.Reflection;
+using System.Text;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Data.Results;
 using Cluster.Silo.Streams.Inputs.Postgres;
 using Cluster.Streams;
 using Microsoft.Extensions.Configuration;
 using Npgsql;
-using NpgsqlTypes;
 
 namespace Cluster.Silo.Streams.Outputs;
 
 /// <summary>Writes the items of an epoch, and its number, in one transaction. Whoever publishes it again finds the number.</summary>
-internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput output, IConfiguration configuration) : IStreamSink<T>
+internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput output, IConfiguration configuration) : IKeyedSink<T>
 {
-    private const string Epochs = "cluster_stream_epochs";
-    private const string CreateEpochs = $"CREATE TABLE IF NOT EXISTS {Epochs} (output text PRIMARY KEY, epoch bigint NOT NULL)";
-
     /// <summary>How many rows are sent at once.</summary>
     private const int RowsAStatement = 10_000;
 
+    private const string Savepoint = "items";
+
     private readonly string _connection = PostgresTable.ConnectionString(configuration, table.Database);
     private readonly IReadOnlyList<MemberInfo> _members = Columns.Of(typeof(T));
-    private (string Insert, int[] Keys)? _plan;
+    private readonly PostgresEpochs _epochs = new(output);
+    private PostgresStatements? _statements;
 
     public async ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken)
     {
         await using var connection = await ConnectAsync(cancellationToken);
-        _plan ??= await PlanAsync(connection, cancellationToken);
-        await using var find = new NpgsqlCommand($"SELECT epoch FROM {Epochs} WHERE output = $1", connection) { Parameters = { new() { Value = output.ToString() } } };
-        return (long)(await find.ExecuteScalarAsync(cancellationToken))!;
+        _statements ??= await PlanAsync(connection, cancellationToken);
+        return await _epochs.LastAsync(connection, cancellationToken);
     }
 
-    public async ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken)
+    public ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken) =>
+        PublishAsync(epoch, items, [], cancellationToken);
+
+    public async ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, IReadOnlyList<T> removed, CancellationToken cancellationToken)
     {
-        if (items.Count == 0)
+        if (items.Count + removed.Count == 0)
         {
             return;
         }
 
         await using var connection = await ConnectAsync(cancellationToken);
-        var (insert, keys) = _plan ??= await PlanAsync(connection, cancellationToken);
+        _statements ??= await PlanAsync(connection, cancellationToken);
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
-
-        // The row's lock makes a publisher wait for one that has been replaced and does not know it yet.
-        await using var advance = new NpgsqlCommand($"UPDATE {Epochs} SET epoch = $2 WHERE output = $1 AND epoch < $2", connection, transaction)
-        {
-            Parameters = { new() { Value = output.ToString() }, new() { Value = epoch } },
-        };
-        if (await advance.ExecuteNonQueryAsync(cancellationToken) == 0)
-        {
-            return;
-        }
-
         try
         {
-            await using (var zone = new NpgsqlCommand("SET LOCAL TIME ZONE 'UTC'", connection, transaction))
+            if (await _epochs.TryAdvanceAsync(connection, epoch, cancellationToken))
             {
-                await zone.ExecuteNonQueryAsync(cancellationToken);
-            }
-
-            foreach (var rows in Rows(items, keys).Chunk(RowsAStatement))
-            {
-                await using var write = new NpgsqlCommand(insert, connection, transaction);
-                for (var column = 0; column < _members.Count; column++)
-                {
-                    write.Parameters.Add(new() { Value = Array.ConvertAll(rows, row => row[column]), NpgsqlDbType = NpgsqlDbType.Array | NpgsqlDbType.Text });
-                }
-
-                await write.ExecuteNonQueryAsync(cancellationToken);
+                // A deferred constraint would fail at the commit, where no row can be blamed.
+                await connection.ExecuteAsync("SET LOCAL TIME ZONE 'UTC'; SET CONSTRAINTS ALL IMMEDIATE", [], cancellationToken);
+                await WriteAsync(transaction, _statements, items, removed, cancellationToken);
             }
         }
-        catch (PostgresException e) when (e.SqlState is [('2' or '4'), ('2' or '3'), ..])
+        catch (PostgresException e) when (e.SqlState is ['2' or '4', '2' or '3', ..])
         {
-            // Values that do not fit, constraints, and what the table or its index lack: no repetition helps.
-            var remedy = e.SqlState == PostgresErrorCodes.InvalidColumnReference ? $" Create a unique index on ({string.Join(", ", table.Keys ?? [])})." : "";
-            throw new ResultException($"The table {table.Table} does not take epoch {epoch} of {output}: {e.MessageText}.{remedy}{(e.Detail is { } detail ? $" {detail}" : "")}", e);
+            // The table lacks a column, an index or a privilege, or a foreign key holds a row.
+            var remedy = e.SqlState == PostgresErrorCodes.InvalidColumnReference
+                ? $" Create a unique index on ({string.Join(", ", table.Keys!)})."
+                : "";
+            throw new ResultException($"The table {table.Table} does not take epoch {epoch} of {output}: {Reason(e)}{remedy}", e);
         }
 
         await transaction.CommitAsync(cancellationToken);
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    private static string Reason(PostgresException e) => $"{e.MessageText}.{(e.Detail is { } detail ? $" {detail}" : "")}";
+
+    /// <summary>Runs a statement for rows, and halves them until it has found each row that the server refuses.</summary>
+    private static async Task<List<(int Index, PostgresException Error)>> RunAsync(
+        NpgsqlTransaction transaction, string sql, Row[] rows, Func<PostgresException, bool> isRowsFault,
+        CancellationToken cancellationToken)
+    {
+        // A statement can replace a row only once. Keys that only the server finds equal, such as 1.0 and 1.00, are parted by the halving.
+        var sent = rows[0].Key is null ? rows : [.. rows.GroupBy(row => row.Key).Select(same => same.Last()).OrderBy(row => row.Index)];
+        object[] columns = [.. rows[0].Values.Select((_, column) => Array.ConvertAll(sent, row => row.Values[column]))];
+        await transaction.SaveAsync(Savepoint, cancellationToken);
+        try
+        {
+            await transaction.Connection!.ExecuteAsync(sql, columns, cancellationToken);
+            await transaction.ReleaseAsync(Savepoint, cancellationToken);
+            return [];
+        }
+        catch (PostgresException e) when (isRowsFault(e) || (e.SqlState == PostgresErrorCodes.CardinalityViolation && rows.Length > 1))
+        {
+            await transaction.Connection!.ExecuteAsync($"ROLLBACK TO {Savepoint}; RELEASE {Savepoint}", [], cancellationToken);
+            if (rows is [var only])
+            {
+                return [(only.Index, e)];
+            }
+        }
+
+        var first = await RunAsync(transaction, sql, rows[..(rows.Length / 2)], isRowsFault, cancellationToken);
+        return [.. first, .. await RunAsync(transaction, sql, rows[(rows.Length / 2)..], isRowsFault, cancellationToken)];
+    }
+
+    private async Task WriteAsync(
+        NpgsqlTransaction transaction, PostgresStatements statements, IReadOnlyList<T> items, IReadOnlyList<T> removed,
+        CancellationToken cancellationToken)
+    {
+        var rows = RowsOf(items, statements.Keys).ToList();
+        var kept = removed.Count == 0 ? [] : rows.Select(row => row.Key).ToHashSet();
+        var keys = RowsOf(removed, statements.Keys)
+            .Select(row => row with { Values = Array.ConvertAll(statements.Keys, key => row.Values[key]) });
+        foreach (var some in keys.Where(key => key.IsText).GroupBy(key => key.Values.Contains(null)))
+        {
+            // A unique index lets no item replace a row with NULL in its key. A key that its column cannot hold has no row.
+            foreach (var chunk in some.Where(key => some.Key || !kept.Contains(key.Key)).Chunk(RowsAStatement))
+            {
+                await RunAsync(transaction, statements.Delete(some.Key), chunk, e => e.SqlState is ['2', '2', ..], cancellationToken);
+            }
+        }
+
+        var refusal = $"The table {table.Table} does not take the row:";
+        var refused = new SortedDictionary<int, string>(rows.Where(row => !row.IsText)
+            .ToDictionary(row => row.Index, _ => $"{refusal} text cannot hold NUL or half a surrogate pair."));
+        foreach (var chunk in rows.Where(row => !refused.ContainsKey(row.Index)).Chunk(RowsAStatement))
+        {
+            foreach (var (index, error) in await RunAsync(transaction, statements.Insert(), chunk, IsRowsFault, cancellationToken))
+            {
+                refused.Add(index, $"{refusal} {Reason(error)}");
+            }
+        }
+
+        if (refused.Count > 0)
+        {
+            throw new BadResultsException(refused);
+        }
+
+        // Bad values, violated constraints, entries too large for an index. A required column without a property is the table's fault.
+        bool IsRowsFault(PostgresException e) => e is { SqlState: PostgresErrorCodes.NotNullViolation, ColumnName: { } name }
+            ? statements.Columns.Any(column => column.Name == name)
+            : e.SqlState is ['2', '2' or '3', ..] or PostgresErrorCodes.ProgramLimitExceeded;
+    }
 
     private async Task<NpgsqlConnection> ConnectAsync(CancellationToken cancellationToken)
     {
@@ -88,64 +141,36 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         return connection;
     }
 
-    /// <summary>Looks at the table, sees to the place for the epoch's number, and makes the statement that inserts columns of text.</summary>
-    private async Task<(string Insert, int[] Keys)> PlanAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    private async Task<PostgresStatements> PlanAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        var found = await PostgresTable.FindAsync(connection, table.Table, cancellationToken)
-            ?? throw new ResultException($"The database {connection.Database} has no table {table.Table}. Create it, for example so: {PostgresText.CreateTable(table.Table, _members)}");
+        var found = await PostgresTable.FindAsync(connection, table.Table, cancellationToken) ?? throw new ResultException(
+            $"The database {connection.Database} has no table {table.Table}. "
+            + $"Create it, for example so: {PostgresText.CreateTable(table.Table, _members)}");
         var columns = _members.Select(member => found.Column(member.Name)).ToArray();
         var keys = (table.Keys ?? []).Select(found.Column).ToArray();
-        var missing = keys.Except(columns).FirstOrDefault();
-        if (missing is not null)
+        if (keys.Except(columns).FirstOrDefault() is { } missing)
         {
             throw new ResultException($"The items for {table.Table} have no property for its key {missing.Name}.");
         }
 
-        await CreateEpochsAsync(connection, cancellationToken);
-        var changed = columns.Except(keys).Select(column => $"{column.Quoted} = excluded.{column.Quoted}").ToArray();
-        var conflict = keys.Length == 0 ? ""
-            : $" ON CONFLICT ({string.Join(", ", keys.Select(key => key.Quoted))}) DO {(changed.Length == 0 ? "NOTHING" : $"UPDATE SET {string.Join(", ", changed)}")}";
-        var insert = $"INSERT INTO {found.Quoted} ({string.Join(", ", columns.Select(column => column.Quoted))}) "
-            + $"SELECT {string.Join(", ", columns.Select((column, i) => $"c{i}::{column.Type}"))} "
-            + $"FROM unnest({string.Join(", ", columns.Select((_, i) => $"${i + 1}"))}) AS item({string.Join(", ", columns.Select((_, i) => $"c{i}"))}){conflict}";
-        return (insert, [.. keys.Select(key => Array.IndexOf(columns, key))]);
+        await PostgresEpochs.PrepareAsync(connection, cancellationToken);
+        return new(found, columns, keys);
     }
 
-    private async Task CreateEpochsAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    private IEnumerable<Row> RowsOf(IReadOnlyList<T> items, int[] keys) => items.Select((item, index) =>
     {
-        try
-        {
-            await using var create = new NpgsqlCommand(CreateEpochs, connection);
-            await create.ExecuteNonQueryAsync(cancellationToken);
-        }
-        catch (PostgresException race) when (race.SqlState is PostgresErrorCodes.DuplicateTable or PostgresErrorCodes.UniqueViolation)
-        {
-            // Another silo was first.
-        }
-        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
-        {
-            throw new ResultException($"The user may not create the table in which streams note what they have written. Let its owner do it, and grant SELECT, INSERT and UPDATE: {CreateEpochs}", e);
-        }
+        var values = _members
+            .Select(member => member is PropertyInfo property ? property.GetValue(item) : ((FieldInfo)member).GetValue(item))
+            .Select(PostgresText.Of).ToArray();
+        return new Row(index, values, keys.Length == 0 ? null : string.Concat(keys.Select(key => $"{values[key]?.Length}:{values[key]}")));
+    });
 
-        await using var add = new NpgsqlCommand($"INSERT INTO {Epochs} (output, epoch) VALUES ($1, 0) ON CONFLICT DO NOTHING", connection) { Parameters = { new() { Value = output.ToString() } } };
-        await add.ExecuteNonQueryAsync(cancellationToken);
-    }
-
-    /// <summary>The values of each item as text. Of items with the same key the last one stays: a statement can write a row only once.</summary>
-    private IEnumerable<string?[]> Rows(IReadOnlyList<T> items, int[] keys)
+    /// <summary>An item's values as text, and its keys as one string if the table has any.</summary>
+    private sealed record Row(int Index, string?[] Values, string? Key)
     {
-        var rows = items.Select(item => _members.Select(member => PostgresText.Of(member is PropertyInfo property ? property.GetValue(item) : ((FieldInfo)member).GetValue(item))).ToArray());
-        if (keys.Length == 0)
-        {
-            return rows;
-        }
-
-        var last = new Dictionary<string, string?[]>();
-        foreach (var row in rows)
-        {
-            last[string.Concat(keys.Select(key => $"{row[key]?.Length}:{row[key]}"))] = row;
-        }
-
-        return last.Values;
+        /// <summary>Whether the values can be sent. Half a surrogate pair does not survive encoding.</summary>
+        public bool IsText => Array.TrueForAll(Values, value => !value.AsSpan().Contains('\0')
+            && (!value.AsSpan().ContainsAnyInRange('\ud800', '\udfff')
+                || Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(value!)) == value));
     }
 }

@@ -5,16 +5,22 @@ using Cluster.Transactions;
 namespace Cluster.Silo.Streams.Outputs;
 
 /// <summary>Writes the items of an epoch to registers, and the epoch's number to one more, in one transaction.</summary>
-internal sealed class RegisterSink<T>(RegisterOutput<T> registers, StreamOutput output, ClusterClient cluster) : IStreamSink<KeyValuePair<string, T>>
+internal sealed class RegisterSink<T>(RegisterOutput<T> registers, StreamOutput output, ClusterClient cluster)
+    : IKeyedSink<KeyValuePair<string, T>>
 {
     private static readonly TransactionOptions Patient = new() { Timeout = TimeSpan.FromMinutes(1) };
     private readonly Register<long> _published = cluster.Registers.Get<long>($"streams/{output}/published");
 
     public async ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => (await _published.ReadAsync(cancellationToken: cancellationToken)).Value;
 
-    public async ValueTask PublishAsync(long epoch, IReadOnlyList<KeyValuePair<string, T>> items, CancellationToken cancellationToken)
+    public ValueTask PublishAsync(long epoch, IReadOnlyList<KeyValuePair<string, T>> items, CancellationToken cancellationToken) =>
+        PublishAsync(epoch, items, [], cancellationToken);
+
+    public async ValueTask PublishAsync(
+        long epoch, IReadOnlyList<KeyValuePair<string, T>> items, IReadOnlyList<KeyValuePair<string, T>> removed,
+        CancellationToken cancellationToken)
     {
-        if (items.Count == 0)
+        if (items.Count + removed.Count == 0)
         {
             return;
         }
@@ -27,10 +33,25 @@ internal sealed class RegisterSink<T>(RegisterOutput<T> registers, StreamOutput 
                     return;
                 }
 
-                // Of several values for one register the last one counts.
-                foreach (var (key, value) in items)
+                // A name that no register can have was never written.
+                foreach (var key in removed.Select(item => item.Key).Except(items.Select(item => item.Key)))
                 {
-                    transaction.Write(cluster.Registers.Get<T>(registers.Prefix + key), value);
+                    _ = TryChange(key, transaction.Delete);
+                }
+
+                // Of several values for one register the last one counts.
+                var refused = new Dictionary<int, string>();
+                foreach (var (index, (key, value)) in items.Index())
+                {
+                    if (TryChange(key, register => transaction.Write(register, value)) is { } reason)
+                    {
+                        refused.Add(index, reason);
+                    }
+                }
+
+                if (refused.Count > 0)
+                {
+                    throw new BadResultsException(refused);
                 }
 
                 transaction.Write(_published, epoch);
@@ -40,4 +61,18 @@ internal sealed class RegisterSink<T>(RegisterOutput<T> registers, StreamOutput 
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    /// <summary>Returns why registers cannot take the name or the value, or null.</summary>
+    private string? TryChange(string key, Action<Register<T>> change)
+    {
+        try
+        {
+            change(cluster.Registers.Get<T>(registers.Prefix + key));
+            return null;
+        }
+        catch (ArgumentException e)
+        {
+            return $"No register takes the result: {e.Message}";
+        }
+    }
 }

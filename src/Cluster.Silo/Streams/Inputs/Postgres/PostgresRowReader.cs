@@ -1,4 +1,3 @@
-using System.Globalization;
 using Cluster.Streams;
 using Microsoft.Extensions.Logging;
 using Npgsql;
@@ -10,122 +9,189 @@ internal sealed class PostgresRowReader<T>(
     Func<CancellationToken, Task<NpgsqlConnection>> connect,
     PostgresTable table,
     PostgresColumn key,
-    IReadOnlyList<PostgresColumn> columns,
-    Func<object?[], T> make,
-    long? position,
+    RowMaker<T> maker,
+    RowPosition position,
     ILogger logger,
     TimeProvider time) : IStreamReader<T>
 {
-    /// <summary>The transactions that may have taken a key and not inserted its row yet, in the table or in its partitions; prepared ones are among them.</summary>
-    private const string FindWriters = """
-        SELECT DISTINCT virtualtransaction FROM pg_locks
-        WHERE locktype = 'relation' AND mode = 'RowExclusiveLock' AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
-          AND relation IN (SELECT $1 UNION SELECT relid::oid FROM pg_partition_tree($1::regclass))
-          AND ($2::text[] IS NULL OR virtualtransaction = ANY ($2))
-        """;
+    /// <summary>The planner overrates the catalog query, and would compile it each time.</summary>
+    private const string Settings = "SET LOCAL lock_timeout = '1s'; SET LOCAL jit = off";
+
+    /// <summary>In a busy table the newest rows always wait for a moment. That is not reported while rows keep coming.</summary>
+    private static readonly TimeSpan Flowing = TimeSpan.FromMilliseconds(500);
 
     private static readonly TimeSpan LongWait = TimeSpan.FromMinutes(1);
-    private readonly string _selected = string.Join(", ", columns.Select(column => column.Quoted));
-    private long _after = position ?? long.MinValue;
-    private long _settled = position ?? long.MinValue;
-    private Ceiling? _next;
+    private readonly RowHorizon _horizon = new(table.Quoted, time);
+    private readonly string _key = $"t.{key.Quoted}";
+    private readonly List<long> _keys = [];
+    private RowPosition _at = position;
+    private RowPosition _pastBad;
+    private TableMark _seen;
+    private long? _waitingSince;
+    private long? _lastRows;
 
-    public string Position => _after.ToString(CultureInfo.InvariantCulture);
+    public string Position => _at.ToString();
+
+    public string? Waiting { get; private set; }
+
+    public DeadLetter? Bad { get; private set; }
+
+    private string Unread => $"FROM {table.Quoted} t WHERE {_key} {(_at.Taken > 0 ? ">=" : ">")} $1";
+
+    public void PassBad() => (_at, Bad) = (_pastBad, null);
+
+    public string PlaceOf(int index) => Place(_keys[index]);
 
     public async ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken)
     {
+        (Waiting, Bad) = (null, null);
+        _keys.Clear();
+        var hasMore = false;
         await using var connection = await connect(cancellationToken);
-        if (_after == _settled && !await TrySettleAsync(connection, cancellationToken))
+        try
         {
-            return false;
+            // The first query locks the table, so nobody truncates it between the checks and the read.
+            await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
+            await connection.ExecuteAsync(Settings, [], cancellationToken);
+            hasMore = await ReadAsync(connection, events, limit, cancellationToken);
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.LockNotAvailable)
+        {
+            Waiting = $"Another transaction has locked {table.Quoted}, as TRUNCATE, ALTER TABLE and VACUUM FULL do. pg_locks names it.";
         }
 
-        await using var select = new NpgsqlCommand(
-            $"SELECT {key.Quoted}::bigint, {_selected} FROM {table.Quoted} WHERE {key.Quoted} > $1 AND {key.Quoted} <= $2 ORDER BY {key.Quoted} LIMIT $3", connection)
+        _waitingSince = Waiting is null ? null : _waitingSince ?? time.GetTimestamp();
+        if (_waitingSince is { } since && time.GetElapsedTime(since) >= LongWait)
         {
-            Parameters = { new() { Value = _after }, new() { Value = _settled }, new() { Value = limit } },
-        };
-        await using var rows = await select.ExecuteReaderAsync(cancellationToken);
-        var values = new object?[columns.Count];
-        var count = 0;
-        for (; await rows.ReadAsync(cancellationToken); count++)
-        {
-            for (var i = 0; i < values.Length; i++)
-            {
-                values[i] = rows.IsDBNull(i + 1) ? null : rows.GetValue(i + 1);
-            }
-
-            events.Add(Make(values, rows.GetInt64(0)));
-            _after = rows.GetInt64(0);
+            logger.ReaderWaits(Waiting!);
+            _waitingSince = null;
         }
 
-        _after = count < limit ? _settled : _after;
-        return true;
+        return hasMore;
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    /// <summary>Finds a greater key up to which all rows are there.</summary>
-    private async Task<bool> TrySettleAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    private async Task<bool> ReadAsync(NpgsqlConnection connection, ICollection<T> events, int limit, CancellationToken cancellationToken)
     {
-        if (_next is null)
+        var greatest = await connection.FindAsync($"SELECT max({_key})::bigint {Unread}", [_at.Key], cancellationToken) as long?;
+        var state = await TableState.FindAsync(connection, table, key, cancellationToken);
+        if (await RewindAsync(connection, state, cancellationToken))
         {
-            await using var findLast = new NpgsqlCommand($"SELECT max({key.Quoted})::bigint FROM {table.Quoted} WHERE {key.Quoted} > $1", connection) { Parameters = { new() { Value = _after } } };
-            if (await findLast.ExecuteScalarAsync(cancellationToken) is not long last)
+            return true;
+        }
+
+        if (!IsUnread(_horizon.Key))
+        {
+            // Reading a key that the sequence has yet to reach would pass over all rows that it numbers until then.
+            var ceiling = greatest > state.LastKey ? state.LastKey : greatest;
+            if (!IsUnread(ceiling) && (greatest ?? _at.Key) is var top && state.LastKey < top)
             {
+                Waiting = $"{table.Quoted} has the key {top}, but its sequence is at {state.LastKey}. Rows with keys up to {_at.Key} are "
+                    + $"not read any more. Run SELECT setval('{state.Sequence}', {top}), or drop the default of {key.Name}.";
                 return false;
             }
 
-            _next = new Ceiling(last, null, time.GetTimestamp());
-        }
-
-        var writers = new List<string>();
-        await using (var find = new NpgsqlCommand(FindWriters, connection)
-        {
-            Parameters = { new() { Value = table.Id, NpgsqlDbType = NpgsqlTypes.NpgsqlDbType.Oid }, new() { Value = (object?)_next.Writers ?? DBNull.Value, NpgsqlDbType = NpgsqlTypes.NpgsqlDbType.Array | NpgsqlTypes.NpgsqlDbType.Text } },
-        })
-        await using (var found = await find.ExecuteReaderAsync(cancellationToken))
-        {
-            while (await found.ReadAsync(cancellationToken))
+            var reason = await _horizon.AdvanceAsync(connection, state.Relations, IsUnread(ceiling) ? ceiling : null, cancellationToken);
+            if (!IsUnread(_horizon.Key))
             {
-                writers.Add(found.GetString(0));
+                Waiting = _lastRows is { } then && time.GetElapsedTime(then) < Flowing ? null : reason;
+                return false;
             }
         }
 
-        if (writers.Count > 0)
+        _lastRows = time.GetTimestamp();
+        var order = state.IsUnique ? _key : $"{_key}, t.tableoid, t.ctid";
+        if (await SelectAsync(connection, order, state.Mark, events, limit, cancellationToken) is { } error)
         {
-            if (!_next.IsLate && time.GetElapsedTime(_next.Since) >= LongWait)
-            {
-                logger.TransactionIsLong(table.Quoted, string.Join(", ", writers));
-                _next = _next with { IsLate = true };
-            }
-
-            _next = _next with { Writers = [.. writers] };
-            return false;
+            var findRow = $"SELECT to_json(r.*)::text FROM (SELECT {maker.Named(key)} FROM {table.Quoted} t "
+                + $"WHERE {_key} = $1 ORDER BY {order} OFFSET $2 LIMIT 1) r";
+            var row = await connection.FindAsync(findRow, [_pastBad.Key, _at.Key == _pastBad.Key ? _at.Taken : 0], cancellationToken);
+            Bad = new(row as string ?? "", Place(_pastBad.Key), $"The row does not fit {typeof(T).Name}: {error}");
         }
 
-        (_settled, _next) = (_next.Key, null);
         return true;
     }
 
-    private T Make(object?[] values, long at)
+    /// <summary>Follows the table when its keys were set back. Returns whether this read has to end here.</summary>
+    private async Task<bool> RewindAsync(NpgsqlConnection connection, TableState state, CancellationToken cancellationToken)
     {
-        try
+        var (next, isInDoubt) = await KeyRestart.CheckAsync(connection, table, key, state, _at, cancellationToken);
+        var isSame = !isInDoubt && next.Key == _at.Key;
+        if (!isSame || _seen != state.Mark)
         {
-            return make(values);
+            _horizon.Reset();
+            _seen = state.Mark;
         }
-        catch (Exception e) when (e is InvalidCastException or OverflowException or ArgumentException)
+
+        if (isSame)
         {
-            throw new ClusterException($"The row of {table.Quoted} with {key.Name} {at} does not fit {typeof(T).Name}: {e.Message}", e);
+            _at = next;
+            return false;
         }
+
+        if (isInDoubt)
+        {
+            // Without its hashes the mark fits no table, so the doubt stays when the sequence passes the position again.
+            (_at, _pastBad) = (_at with { Mark = new(0, 0, 0, _at.Mark?.Writer ?? 0) }, next);
+            Bad = new("", $"{table.Quoted}, {key.Name} up to {_at.Key}",
+                "The table or its sequence was reset, restored or altered, and rows with these keys were written since they were read. "
+                + $"If they are the old rows, skip them. If they are new, give them keys above {_at.Key}.");
+            return true;
+        }
+
+        logger.KeysBeginAgain(table.Quoted, _at.Key);
+        _at = next;
+        return true;
     }
 
-    /// <summary>The greatest key that there was, and the transactions that were writing then.</summary>
-    private sealed record Ceiling(long Key, string[]? Writers, long Since, bool IsLate = false);
+    /// <summary>Reads up to the horizon. Returns the error of the row that does not fit, if it stops at one.</summary>
+    private async Task<string?> SelectAsync(
+        NpgsqlConnection connection, string order, TableMark now, ICollection<T> events, int limit, CancellationToken cancellationToken)
+    {
+        // One row more shows whether the last key has further rows.
+        await using var select = connection.Command(
+            $"SELECT {maker.Selected}, {_key}::bigint, t.xmin {Unread} AND {_key} <= $2 ORDER BY {order} LIMIT $3",
+            _at.Key, _horizon.Key, limit + 1L + _at.Taken);
+        await using var rows = await select.ExecuteReaderAsync(cancellationToken);
+        var hasRow = await rows.ReadAsync(cancellationToken);
+        for (var taken = 0; taken < _at.Taken && hasRow && KeyOfRow() == _at.Key; taken++)
+        {
+            hasRow = await rows.ReadAsync(cancellationToken);
+        }
+
+        while (hasRow && _keys.Count < limit)
+        {
+            var (at, mark) = (KeyOfRow(), now with { Writer = rows.GetFieldValue<uint>(rows.FieldCount - 1) });
+            var error = maker.TryAdd(rows, events);
+            hasRow = await rows.ReadAsync(cancellationToken);
+            var next = new RowPosition(at, hasRow && KeyOfRow() == at ? (at == _at.Key ? _at.Taken : 0) + 1 : 0, mark);
+            if (error is not null)
+            {
+                _pastBad = next;
+                return error;
+            }
+
+            _keys.Add(at);
+            _at = next;
+        }
+
+        _at = hasRow ? _at : _at with { Key = _horizon.Key, Taken = 0 };
+        return null;
+
+        long KeyOfRow() => rows.GetInt64(rows.FieldCount - 2);
+    }
+
+    private bool IsUnread(long? at) => at > _at.Key || (at == _at.Key && _at.Taken > 0);
+
+    private string Place(long at) => $"{table.Quoted}, {key.Name} {at}";
 }
 
 internal static partial class PostgresLog
 {
-    [LoggerMessage(1, LogLevel.Warning, "No new rows of {Table} are read before transactions end that have written to it for more than a minute: {Transactions} (virtualtransaction in pg_locks).")]
-    public static partial void TransactionIsLong(this ILogger logger, string table, string transactions);
+    [LoggerMessage(1, LogLevel.Warning, "A stream has been waiting for a minute. {Reason}")]
+    public static partial void ReaderWaits(this ILogger logger, string reason);
+
+    [LoggerMessage(2, LogLevel.Warning, "{Table} was truncated or its sequence set back. New rows with keys up to {Key} are read, too.")]
+    public static partial void KeysBeginAgain(this ILogger logger, string table, long key);
 }

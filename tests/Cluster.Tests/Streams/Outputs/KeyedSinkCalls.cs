@@ -1,0 +1,10 @@
+using Cluster.Streams;
+
+namespace Cluster.Tests.Streams.Outputs;
+
+/// <summary>Publishes to a sink with keys as a stream does, in fewer words.</summary>
+internal static class KeyedSinkCalls
+{
+    public static Task ChangeAsync<T>(this IStreamSink<T> sink, long epoch, IReadOnlyList<T> items, IReadOnlyList<T> removed) =>
+        ((IKeyedSink<T>)sink).PublishAsync(epoch, items, removed, CancellationToken.None).AsTask();
+}

@@ -1,0 +1,153 @@
+using Cluster.Silo.Data.Results;
+using Cluster.Silo.Streams.Outputs;
+using Cluster.Streams;
+
+namespace Cluster.Tests.Streams.Outputs;
+
+/// <summary>The sink writes each result to the table <c>t</c> once, or says why it cannot.</summary>
+public sealed class PostgresSinkTests(PostgresForStreams server) : PostgresTestBase(server), IAsyncLifetime
+{
+    private const string Plain = "CREATE TABLE t (k text, n int);";
+    private const string Epochs = "CREATE TABLE cluster_stream_epochs (output text PRIMARY KEY, epoch bigint NOT NULL);";
+
+    public async ValueTask InitializeAsync() => await ExecuteAsync("DROP SCHEMA public CASCADE; CREATE SCHEMA public");
+
+    public ValueTask DisposeAsync() => default;
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Streams_OfTheSameNameInTwoClusters_BothWriteOnce(int format)
+    {
+        await ExecuteAsync(Plain);
+        var (a, b) = (Output(format), Output(format));
+        for (var repeat = 0; repeat < 2; repeat++)
+        {
+            await Sink<Row>(a).PublishAsync(9, [new("a", 9)]);
+            await Sink<Row>(b).PublishAsync(1, [new("b", 1)]);
+            await Sink<Row>(b).PublishAsync(9, [new("b", 9)]);
+            await Sink<Row>(b).PublishAsync(12, [new("b", 12)]);
+        }
+
+        Assert.Equal("(a,9) (b,1) (b,12) (b,9)", await RowsAsync());
+        Assert.Equal((9, 12), (await Sink<Row>(a).LastPublishedAsync(), await Sink<Row>(b).LastPublishedAsync()));
+    }
+
+    [Fact]
+    public async Task Row_OfAnOlderSilo_GoesOnForItsStream_AndDropsNothingOfANewOne()
+    {
+        await ExecuteAsync(Plain + Epochs + "INSERT INTO cluster_stream_epochs VALUES ('s.0', 50)");
+        var (stored, created) = (Sink<Row>(Output(0)), Sink<Row>(Output(1)));
+
+        Assert.Equal(50, await created.LastPublishedAsync());
+        await created.PublishAsync(3, [new("new", 3)]);
+        await stored.PublishAsync(50, [new("old", 50)]);
+        await stored.PublishAsync(51, [new("old", 51)]);
+
+        Assert.Equal("(new,3) (old,51)", await RowsAsync());
+        Assert.Equal(["51"], await QueryAsync("SELECT epoch::text FROM cluster_stream_epochs WHERE output = 's.0'"));
+    }
+
+    [Theory]
+    [InlineData("DELETE FROM cluster_stream_epochs")]
+    [InlineData("DELETE FROM cluster_stream_epochs WHERE output = 's.0'")]
+    [InlineData("UPDATE cluster_stream_epochs SET epoch = 0")]
+    public async Task Row_DeletedOrSetBack_DropsNothing(string change)
+    {
+        await ExecuteAsync(Plain);
+        var sink = Sink<Row>(Output());
+        await sink.PublishAsync(1, [new("a", 1)]);
+        await ExecuteAsync(change);
+        await sink.PublishAsync(2, [new("a", 2)]);
+        await sink.PublishAsync(2, [new("a", 2)]);
+
+        Assert.Equal("(a,1) (a,2)", await RowsAsync());
+    }
+
+    [Fact]
+    public async Task User_WithoutCreate_GetsTheStatements_AndThenWrites()
+    {
+        await ExecuteAsync(Plain + "CREATE USER writer; GRANT USAGE ON SCHEMA public TO writer; GRANT INSERT ON t TO writer");
+        var sink = new PostgresSink<Row>(new PostgresOutput<Row>(As("writer"), "t"), Output(), Configuration);
+
+        var remedy = (await Assert.ThrowsAsync<ResultException>(sink.LastPublishedAsync)).Message;
+        await ExecuteAsync(remedy[remedy.IndexOf("CREATE TABLE", StringComparison.Ordinal)..]);
+        await sink.PublishAsync(1, [new("a", 1)]);
+
+        Assert.Equal("(a,1)", await RowsAsync());
+    }
+
+    [Fact]
+    public async Task Offsets_InTimestampColumns_BecomeUtc()
+    {
+        await ExecuteAsync("CREATE DOMAIN moment AS timestamp(0); CREATE TABLE t (at moment PRIMARY KEY, n int)");
+        var (sink, at) = (Sink<Timed>(Output(), "at"), new DateTimeOffset(2024, 1, 2, 12, 0, 0, 100, TimeSpan.FromHours(2)));
+
+        await sink.PublishAsync(1, [new(at, 1), new(at.ToUniversalTime(), 2), new(at.AddHours(1), 3)]);
+        await sink.ChangeAsync(2, [], [new(at.AddHours(1), 3)]);
+
+        Assert.Equal("(\"2024-01-02 10:00:00\",2)", await RowsAsync());
+    }
+
+    [Fact]
+    public async Task Items_ThatTheServerNeverTakes_AreAllRefused_AndNothingIsPublished()
+    {
+        await ExecuteAsync("CREATE DOMAIN code AS varchar(3); CREATE DOMAIN tag AS code;"
+            + "CREATE TABLE t (k tag NOT NULL, n smallint CHECK (n > 0) UNIQUE DEFERRABLE INITIALLY DEFERRED)");
+        var sink = Sink<Row>(Output());
+        Row[] items =
+            [new("a", 1), new("long", 2), new("\0", 3), new("b", 70_000), new("c", 0), new(null, 4), new("\ud800", 5), new("d", 1)];
+
+        var error = await Assert.ThrowsAsync<BadResultsException>(() => sink.PublishAsync(1, [.. items, new("e", 6)]));
+
+        Assert.Equal([1, 2, 3, 4, 5, 6, 7], error.Refused.Keys.Order());
+        Assert.Equal(("", 0), (await RowsAsync(), await sink.LastPublishedAsync()));
+    }
+
+    [Fact]
+    public async Task Column_ThatNoItemFills_IsAFaultOfTheTable()
+    {
+        await ExecuteAsync("CREATE TABLE t (k text, n int, other int NOT NULL)");
+
+        var error = await Assert.ThrowsAsync<ResultException>(() => Sink<Row>(Output()).PublishAsync(1, [new("a", 1)]));
+
+        Assert.Contains("other", error.Message);
+    }
+
+    [Fact]
+    public async Task RemovedKeys_ThatNoItemHas_AreDeleted()
+    {
+        await ExecuteAsync("CREATE TABLE t (k varchar(3) UNIQUE, n int, id serial)");
+        var sink = Sink<Row>(Output(), "k");
+        await sink.PublishAsync(1, [new("a", 1), new("b", 1), new("ccc", 1), new(null, 1)]);
+
+        await sink.ChangeAsync(2, [new("a", 2), new(null, 2)], [new("a", 1), new("b", 1), new("cccc", 1), new("\0", 1), new(null, 1)]);
+        await sink.ChangeAsync(2, [], [new("a", 2)]);
+
+        Assert.Equal("(,2,6) (a,2,1) (ccc,1,3)", await RowsAsync());
+    }
+
+    [Fact]
+    public async Task RemovedKey_OutOfRange_IsIgnored_ButAReferencedRowIsNot()
+    {
+        await ExecuteAsync("CREATE TABLE t (k text, n smallint PRIMARY KEY); CREATE TABLE r (n smallint REFERENCES t)");
+        var sink = Sink<Row>(Output(), "n");
+        await sink.PublishAsync(1, [new("a", 1), new("b", 2)]);
+        await ExecuteAsync("INSERT INTO r VALUES (2)");
+
+        await sink.ChangeAsync(2, [], [new("x", 70_000), new("a", 1)]);
+        await Assert.ThrowsAsync<ResultException>(() => sink.ChangeAsync(3, [], [new("b", 2)]));
+
+        Assert.Equal("(b,2)", await RowsAsync());
+    }
+
+    private static StreamOutput Output(int format = 1) => new("s", 0, Guid.NewGuid(), format);
+
+    private PostgresSink<T> Sink<T>(StreamOutput output, params string[] keys) => new(new("shop", "t", keys), output, Configuration);
+
+    private async Task<string> RowsAsync() => string.Join(' ', (await QueryAsync("SELECT t::text FROM t")).Order(StringComparer.Ordinal));
+
+    private sealed record Row(string? K, int N);
+
+    private sealed record Timed(DateTimeOffset At, int N);
+}

@@ -1,0 +1,72 @@
+using Cluster.Tests.Hosting;
+using Microsoft.Extensions.Configuration;
+using Npgsql;
+
+namespace Cluster.Tests.Streams;
+
+/// <summary>A PostgreSQL server for all tests of a class.</summary>
+public sealed class PostgresForStreams : IAsyncLifetime
+{
+    private PostgresServer? _server;
+
+    /// <summary>Null when PostgreSQL is not installed.</summary>
+    internal IConfiguration? Configuration { get; private set; }
+
+    public async ValueTask InitializeAsync()
+    {
+        _server = await PostgresServer.TryStartAsync("max_prepared_transactions=2");
+        Configuration = _server is null
+            ? null
+            : new ConfigurationBuilder()
+                .AddInMemoryCollection([new("ConnectionStrings:shop", _server.ConnectionString.Replace("=grains", "=postgres"))]).Build();
+    }
+
+    public ValueTask DisposeAsync() => _server?.DisposeAsync() ?? default;
+}
+
+/// <summary>Tests that run statements in the database <c>shop</c>.</summary>
+public abstract class PostgresTestBase : IClassFixture<PostgresForStreams>
+{
+    protected PostgresTestBase(PostgresForStreams server)
+    {
+        Assert.SkipWhen(server.Configuration is null, PostgresServer.WhyNot);
+        Configuration = server.Configuration;
+    }
+
+    protected IConfiguration Configuration { get; }
+
+    protected string As(string user) => $"{Configuration.GetConnectionString("shop")};Username={user}";
+
+    protected async Task<NpgsqlConnection> OpenAsync()
+    {
+        var connection = new NpgsqlConnection(Configuration.GetConnectionString("shop"));
+        await connection.OpenAsync();
+        return connection;
+    }
+
+    protected async Task ExecuteAsync(string sql)
+    {
+        await using var connection = await OpenAsync();
+        await ExecuteAsync(connection, sql);
+    }
+
+    protected static async Task ExecuteAsync(NpgsqlConnection connection, string sql)
+    {
+        await using var command = new NpgsqlCommand(sql, connection);
+        await command.ExecuteNonQueryAsync();
+    }
+
+    protected async Task<List<string>> QueryAsync(string sql)
+    {
+        await using var connection = await OpenAsync();
+        await using var command = new NpgsqlCommand(sql, connection);
+        await using var reader = await command.ExecuteReaderAsync();
+        var rows = new List<string>();
+        while (await reader.ReadAsync())
+        {
+            rows.Add(reader.GetString(0));
+        }
+
+        return rows;
+    }
+}
