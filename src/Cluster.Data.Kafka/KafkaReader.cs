@@ -45,11 +45,11 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
 
     public DeadLetter? Bad { get; private set; }
 
-    private string Name => $"{_partition.Topic}, partition {_partition.Partition.Value}";
+    public string Title => $"{_partition.Topic}, partition {_partition.Partition.Value}";
 
     public void PassBad() => (_next, Bad) = (_next + 1, null);
 
-    public string PlaceOf(int index) => $"{Name}, offset {_offsets[index]}";
+    public string PlaceOf(int index) => $"{Title}, offset {_offsets[index]}";
 
     public ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken)
     {
@@ -88,9 +88,9 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
             _probe = Task.Factory.StartNew(Probe, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         }
 
-        return _failure is { } cause ? KafkaClients.Failure(_brokers, Name, cause)
+        return _failure is { } cause ? KafkaClients.Failure(_brokers, Title, cause)
             : _isAtEnd && _consumer.GetWatermarkOffsets(_partition).High.Value > _next
-                ? $"{Name} has messages from offset {_next} on that Kafka has not delivered yet, as behind a producer's open transaction."
+                ? $"{Title} has messages from offset {_next} on that Kafka has not delivered yet, as behind a producer's open transaction."
             : null;
     }
 
@@ -115,13 +115,13 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
         }
         catch (ConsumeException e) when (e.Error.Code is ErrorCode.Local_AutoOffsetReset or ErrorCode.OffsetOutOfRange)
         {
-            throw new ClusterException($"Kafka no longer has offset {_next} of {Name}. "
+            throw new ClusterException($"Kafka no longer has offset {_next} of {Title}. "
                 + $"To go on without the deleted messages, set Cluster:Kafka:{_brokers}:auto_offset_reset to earliest.", e);
         }
         catch (ConsumeException e)
         {
-            throw new ClusterException($"{Name} cannot be read: {e.Message.TrimEnd('.')}. The user needs Read on the topic and Describe on "
-                + $"the group {_group}; Cluster:Kafka:{_brokers}:group_id names another group.", e);
+            throw new ClusterException($"{Title} cannot be read: {e.Message.TrimEnd('.')}. The user needs Read on the topic and "
+                + $"Describe on the group {_group}; Cluster:Kafka:{_brokers}:group_id names another group.", e);
         }
     }
 
@@ -137,7 +137,7 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
         {
             // The others come from field names that are not UTF-8, and from constructors that check their arguments.
             var error = $"The message does not fit {TypeNames.Of(typeof(T))}: {e.Message}";
-            Bad = new(Encoding.UTF8.GetString(value), $"{Name}, offset {offset}", error);
+            Bad = new(Encoding.UTF8.GetString(value), $"{Title}, offset {offset}", error);
         }
     }
 }

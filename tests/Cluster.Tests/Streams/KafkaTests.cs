@@ -1,4 +1,5 @@
 using Cluster.Streams;
+using Cluster.Tests.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -29,6 +30,8 @@ public sealed class KafkaTests(StreamSilos cluster)
 
         await kafka.ProduceAsync("sales", 1, "c");
         await outputs.StartAsync("kafka", Ended);
+        await Eventually.GivesAsync(
+            () => stream.GetStatusAsync(Ended), status => status.Problem?.Contains("sales, partition 1, offset 2") == true);
         await Outputs(cluster.Streams.From(new KafkaTopic<string>("kafka", "sales"))).StartAsync("kafka", Ended);
         await cluster.ShowsAsync("from_kafka", "a", "b", "c");
         await stream.StopAsync(Ended);

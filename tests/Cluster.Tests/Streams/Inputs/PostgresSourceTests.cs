@@ -214,6 +214,23 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.Equal([4], await ReadAsync(reader));
     }
 
+    [Fact]
+    public async Task Doubt_AfterTheSequencePassedThePositionAgain_Stays()
+    {
+        await ExecuteAsync(Serial + Three);
+        var reader = await OpenAsync<Row>();
+        await ReadAsync(reader);
+        await ExecuteAsync("DELETE FROM t; SELECT setval('t_id_seq', 1, false);" + Four);
+        await reader.ReadAsync([], 1, Ended);
+        Assert.Null(reader.Bad);
+        await ExecuteAsync(Three);
+
+        reader = await OpenAsync<Row>(reader.Position);
+
+        Assert.Empty(await ReadAsync(reader));
+        Assert.NotNull(reader.Bad);
+    }
+
     [Theory]
     [InlineData("INSERT INTO t VALUES (1000, 5)", new[] { 5 })]
     [InlineData("SELECT setval('t_id_seq', 1)", new int[0])]

@@ -32,6 +32,8 @@ internal sealed class PostgresRowReader<T>(
 
     public string Position => _at.ToString();
 
+    public string Title => table.Quoted;
+
     public string? Waiting { get; private set; }
 
     public DeadLetter? Bad { get; private set; }
@@ -133,8 +135,10 @@ internal sealed class PostgresRowReader<T>(
         if (isInDoubt)
         {
             // Without its hashes the mark fits no table, so the doubt stays when the sequence passes the position again.
+            // A stream does not take the position of a read that it stops at, so only the next read reports the doubt.
+            var before = _at;
             (_at, _pastBad) = (_at with { Mark = new(0, 0, 0, _at.Mark?.Writer ?? 0) }, next);
-            Bad = new("", $"{table.Quoted}, {key.Name} up to {_at.Key}",
+            Bad = _at != before ? null : new("", $"{table.Quoted}, {key.Name} up to {_at.Key}",
                 "The table or its sequence was reset, restored or altered, and rows with these keys were written since they were read. "
                 + $"If they are the old rows, skip them. If they are new, give them keys above {_at.Key}.");
             return true;
