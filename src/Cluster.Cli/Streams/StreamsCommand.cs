@@ -65,7 +65,16 @@ internal abstract class StreamCommand : CliCommand
     public sealed override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         await using var connection = await context.ConnectAsync(cancellationToken);
-        await RunAsync(context, connection.Client.Streams.Get(context.Arguments.GetRequiredValue(_name)), cancellationToken);
+        try
+        {
+            await RunAsync(context, connection.Client.Streams.Get(context.Arguments.GetRequiredValue(_name)), cancellationToken);
+        }
+        catch (InvalidOperationException e)
+        {
+            // The stream is not in a state for the command, as a running one is not to be forgotten.
+            throw new CommandFailedException(ExitCode.Failed, e.Message);
+        }
+
         return ExitCode.Ok;
     }
 
@@ -186,7 +195,7 @@ internal sealed class StreamRewindCommand : StreamCommand
 
     protected override async Task RunAsync(CommandContext context, StreamJob stream, CancellationToken cancellationToken)
     {
-        var time = context.Arguments.GetValue(_to) ?? DateTimeOffset.UtcNow;
+        var time = context.Arguments.GetValue(_to) ?? TimeProvider.System.GetUtcNow();
         await stream.RewindAsync(time, cancellationToken);
         if (context.Json)
         {

@@ -55,10 +55,11 @@ internal static class StreamEndpoints
         [Description(NameIs)] string name,
         [Description("Windows that end after this time take events again. By default, now.")] DateTimeOffset? to,
         ClusterConnection cluster,
+        TimeProvider time,
         CancellationToken cancellationToken)
     {
         var stream = cluster.Client.Streams.Get(name);
-        await stream.RewindAsync(to ?? DateTimeOffset.UtcNow, cancellationToken);
+        await stream.RewindAsync(to ?? time.GetUtcNow(), cancellationToken);
         return TypedResults.Ok(await stream.GetStatusAsync(cancellationToken));
     }
 

@@ -18,7 +18,6 @@ internal sealed class StreamCluster(
     private readonly LossLog _losses = new(stream, services);
     private StreamSinks? _sinks;
     private StreamDriver? _driver;
-    private StreamCode? _code;
     private List<EventInput> _inputs = [];
     private Task _left = Task.CompletedTask;
     private Exception? _problem;
@@ -60,21 +59,15 @@ internal sealed class StreamCluster(
     public async Task DriveAsync()
     {
         _driver = new StreamDriver(stream.Record, this, StreamRules.Standard);
-        try
+        var code = await RepeatAsync(() => Task.FromResult(services.CodeOf(stream.Plan)));
+        var connections = services.Connections(stream.Plan);
+        await using var sinks = new StreamSinks(code, connections);
+        _sinks = sinks;
+        _inputs = await RepeatAsync(() => Task.FromResult(code.Sources.Select(source => source.Open(connections)).ToList()));
+        await _driver.RunAsync();
+        if (Record.Phase != StreamPhase.Running)
         {
-            _code = await RepeatAsync(() => Task.FromResult(services.CodeOf(stream.Plan)));
-            var connections = services.Connections(stream.Plan);
-            _sinks = new StreamSinks(_code, connections);
-            _inputs = await RepeatAsync(() => Task.FromResult(_code.Sources.Select(source => source.Open(connections)).ToList()));
-            await _driver.RunAsync();
-            if (Record.Phase != StreamPhase.Running)
-            {
-                await CloseAsync();
-            }
-        }
-        finally
-        {
-            await (_sinks?.DisposeAsync() ?? default);
+            await CloseAsync();
         }
     }
 

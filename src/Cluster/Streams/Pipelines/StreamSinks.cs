@@ -47,8 +47,11 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
         catch
         {
             // The next attempt has a sink of its own: this one's connection may be broken.
-            _publishers.Remove(output, out var broken);
-            await (broken?.DisposeAsync() ?? default).ConfigureAwait(false);
+            if (_publishers.Remove(output, out var broken))
+            {
+                await broken.DisposeAsync().ConfigureAwait(false);
+            }
+
             throw;
         }
 

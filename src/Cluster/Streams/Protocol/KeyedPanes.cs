@@ -8,7 +8,7 @@ internal sealed class KeyedPanes(int group)
     private static readonly Comparer<TimeWindow> ByClock = Comparer<TimeWindow>.Create(
         (one, other) => (one.End, one.Start, one.HasRows, one.Kind).CompareTo((other.End, other.Start, other.HasRows, other.Kind)));
 
-    private List<Pane> _panes = [];
+    private readonly List<Pane> _panes = [];
 
     // Most keys have none.
     private SortedDictionary<TimeWindow, Pane>? _stragglers;

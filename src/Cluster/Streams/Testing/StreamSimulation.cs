@@ -26,7 +26,7 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
     private readonly List<Action> _lookers = [];
     private readonly Dictionary<string, byte[]> _documents = [];
     private readonly List<SimulatedSilo> _silos = [];
-    private long _now = DateTime.UtcNow.Ticks;
+    private long _now = TimeProvider.System.GetUtcNow().UtcTicks;
     private long _pauses;
     private bool _isOver;
     private Driver _driver = null!;
