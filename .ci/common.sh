@@ -19,6 +19,7 @@ install_servers() {
   # The tests start a broker of their own; the service that Debian's package may start beside it does not matter.
   [ -e /usr/lib/rabbitmq/bin/rabbitmq-server ] || command -v rabbitmq-server >/dev/null || wanted+=(rabbitmq-server)
   command -v ssconvert >/dev/null || wanted+=(gnumeric)
+  [ -x /usr/sbin/logrotate ] || wanted+=(logrotate)
   command -v nft >/dev/null || wanted+=(nftables)
   command -v ip >/dev/null || wanted+=(iproute2)
   [ -e /usr/share/zoneinfo/Europe/Berlin ] || wanted+=(tzdata)

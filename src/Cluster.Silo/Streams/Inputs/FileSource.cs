@@ -7,12 +7,19 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Streams.Inputs;
 
+/// <summary>A source of files, whatever its records.</summary>
+internal interface IFileSource
+{
+    /// <summary>When the stream first started. The generations of a log that were written to since then are read, too.</summary>
+    DateTimeOffset StreamStartedAt { get; set; }
+}
+
 /// <summary>
 /// Files that grow. Each is a part of its own, which is named after its first record and read as far as its records are whole.
 /// </summary>
 internal abstract class FileSource<T>(
     string path, string? encoding, LineFormat<T> format, ClusterDataOptions options, ILogger logger, TimeProvider? time, FileGuard? guard)
-    : IStreamSource<T>
+    : IStreamSource<T>, IFileSource
 {
     private readonly FoundFiles _files = new(path, encoding, format.IsTitle, time ?? TimeProvider.System, logger, guard)
     {
@@ -20,14 +27,21 @@ internal abstract class FileSource<T>(
         Workbooks = format.Workbooks,
     };
 
+    public DateTimeOffset StreamStartedAt { get => _files.StreamStartedAt; set => _files.StreamStartedAt = value; }
+
     public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) =>
-        ValueTask.FromResult<IReadOnlyList<string>>([.. _files.Find(anew: true, cancellationToken).Select(file => file.Part).OfType<string>().Distinct()]);
+        new([.. _files.Find(anew: true, cancellationToken).Select(part => part.Key).OfType<string>()]);
 
     public ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken)
     {
         var reader = new FilesReader<T>(
-            _files, part, position, progress => new TrackedFile<T>(progress, _files, format, options.MaxLineBytes, time ?? TimeProvider.System));
-        reader.Look(anew: true, cancellationToken);
+            _files,
+            part,
+            position,
+            progress => new TrackedFile<T>(progress, part, _files, format, options.MaxLineBytes, time ?? TimeProvider.System));
+
+        // The silo that found a new part may have listed the files later than this one.
+        reader.Look(anew: position is null && !_files.Find(anew: false, cancellationToken).Contains(part), cancellationToken);
         return ValueTask.FromResult<IStreamReader<T>>(reader);
     }
 }

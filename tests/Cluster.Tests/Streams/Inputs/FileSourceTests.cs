@@ -216,8 +216,8 @@ public sealed class FileSourceTests : IDisposable
         Assert.Equal([new Sale(3, "Hof", 7)], await ReadAsync(run));
 
         File.AppendAllText(file, "Hof;4;7\r\nUlm;4;cheap\r\n");
-        var error = await Assert.ThrowsAsync<InputException>(() => ReadAsync(run));
-        Assert.Equal($"The input file {file} does not fit Sale in line 8, column 'Price': 'cheap' is no decimal.", error.Message);
+        Assert.Equal([new Sale(4, "Hof", 7)], await ReadAsync(run));
+        Assert.Equal($"The input file {file} does not fit Sale in line 8, column 'Price': 'cheap' is no decimal.", run.Bad?.Error);
     }
 
     [Fact]
@@ -242,7 +242,8 @@ public sealed class FileSourceTests : IDisposable
         Assert.Equal([new Sale(3, "Hof", 1)], await ReadAsync(run, 1));
         for (var attempt = 0; attempt < 2; attempt++)
         {
-            Assert.Contains($"{file} does not fit Sale in line 4", (await Assert.ThrowsAsync<InputException>(() => ReadAsync(run))).Message);
+            Assert.Empty(await ReadAsync(run));
+            Assert.Contains($"{file} does not fit Sale in line 4", run.Bad?.Error);
         }
 
         // As an editor saves it: a new file under the old name.
@@ -258,13 +259,14 @@ public sealed class FileSourceTests : IDisposable
         File.WriteAllText(file, "product_id,city,price\n1,Ulm,2\n2,Hof,1,234.00\n");
         await using var run = Csv(file);
 
-        Assert.Equal([new Sale(1, "Ulm", 2)], await ReadAsync(run, 1));
-        Assert.StartsWith($"Line 3 of {file} has 4 fields", (await Assert.ThrowsAsync<InputException>(() => ReadAsync(run))).Message);
+        Assert.Equal([new Sale(1, "Ulm", 2)], await ReadAsync(run));
+        Assert.StartsWith($"Line 3 of {file} has 4 fields", run.Bad?.Error);
 
         File.WriteAllText(file, "product_id,city,price\n1,Ulm,2\n2,Hof,1234.00\n3,\"Bonn,1\n4,Ulm,1\n");
         Assert.Equal([new Sale(2, "Hof", 1234)], await ReadAsync(run));
         _time.Advance(TimeSpan.FromMinutes(2));
-        Assert.StartsWith($"Line 4 of {file} has a quote that", (await Assert.ThrowsAsync<InputException>(() => ReadAsync(run))).Message);
+        Assert.Empty(await ReadAsync(run));
+        Assert.StartsWith($"Line 4 of {file} has a quote that", run.Bad?.Error);
     }
 
     [Fact]

@@ -8,7 +8,14 @@ internal sealed class SourceRun<T>(Func<IStreamSource<T>> create) : IAsyncDispos
     private readonly Dictionary<string, IStreamReader<T>> _readers = [];
     private IStreamSource<T> _source = create();
 
-    /// <summary>Reads to the present end.</summary>
+    public IReadOnlyCollection<IStreamReader<T>> Readers => _readers.Values;
+
+    /// <summary>The event that a reader has stopped at.</summary>
+    public DeadLetter? Bad => Readers.Select(reader => reader.Bad).SingleOrDefault(bad => bad is not null);
+
+    public string? Waiting => Readers.Select(reader => reader.Waiting).FirstOrDefault(reason => reason is not null);
+
+    /// <summary>Reads to the present end, or to a bad event.</summary>
     public Task<List<T>> ReadAsync() => ReadAsync(int.MaxValue);
 
     /// <summary>Reads so many events of each part at most.</summary>
@@ -26,7 +33,8 @@ internal sealed class SourceRun<T>(Func<IStreamSource<T>> create) : IAsyncDispos
         foreach (var reader in _readers.Values)
         {
             var before = events.Count;
-            while (events.Count - before < limit && await reader.ReadAsync(events, limit - (events.Count - before), default))
+            while (events.Count - before < limit && await reader.ReadAsync(events, limit - (events.Count - before), default)
+                && reader.Bad is null)
             {
             }
         }
@@ -35,14 +43,18 @@ internal sealed class SourceRun<T>(Func<IStreamSource<T>> create) : IAsyncDispos
     }
 
     /// <summary>Goes on from the positions in another process.</summary>
-    public async Task RestartAsync()
+    public Task RestartAsync() => RestartAsync(() => { });
+
+    /// <summary>Stops, and goes on in another process after something has happened.</summary>
+    public async Task RestartAsync(Action meanwhile, Func<string, string>? stored = null)
     {
         var positions = _readers.ToDictionary(reader => reader.Key, reader => reader.Value.Position);
         await DisposeAsync();
+        meanwhile();
         _source = create();
         foreach (var (part, position) in positions)
         {
-            _readers.Add(part, await _source.OpenAsync(part, position, default));
+            _readers.Add(part, await _source.OpenAsync(part, stored?.Invoke(position) ?? position, default));
         }
     }
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Cluster.Silo.Files;
 using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
@@ -13,40 +12,105 @@ internal sealed class FilesReader<T> : IStreamReader<T>
     /// <summary>How many files are remembered that are gone: they may come back, as after a network folder was away.</summary>
     private const int MostGone = 32;
 
+    /// <summary>Positions without files. Older silos write the first, and read the second as the same.</summary>
+    private const string OlderEmpty = "[]", Empty = "[ ]";
+
     private readonly FoundFiles _files;
     private readonly string _part;
     private readonly Func<FileProgress, TrackedFile<T>> _track;
     private readonly List<TrackedFile<T>> _tracked;
-    private IReadOnlyList<FoundFile>? _found;
+    private readonly List<(RecordPlaces Places, int From, int Count)> _given = [];
+
+    /// <summary>Older silos drop a log whose copy they cannot find, so a generation from before this time may have been read.</summary>
+    private readonly long _takenOver;
+    private ILookup<string?, FoundFile>? _found;
+    private (FileProgress[] Files, string Text)? _position;
+    private TrackedFile<T>? _stopped;
+
+    /// <summary>Why a file of the part is not tracked yet.</summary>
+    private string? _unopened;
 
     public FilesReader(FoundFiles files, string part, string? position, Func<FileProgress, TrackedFile<T>> track)
     {
         (_files, _part, _track) = (files, part, track);
-        _tracked = position is null ? [] : JsonSerializer.Deserialize<List<FileProgress>>(position)!.ConvertAll(progress => track(progress));
+        var stored = JsonSerializer.Deserialize<List<FileProgress>>(position ?? Empty)!;
+        _tracked = stored.ConvertAll(progress => track(progress));
+        _takenOver = (stored.Count > 0 ? stored[0].TakenOver : position == OlderEmpty ? null : 0)
+            ?? TimeProvider.System.GetUtcNow().UtcTicks;
     }
 
-    public string Position => JsonSerializer.Serialize(_tracked.Select(file => file.Progress));
+    public string Position
+    {
+        get
+        {
+            // A stream asks each of its parts after each read, and most have not moved.
+            var files = _tracked.Select(file => file.Progress).ToArray();
+            if (_position?.Files.SequenceEqual(files) != true)
+            {
+                _position = (files, files.Length > 0
+                    ? JsonSerializer.Serialize(files.Select(file => file with { TakenOver = _takenOver }))
+                    : _takenOver > 0 ? OlderEmpty : Empty);
+            }
+
+            return _position.Value.Text;
+        }
+    }
+
+    public string? Waiting { get; private set; }
+
+    public DeadLetter? Bad => _stopped?.Bad;
+
+    public void PassBad()
+    {
+        (_stopped ?? throw new InvalidOperationException("The last read met no bad record.")).Pass();
+        _stopped = null;
+    }
+
+    public string? PlaceOf(int index)
+    {
+        foreach (var (places, from, count) in _given)
+        {
+            if (index < count)
+            {
+                return places.Of(from + index);
+            }
+
+            index -= count;
+        }
+
+        return null;
+    }
 
     public ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken)
     {
         Look(anew: false, cancellationToken);
+        _given.Clear();
+        (_stopped, Waiting) = (null, _unopened);
         var room = limit;
         for (var i = 0; i < _tracked.Count && room > 0; i++)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var file = _tracked[i];
-            switch (file.Read(events, ref room))
+            var (file, before) = (_tracked[i], room);
+
+            // A file that has given events stays open until the next read, for PlaceOf.
+            switch (file.Read(events, ref room, _given))
             {
+                case FileState.Bad:
+                    _stopped = file;
+                    return ValueTask.FromResult(true);
+                case FileState.Replaced when room < limit:
+                    return ValueTask.FromResult(true);
                 case FileState.Replaced:
                     file.Close();
                     Look(anew: true, cancellationToken);
                     i = -1;
                     break;
-                case FileState.Ended when file.Rests():
-                    file.Settle(_found?.FirstOrDefault(found => found.Key == file.Progress.Key));
+                case FileState.Ended when room == before && file.Waiting is null && file.Rests():
+                    file.Settle(_found?[_part].FirstOrDefault(found => found.Key == file.Progress.Key));
                     _found = null;
                     break;
                 default:
+                    Waiting ??= file.Waiting;
                     break;
             }
         }
@@ -72,7 +136,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
         }
 
         _found = all;
-        var own = all.Where(file => file.Part == _part).ToList();
+        var own = all[_part].ToList();
         foreach (var file in _tracked.ToList())
         {
             var found = own.Find(found => found.Key == file.Progress.Key);
@@ -92,65 +156,105 @@ internal sealed class FilesReader<T> : IStreamReader<T>
             }
         }
 
-        foreach (var found in own.Where(found => !_tracked.Exists(file => file.Progress.Key == found.Key) && !IsCopy(found)))
+        _unopened = own.Find(found => found.Waiting is not null)?.Waiting;
+        foreach (var found in own.Where(found => found.Waiting is null && !IsTracked(found.Key) && !IsCopy(found, own)))
         {
-            var file = _track(new FileProgress(found.Path, found.Key));
-            if (file.Follow(found.Path) == FileState.Continues)
-            {
-                _tracked.Add(file);
-            }
+            Begin(found);
         }
 
         var gone = _tracked.Where(file => file is { IsSettled: true, Settled: null }).ToList();
         _tracked.RemoveAll(gone.Take(gone.Count - MostGone).Contains);
     }
 
-    /// <summary>Looks for the file that has what was read.</summary>
-    private void Follow(TrackedFile<T> file, FoundFile? found, List<FoundFile> own)
+    private void Begin(FoundFile found)
     {
-        var progress = file.Progress;
-        var state = found is null ? FileState.Replaced : file.Follow(found.Path);
-        if (state == FileState.Ended)
-        {
-            // It cannot be read now. Look again at the next call.
-            _found = null;
-        }
-
-        // Whoever names a log alone does not name what it is rotated to. That stands beside it.
-        if (state != FileState.Replaced || own.Select(heir => heir.Path).Concat(Beside(progress)).Distinct()
-            .Where(path => path == progress.Path || IsOlderName(path, progress.Path) || IsCompressed(path) || FileKey.Of(path) == progress.Key)
-            .Any(path => _files.PartOf(path) == _part && file.Follow(path) == FileState.Continues))
+        // While logrotate is at work, the search for a file may miss it. What was read must not be taken for new when it turns up.
+        if (_tracked.Exists(known => WasRotatedTo(known, found.Path)))
         {
             return;
         }
 
-        if (found is not null || (!file.IsOpen && FileKey.Of(progress.Path) == progress.Key))
+        if (found.IsUnnamed && found.Modified.Ticks <= _takenOver)
         {
-            _files.Warn(
-                $"The file {progress.Path} was truncated or written anew after {progress.At:N0} bytes of it had been read, and no copy of what it had is beside it. It is read from its beginning.");
-            file.Close();
-            _tracked.Remove(file);
+            _files.Warn($"The file {found.Path} is left out: it was rotated under an older release, which may have read it.");
+            return;
+        }
+
+        var file = _track(new FileProgress(found.Path, found.Key));
+        if (file.Follow(found.Path) == FileState.Continues && file.Progress.Key == found.Key)
+        {
+            _tracked.Add(file);
+        }
+        else
+        {
+            // It is not complete, or the listing is out of date and the next one will differ.
+            _unopened ??= file.Waiting;
+            file.Dispose();
+        }
+    }
+
+    /// <summary>Lets a file that is no longer in its place go on in a copy.</summary>
+    private static bool WasRotatedTo(TrackedFile<T> file, string copy)
+    {
+        var (path, key) = file.Progress;
+        var isCompressedCopy = RotatedLogs.IsCompressed(copy) && !RotatedLogs.IsCompressed(path)
+            && RotatedLogs.LogOf(Path.GetFileName(copy)) is { } log && log == RotatedLogs.LogOf(Path.GetFileName(path));
+        return (isCompressedCopy || RotatedLogs.MayBeCopy(copy, path))
+            && (FileKey.Of(path) != key || file.Follow(path) == FileState.Replaced)
+            && file.Follow(copy) == FileState.Continues;
+    }
+
+    /// <summary>Looks for the file that has what was read.</summary>
+    private void Follow(TrackedFile<T> file, FoundFile? found, List<FoundFile> own)
+    {
+        var progress = file.Progress;
+        var path = found?.Path ?? progress.Path;
+        var state = FileKey.Of(path) == progress.Key ? file.Follow(path) : FileState.Replaced;
+        if (state == FileState.Continues || (state == FileState.Replaced && progress.Key != default && Heirs().Any(Continues)))
+        {
+            return;
+        }
+
+        var isInPlace = FileKey.Of(path) == progress.Key;
+        if (state == FileState.Ended || (found is not null && !isInPlace))
+        {
+            // It cannot be read now, or has moved since the listing. Look again at the next call.
+            _found = null;
+        }
+        else if (isInPlace)
+        {
+            Report($"The file {path} was truncated or written anew after {progress.At:N0} bytes of it had been read, "
+                + "and no copy of what it had is beside it. It is read from its beginning.");
+            file.Disown();
         }
         else if (!file.IsOpen)
         {
+            if (!progress.HasLeft && (progress.HasRest || (File.Exists(path) && RotatedLogs.LogOf(Path.GetFileName(path)) is null)))
+            {
+                Report($"The file {path} was deleted or replaced after {progress.At:N0} bytes of it had been read. "
+                    + "Any lines after these are lost, and later generations may be.");
+            }
+
             file.Settle(null);
         }
+
+        // The folder is searched twice, since a file that is renamed meanwhile may show under neither name.
+        IEnumerable<string> Heirs() => own.Select(heir => heir.Path).Where(progress.MayHaveBecome).OrderBy(RotatedLogs.IsCompressed)
+            .Concat(Enumerable.Repeat(progress, progress.HasLeft ? 0 : 2).SelectMany(_files.HeirsOf));
+
+        bool Continues(string heir) =>
+            FileKey.Of(heir) is { } key && (key == progress.Key || !IsTracked(key)) && file.Follow(heir) == FileState.Continues;
+
+        void Report(string loss) => _files.Warn($"{loss} If it is a log, keep more generations, in its folder or in one directly below.");
     }
 
-    private static IEnumerable<string> Beside(FileProgress progress)
-    {
-        var folder = Path.GetDirectoryName(progress.Path)!;
-        return Directory.Exists(folder) ? Directory.EnumerateFiles(folder).Order(StringComparer.Ordinal) : [];
-    }
+    private bool IsTracked(FileKey key) => _tracked.Exists(file => file.Progress.Key == key);
 
-    /// <summary>Whether a file is what a log is copied to before it is truncated, and the log still has all of it.</summary>
-    private bool IsCopy(FoundFile found) =>
-        _tracked.Exists(file => IsOlderName(found.Path, file.Progress.Path) && !(file.IsSettled && file.Settled is null) && (file.IsReplaced() || file.HasAllOf(found)));
-
-    /// <summary>Whether a name is that of a log with something behind it, as <c>app.log.1</c>.</summary>
-    private static bool IsOlderName(string path, string log) =>
-        path.Length > log.Length && path.StartsWith(log, StringComparison.Ordinal) && path[log.Length] is '.' or '-' or '_' or '~';
-
-    private static bool IsCompressed(string path) =>
-        path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase) || path.EndsWith(".zst", StringComparison.OrdinalIgnoreCase);
+    /// <summary>Whether a file has the same text as another one for the moment: a log is being copied, or compressed.</summary>
+    private bool IsCopy(FoundFile found, List<FoundFile> own) =>
+        _tracked.Exists(file => file.Progress.Path is var path && !(file.IsSettled && file.Settled is null)
+            && (RotatedLogs.MayBeCopy(found.Path, path)
+                ? _files.HasAllOf(path, found) || file.IsReplaced()
+                : RotatedLogs.IsCompressed(path) && Path.ChangeExtension(path, null) == found.Path && _files.HasAllOf(path, found)))
+        || own.Exists(log => RotatedLogs.MayBeCopy(found.Path, log.Path) && _files.HasAllOf(log.Path, found));
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.IO.Hashing;
 using System.Text;
 using Cluster.Data;
@@ -13,7 +14,17 @@ namespace Cluster.Silo.Streams.Inputs.Files;
 /// <param name="Length">In bytes.</param>
 /// <param name="Modified">When it was last written to.</param>
 /// <param name="Part">The part that it belongs to; null while it has no whole record.</param>
-internal sealed record FoundFile(string Path, FileKey Key, long Length, DateTime Modified, string? Part);
+internal sealed record FoundFile(string Path, FileKey Key, long Length, DateTime Modified, string? Part)
+{
+    /// <summary>Whether nobody has written to it for a while.</summary>
+    public bool Rests { get; init; }
+
+    /// <summary>Whether the source's path does not match it: it is a generation of a log that the path matches.</summary>
+    public bool IsUnnamed { get; init; }
+
+    /// <summary>Why a file that is being written has no part yet; null if it holds no event.</summary>
+    public string? Waiting { get; init; }
+}
 
 /// <summary>
 /// Finds the files of a source, and tells by its first record which part of the source a file is. The first record stays when a log is renamed, copied or compressed, and the one that is
@@ -22,13 +33,22 @@ internal sealed record FoundFile(string Path, FileKey Key, long Length, DateTime
 internal sealed class FoundFiles(
     string path, string? encoding, Func<ReadOnlySpan<byte>, int, bool> isTitle, TimeProvider time, ILogger logger, FileGuard? guard)
 {
-    private const int HeadBytes = 16 * 1024;
+    /// <summary>A part without events. It waits in place of the files that have no part yet.</summary>
+    public const string WaitingPart = "waiting";
+
+    /// <summary>How far a file's first record is looked for.</summary>
+    public const int HeadBytes = 16 * 1024;
+
+    private const int SampleBytes = 1024;
     private const int MostOfRecord = 4 * 1024;
     private const int Attempts = 3;
     private static readonly TimeSpan FreshFor = TimeSpan.FromSeconds(1);
     private readonly Lock _lock = new();
     private readonly HashSet<string> _warned = [];
-    private IReadOnlyList<FoundFile> _found = [];
+    private readonly RotatedLogs _rotated = new();
+    private readonly ConcurrentDictionary<FileKey, (long At, long Since)> _openQuotes = [];
+    private List<FoundFile> _found = [];
+    private ILookup<string?, FoundFile> _parts = Array.Empty<FoundFile>().ToLookup(file => file.Part);
     private long? _lookedAt;
 
     /// <summary>What files are in that have no byte-order mark; null when it is to be told from the bytes.</summary>
@@ -42,14 +62,25 @@ internal sealed class FoundFiles(
     /// <inheritdoc cref="LineFormat{T}.Workbooks"/>
     public SheetChoice? Workbooks { get; init; }
 
-    /// <exception cref="InputException">The file is gone, cannot be read, or is no text.</exception>
-    public TextFile Open(string file) => TextFile.Open(file, Encoding, Workbooks);
+    /// <inheritdoc cref="IFileSource.StreamStartedAt"/>
+    public DateTimeOffset StreamStartedAt { get; set; } = DateTimeOffset.MaxValue;
 
-    /// <summary>The files, those first that rest the longest. The same list again as long as nothing has changed.</summary>
+    public static string Unfinished(string file, long line) =>
+        $"Line {line} of {file} has no line feed yet. It is read once it has one, or once the file has rested for a minute.";
+
+    /// <exception cref="InputException">The file is gone, cannot or may not be read, or is no text.</exception>
+    public TextFile Open(string file)
+    {
+        // Readers also open files beside those that the source names.
+        guard?.CheckRead(file);
+        return TextFile.Open(file, Encoding, Workbooks);
+    }
+
+    /// <summary>The files by their parts, those first that rest the longest. The same object as long as nothing has changed.</summary>
     /// <param name="anew">Whether to look even if somebody else looked just before.</param>
     /// <param name="cancellationToken">Stops the looking.</param>
     /// <exception cref="InputException">The source can have no files, since its folder does not exist or is not readable.</exception>
-    public IReadOnlyList<FoundFile> Find(bool anew, CancellationToken cancellationToken)
+    public ILookup<string?, FoundFile> Find(bool anew, CancellationToken cancellationToken)
     {
         lock (_lock)
         {
@@ -62,12 +93,57 @@ internal sealed class FoundFiles(
                     found = Look(cancellationToken);
                 }
 
-                _found = found.SequenceEqual(_found) ? _found : found;
+                if (!found.SequenceEqual(_found))
+                {
+                    (_found, _parts) = (found, found.ToLookup(file => file.Waiting is null ? file.Part : WaitingPart));
+                }
+
                 _lookedAt = time.GetTimestamp();
             }
 
-            return _found;
+            return _parts;
         }
+    }
+
+    /// <summary>The files near a file's last path that may have what it had. Looks at the folder as it is now.</summary>
+    public IEnumerable<string> HeirsOf(FileProgress file)
+    {
+        var (folder, name) = (Path.GetDirectoryName(file.Path)!, Path.GetFileName(file.Path));
+        var listed = _found.Select(found => found.Path).ToHashSet();
+        return _rotated.Of(folder, [RotatedLogs.LogOf(name) ?? name])
+            .Union(_rotated.FilesIn(folder).Where(other => other == file.Path || !listed.Contains(other)))
+            .Where(other => file.MayHaveBecome(other) || FileKey.Of(other) == file.Key)
+            .OrderBy(RotatedLogs.IsCompressed).ThenByDescending(File.GetLastWriteTimeUtc);
+    }
+
+    /// <summary>Whether all that a file has stands in another one.</summary>
+    public bool HasAllOf(string log, FoundFile other)
+    {
+        try
+        {
+            using var copy = Open(other.Path);
+            using var original = Open(log);
+            var length = copy.Format.IsCompressed ? SampleBytes : Math.Min(SampleBytes, other.Length);
+            return IsSame(0) && (copy.Format.IsCompressed || IsSame(other.Length - length));
+
+            bool IsSame(long at) => copy.Read(at, length).AsSpan().SequenceEqual(original.Read(at, length));
+        }
+        catch (InputException)
+        {
+            // One of them has just gone, which the next look will show.
+            return true;
+        }
+    }
+
+    /// <summary>Whether a quote has been open at a place for as long as a file needs to rest. The wait outlasts readers.</summary>
+    public bool IsOverdue(FileKey file, long at)
+    {
+        if (!_openQuotes.TryGetValue(file, out var open) || open.At != at)
+        {
+            open = _openQuotes[file] = (at, time.GetTimestamp());
+        }
+
+        return time.GetElapsedTime(open.Since) >= TextFile.RestsAfter;
     }
 
     /// <summary>Warns of something once, however often it is found.</summary>
@@ -89,10 +165,12 @@ internal sealed class FoundFiles(
         guard?.CheckRead(path);
         var files = List(cancellationToken);
         guard?.CheckRead(files.Select(file => file.Path));
-        foreach (var listed in files)
+        var keys = new HashSet<FileKey>();
+        foreach (var (index, listed) in files.Concat(GenerationsOf(files)).Index())
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (FileKey.Of(listed.Path) is not { } key)
+            var isUnnamed = index >= files.Count;
+            if (FileKey.Of(listed.Path) is not { } key || (!keys.Add(key) && isUnnamed))
             {
                 continue;
             }
@@ -100,10 +178,28 @@ internal sealed class FoundFiles(
             var modified = new DateTime(listed.ModifiedTicks, DateTimeKind.Utc);
             var known = before.GetValueOrDefault(listed.Path);
             var isKnown = known?.Part is not null && known.Key == key && known.Length == listed.Length && known.Modified == modified;
-            found.Add(new FoundFile(listed.Path, key, listed.Length, modified, isKnown ? known!.Part : PartOf(listed.Path)));
+            var file = new FoundFile(listed.Path, key, listed.Length, modified, isKnown ? known!.Part : null)
+            {
+                Rests = TextFile.Rests(modified, time),
+                IsUnnamed = isUnnamed,
+            };
+            found.Add(isKnown ? file : Inspect(file));
         }
 
         return [.. found.OrderBy(file => file.Modified).ThenBy(file => file.Path, StringComparer.Ordinal)];
+    }
+
+    /// <summary>The generations of the source's logs that were written to since the stream first started.</summary>
+    private IEnumerable<InputFile> GenerationsOf(IReadOnlyList<InputFile> files)
+    {
+        // A log that is named alone may be missing for a while after its rotation.
+        var logs = Directory.Exists(path) ? [] : files.Select(file => file.Path).DefaultIfEmpty(Path.GetFullPath(path));
+        return logs.GroupBy(log => Path.GetDirectoryName(log)!, log => Path.GetFileName(log))
+            .SelectMany(folder => _rotated.Of(folder.Key, folder))
+            .Except(files.Select(file => file.Path))
+            .Select(file => new FileInfo(file))
+            .Where(file => file.Exists && file.LinkTarget is null && file.LastWriteTimeUtc > StreamStartedAt)
+            .Select(file => new InputFile(file.FullName, file.Length, file.LastWriteTimeUtc.Ticks));
     }
 
     private IReadOnlyList<InputFile> List(CancellationToken cancellationToken)
@@ -166,47 +262,56 @@ internal sealed class FoundFiles(
     }
 
     /// <summary>A hash of the first record, or null when it is not whole yet or the file is none to be read.</summary>
-    public string? PartOf(string file)
+    public string? PartOf(TextFile text) => PartOf(text, out _);
+
+    private string? PartOf(TextFile text, out string? waiting)
     {
-        var rests = TextFile.Rests(File.GetLastWriteTimeUtc(file), time);
+        waiting = null;
+        var head = text.Read(0, HeadBytes).AsSpan();
+        var isFull = head.Length == HeadBytes;
+        if (isFull && !head.ContainsAnyExcept((byte)0))
+        {
+            Warn($"The file {text.Path} begins with a hole: it was truncated while a program wrote on behind its old end. "
+                + "It is left out. Let the program open it for appending.");
+            return null;
+        }
+
+        head = head[Math.Min(head.Length, text.Format.MarkBytes)..];
+        for (var number = 0; ; number++)
+        {
+            var end = LineFeeds.EndOfFirst(head, text.Format.LineFeed);
+            if (end > 0 && isTitle(head[..end], number))
+            {
+                head = head[end..];
+                continue;
+            }
+
+            var isWhole = end > 0 || isFull || head.Length >= MostOfRecord || text.Format.IsCompressed
+                || (!head.IsEmpty && text.Rests(time));
+            var record = (end > 0 ? head[..end] : head).TrimEnd("\0\r\n"u8);
+            waiting = isWhole || head.IsEmpty ? null : Unfinished(text.Path, number + 1);
+            return isWhole ? Convert.ToHexStringLower(XxHash128.Hash(record[..Math.Min(record.Length, MostOfRecord)])) : null;
+        }
+    }
+
+    private FoundFile Inspect(FoundFile file)
+    {
         try
         {
-            // The reader also asks about files beside those that the source names.
-            guard?.CheckRead(file);
-            using var text = Open(file);
-            var buffer = new byte[HeadBytes];
-            var head = buffer.AsSpan(0, text.Read(buffer, 0));
-            var isFull = head.Length == HeadBytes;
-            if (isFull && !head.ContainsAnyExcept((byte)0))
-            {
-                Warn($"The file {file} begins with a hole: it was truncated while a program wrote on behind its old end. It is left out. Let the program open it for appending.");
-                return null;
-            }
-
-            head = head[Math.Min(head.Length, text.Format.MarkBytes)..];
-            for (var number = 0; ; number++)
-            {
-                var end = LineFeeds.EndOfFirst(head, text.Format.LineFeed);
-                if (end > 0 && isTitle(head[..end], number))
-                {
-                    head = head[end..];
-                    continue;
-                }
-
-                var isWhole = end > 0 || isFull || head.Length >= MostOfRecord || text.Format.IsCompressed || (rests && !head.IsEmpty);
-                var record = (end > 0 ? head[..end] : head).TrimEnd("\0\r\n"u8);
-                return isWhole ? Convert.ToHexStringLower(XxHash128.Hash(record[..Math.Min(record.Length, MostOfRecord)])) : null;
-            }
+            using var text = Open(file.Path);
+            return file with { Part = PartOf(text, out var waiting), Waiting = waiting };
         }
         catch (InputException e)
         {
-            // One that is still written to may be complete soon, and one that is gone is no matter.
-            if (rests && File.Exists(file))
+            // One that is still written to may be readable soon, unless it is no text. One that is gone is no matter.
+            var exists = File.Exists(file.Path);
+            if (file.Rests && exists)
             {
                 Warn($"{e.Message} It is left out.");
             }
 
-            return null;
+            var mayBeRead = exists && !file.Rests && (e.InnerException is not null || RotatedLogs.IsCompressed(file.Path));
+            return file with { Waiting = mayBeRead ? e.Message : null };
         }
     }
 }

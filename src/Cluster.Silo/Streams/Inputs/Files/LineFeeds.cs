@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Cluster.Silo.Streams.Inputs.Files;
 
 /// <summary>Finds lines in text that is not decoded yet. In UTF-16 and UTF-32 a line feed stands at the place of a character, not across two.</summary>
@@ -28,6 +30,13 @@ internal static class LineFeeds
 
         return end;
     }
+
+    public static int Count(ReadOnlySpan<byte> text, ReadOnlySpan<byte> lineFeed) => lineFeed.Length switch
+    {
+        1 => text.Count(lineFeed[0]),
+        2 => MemoryMarshal.Cast<byte, short>(text).Count(MemoryMarshal.Read<short>(lineFeed)),
+        _ => MemoryMarshal.Cast<byte, int>(text).Count(MemoryMarshal.Read<int>(lineFeed)),
+    };
 
     /// <summary>The length of all whole lines.</summary>
     public static int EndOfLast(ReadOnlySpan<byte> text, ReadOnlySpan<byte> lineFeed)

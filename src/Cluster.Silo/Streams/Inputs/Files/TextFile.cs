@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
 using Cluster.Data;
@@ -16,7 +17,11 @@ internal sealed partial class TextFile : IDisposable
     /// <summary>A file that nobody has written to for so long is taken for complete: a last line without a line feed counts, and damage is no matter of waiting.</summary>
     public static readonly TimeSpan RestsAfter = TimeSpan.FromMinutes(1);
 
+    private const int ChunkBytes = 64 * 1024;
     private readonly SafeFileHandle _file;
+
+    /// <summary>The decompressed text that was read last. Readers step back a little, which must not cost a new decompression.</summary>
+    private readonly ArrayBufferWriter<byte> _recent = new();
     private Stream? _text;
     private long _textAt;
 
@@ -100,7 +105,7 @@ internal sealed partial class TextFile : IDisposable
 
     private int Decompress(Span<byte> buffer, long at)
     {
-        if (_text is null || at < _textAt)
+        if (_text is null || at < _textAt - _recent.WrittenCount)
         {
             _text?.Dispose();
             _text = null;
@@ -111,11 +116,22 @@ internal sealed partial class TextFile : IDisposable
                 : new HandleStream(Path, _file);
             _text = TextStream.Decompress(bytes, Format, Path);
             _textAt = 0;
+            _recent.ResetWrittenCount();
         }
 
+        var known = _recent.WrittenSpan[^(int)Math.Max(0, _textAt - at)..];
+        if (known.Length >= buffer.Length)
+        {
+            known[..buffer.Length].CopyTo(buffer);
+            return buffer.Length;
+        }
+
+        known.CopyTo(buffer);
+        var read = known.Length;
+        _recent.ResetWrittenCount();
         while (_textAt < at)
         {
-            var skipped = _text.Read(buffer[..(int)Math.Min(buffer.Length, at - _textAt)]);
+            var skipped = _text.Read(_recent.GetSpan(ChunkBytes)[..(int)Math.Min(ChunkBytes, at - _textAt)]);
             if (skipped == 0)
             {
                 return 0;
@@ -124,16 +140,73 @@ internal sealed partial class TextFile : IDisposable
             _textAt += skipped;
         }
 
-        var read = _text.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
-        _textAt += read;
+        read += _text.ReadAtLeast(buffer[read..], buffer.Length - read, throwOnEndOfStream: false);
+        _textAt = at + read;
+        _recent.Write(buffer[..read]);
         return read;
+    }
+
+    /// <summary>At most so many bytes of the text, from a place on.</summary>
+    public byte[] Read(long at, long length)
+    {
+        var buffer = new byte[length];
+        return buffer[..Read(buffer, at)];
+    }
+
+    /// <summary>Some lines of the text as UTF-8.</summary>
+    /// <param name="lines">Bytes of the file.</param>
+    /// <param name="keepsInvalid">Whether invalid bytes become invalid UTF-8 instead of U+FFFD.</param>
+    public ReadOnlySpan<byte> ToUtf8(ReadOnlySpan<byte> lines, bool keepsInvalid)
+    {
+        if (Format.CodePage == TextEncodings.Utf8)
+        {
+            return lines;
+        }
+
+        var encoding = (Encoding)Format.Encoding.Clone();
+        encoding.DecoderFallback = new DecoderReplacementFallback(keepsInvalid ? "\uFFFF" : "\uFFFD");
+        var decoded = Encoding.UTF8.GetBytes(encoding.GetString(lines));
+        for (var rest = decoded.AsSpan(); keepsInvalid && rest.IndexOf("\uFFFF"u8) is >= 0 and var invalid; rest = rest[invalid..])
+        {
+            // U+FFFF is no character. With this first byte it is a sequence of four bytes that lacks its last.
+            rest[invalid] = 0xF0;
+        }
+
+        return decoded;
+    }
+
+    /// <summary>The number of line feeds before a place.</summary>
+    public long LinesBefore(long end)
+    {
+        var (lines, buffer) = (0L, new byte[Math.Min(ChunkBytes, end)]);
+        for (var at = 0L; at < end; at += ChunkBytes)
+        {
+            lines += LineFeeds.Count(buffer.AsSpan(0, Read(buffer.AsSpan(0, (int)Math.Min(ChunkBytes, end - at)), at)), Format.LineFeed);
+        }
+
+        return lines;
+    }
+
+    /// <summary>The place after the next line feed, or the end of the text if there is none.</summary>
+    public long EndOfLine(long at)
+    {
+        var buffer = new byte[ChunkBytes];
+        for (int read; (read = Read(buffer, at)) > 0; at += read)
+        {
+            if (LineFeeds.EndOfFirst(buffer.AsSpan(0, read), Format.LineFeed) is > 0 and var end)
+            {
+                return at + end;
+            }
+        }
+
+        return at;
     }
 
     /// <summary>Reads a compressed file to its end.</summary>
     /// <exception cref="InputException">It is damaged, or not complete.</exception>
     public void ThrowIfCut()
     {
-        var buffer = new byte[64 * 1024];
+        var buffer = new byte[Format.IsCompressed ? ChunkBytes : 0];
         for (var at = 0L; Format.IsCompressed && Read(buffer, at) > 0; at = _textAt)
         {
         }

@@ -1,35 +1,12 @@
 using System.Buffers;
 using System.IO.Hashing;
 using System.Text;
-using Cluster.Data.Pipelines;
+using Cluster.Formats;
 using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
+using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
-
-/// <summary>How far a file has been read.</summary>
-/// <param name="Path">Where it was last.</param>
-/// <param name="Key">Which file it is.</param>
-internal sealed record FileProgress(string Path, FileKey Key)
-{
-    /// <summary>Up to where all records have been given, in bytes of its text before they are decoded.</summary>
-    public long At { get; init; }
-
-    /// <summary>How many records behind that have been given.</summary>
-    public int Taken { get; init; }
-
-    /// <summary>Up to where it has been read.</summary>
-    public long Seen { get; init; }
-
-    /// <summary>A hash of the beginning of what has been read.</summary>
-    public ulong Start { get; init; }
-
-    /// <summary>A hash of the end of what has been read.</summary>
-    public ulong End { get; init; }
-
-    /// <summary>Whether the last line was taken without a line feed, which may still come.</summary>
-    public bool IsCut { get; init; }
-}
 
 /// <summary>What a file has behind what was read.</summary>
 internal enum FileState
@@ -42,30 +19,28 @@ internal enum FileState
 
     /// <summary>It has something else than what was read.</summary>
     Replaced,
+
+    /// <summary>A record that cannot be read.</summary>
+    Bad,
 }
 
 /// <summary>Reads the records of one file, from where it was left. For one thread at a time.</summary>
-internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, LineFormat<T> format, int maxLineBytes, TimeProvider time) : IDisposable
+internal sealed class TrackedFile<T>(
+    FileProgress progress, string part, FoundFiles files, LineFormat<T> format, int maxLineBytes, TimeProvider time) : IDisposable
 {
     private const int SampleBytes = 1024;
     private const int ChunkBytes = 64 * 1024;
     private readonly List<T> _records = [];
     private TextFile? _file;
-    private RecordReader? _reader;
-    private bool _isBegun;
-
-    /// <summary>The record that does not fit, and why.</summary>
-    private (byte[] Record, string Message)? _failure;
-
-    /// <summary>What was said of the first record that does not fit, when it was met among others.</summary>
-    private string? _reason;
+    private RecordParser<T>? _parser;
+    private RecordPlaces? _places;
     private int _next;
 
     /// <summary>What stands before <see cref="FileProgress.At"/>, and before <see cref="FileProgress.Seen"/>.</summary>
     private (byte[] At, byte[] Seen) _before = ([], []);
 
-    /// <summary>What the progress is once all records that have been read are given.</summary>
-    private FileProgress _behind = progress;
+    /// <summary>The progress once all records that have been read are given, or the bad one is passed, and the bytes before it.</summary>
+    private (FileProgress Progress, byte[] Before) _behind = (progress, []);
 
     public FileProgress Progress { get; private set; } = progress;
 
@@ -77,14 +52,22 @@ internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, Li
 
     public bool IsOpen => _file is not null;
 
-    /// <summary>Goes on in a file if it begins with all that was read.</summary>
+    /// <inheritdoc cref="IStreamReader{T}.Waiting"/>
+    public string? Waiting { get; private set; }
+
+    /// <summary>The record at which the last read returned <see cref="FileState.Bad"/>.</summary>
+    public DeadLetter? Bad { get; private set; }
+
+    /// <summary>Goes on in a file if it belongs to the part, and begins with all that was read.</summary>
     public FileState Follow(string path)
     {
         TextFile? file = null;
         try
         {
             file = files.Open(path);
-            if (Progress.Seen > 0 && (Hash(Before(file, Math.Min(SampleBytes, Progress.Seen))) != Progress.Start || Hash(Before(file, Progress.Seen)) != Progress.End))
+            if (files.PartOf(file) != part || (Progress.Seen > 0
+                && (Hash(Before(file, Math.Min(SampleBytes, Progress.Seen))) != Progress.Start
+                    || Hash(Before(file, Progress.Seen)) != Progress.End)))
             {
                 file.Dispose();
                 return FileState.Replaced;
@@ -98,13 +81,15 @@ internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, Li
 
             Close();
             (_file, _before) = (file, (Before(file, Progress.At), Before(file, Progress.Seen)));
-            Progress = Progress with { Path = path, Key = file.Key };
+            Progress = Progress with { Path = path, Key = file.Key, HasLeft = false };
             return FileState.Continues;
         }
         catch (InputException e)
         {
-            // A compressed file that is not complete yet is no matter, nor one that is gone.
-            if (file?.Rests(time) ?? File.Exists(path))
+            // A compressed file may be complete soon. One that is gone is no matter.
+            var isDamaged = file?.Rests(time) == true;
+            Waiting = isDamaged || !File.Exists(path) ? null : e.Message;
+            if (isDamaged)
             {
                 files.Warn($"{e.Message} It is left out.");
             }
@@ -118,40 +103,19 @@ internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, Li
     public bool IsReplaced() =>
         _file is { Format.IsCompressed: false } && !Before(_file, Progress.Seen).AsSpan().SequenceEqual(_before.Seen);
 
-    /// <summary>Whether all that another file has stands in this one.</summary>
-    public bool HasAllOf(FoundFile other)
-    {
-        try
-        {
-            using var copy = files.Open(other.Path);
-            using var original = files.Open(Progress.Path);
-            var length = (int)Math.Min(SampleBytes, other.Length);
-            return copy.Format.IsCompressed
-                ? Read(copy, 0, SampleBytes).AsSpan().SequenceEqual(Read(original, 0, SampleBytes))
-                : Read(copy, 0, length).AsSpan().SequenceEqual(Read(original, 0, length))
-                    && Read(copy, other.Length - length, length).AsSpan().SequenceEqual(Read(original, other.Length - length, length));
-        }
-        catch (InputException)
-        {
-            // One of them has just gone, which the next look will show.
-            return true;
-        }
-    }
-
     /// <summary>The file has another name now.</summary>
     public void Rename(string path)
     {
         if (path != Progress.Path)
         {
-            (Progress, _behind) = (Progress with { Path = path }, _behind with { Path = path });
+            (Progress, _behind.Progress) = (Progress with { Path = path }, _behind.Progress with { Path = path });
         }
     }
 
     public void Close()
     {
         _file?.Dispose();
-        _file = null;
-        IsSettled = _isBegun = false;
+        (_file, _parser, _places, Waiting, IsSettled) = (null, null, null, null, false);
         _records.Clear();
         _next = 0;
     }
@@ -159,23 +123,38 @@ internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, Li
     /// <summary>Closes the file until something else is found of it. Those who collect files for years would have them all open.</summary>
     public void Settle(FoundFile? found)
     {
+        Progress = Progress with { HasLeft = found is null && (!IsOpen || FileKey.Of(Progress.Path) != Progress.Key) };
         Close();
         (IsSettled, Settled) = (true, found);
+    }
+
+    /// <summary>Gives up the file, which holds something else now. What was read is remembered, in case that a copy turns up.</summary>
+    public void Disown()
+    {
+        Close();
+        Progress = Progress with { Key = default };
+        Settle(null);
     }
 
     /// <summary>Whether nobody writes to it.</summary>
     public bool Rests() => _file?.Rests(time) == true;
 
     /// <summary>Gives records until there are no more now, or no room.</summary>
-    public FileState Read(ICollection<T> records, ref int room)
+    /// <param name="records">Takes the records.</param>
+    /// <param name="room">How many may be given.</param>
+    /// <param name="given">Takes the places of each run of records that is given.</param>
+    public FileState Read(ICollection<T> records, ref int room, List<(RecordPlaces Places, int From, int Count)> given)
     {
         while (_file is not null && room > 0)
         {
             if (_next == _records.Count && Fill(_file) is var state and not FileState.Continues)
             {
+                var hasRest = state != FileState.Ended || Waiting is not null;
+                Progress = hasRest == Progress.HasRest ? Progress : Progress with { HasRest = hasRest };
                 return state;
             }
 
+            given.Add((_places!, _next, Math.Min(room, _records.Count - _next)));
             for (; room > 0 && _next < _records.Count; room--)
             {
                 records.Add(_records[_next++]);
@@ -187,12 +166,15 @@ internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, Li
             }
             else
             {
-                (Progress, _before.At) = (_behind, _before.Seen);
+                Pass();
             }
         }
 
         return _file is null ? FileState.Ended : FileState.Continues;
     }
+
+    /// <summary>Moves past the records that were read last, or past the bad one.</summary>
+    public void Pass() => (Progress, _before) = (_behind.Progress, (_behind.Before, _behind.Before));
 
     public void Dispose() => Close();
 
@@ -200,36 +182,36 @@ internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, Li
     private FileState Fill(TextFile file)
     {
         var before = _before.At;
+        _records.Clear();
+        _next = 0;
         for (var size = ChunkBytes; ; size = (int)Math.Min(maxLineBytes, size * 2L))
         {
             var buffer = ArrayPool<byte>.Shared.Rent(before.Length + size);
             try
             {
-                // Compressed files do not change, and cannot be read backwards.
-                var known = file.Format.IsCompressed ? before.Length : 0;
-                before.CopyTo(buffer, 0);
-                var read = known + file.Read(buffer.AsSpan(known, before.Length + size - known), Progress.At - before.Length + known);
+                var read = file.Read(buffer.AsSpan(0, before.Length + size), Progress.At - before.Length);
                 if (read < before.Length || !buffer.AsSpan(0, before.Length).SequenceEqual(before))
                 {
                     return FileState.Replaced;
                 }
 
-                var isEnd = read < before.Length + size;
-                if (read > before.Length && TryTake(file, buffer.AsSpan(0, read), isEnd && (file.Format.IsCompressed || file.Rests(time))))
+                // Until the first record has been read, the bytes before do not tell: there are none, or they are a header.
+                if (read > before.Length && Progress.At < FoundFiles.HeadBytes && !file.Format.IsCompressed && files.PartOf(file) != part)
                 {
-                    return FileState.Continues;
+                    return FileState.Replaced;
                 }
 
-                if (isEnd)
+                Waiting = null;
+                var (isEnd, isLimit) = (read < before.Length + size, size >= maxLineBytes);
+                var state = read == before.Length ? FileState.Ended : Take(file, buffer.AsSpan(0, read), isEnd, isLimit && !isEnd);
+                if (state != FileState.Ended || isEnd)
                 {
-                    return FileState.Ended;
+                    return state;
                 }
 
-                if (size >= maxLineBytes)
+                if (isLimit)
                 {
-                    throw new InputException(
-                        $"The input file {file.Path} has a record longer than {maxLineBytes:N0} bytes, at byte {Progress.At:N0}: a line, or a value whose quotation mark is not closed. "
-                        + "Break the line, or raise Cluster:Data:MaxLineBytes on the silos.");
+                    return RefuseLongLine(file);
                 }
             }
             finally
@@ -239,144 +221,138 @@ internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, Li
         }
     }
 
-    /// <summary>Makes records of the whole lines that follow; false if there are none.</summary>
+    /// <summary>Makes records of the whole lines that follow.</summary>
     /// <param name="file">The file.</param>
     /// <param name="bytes">The bytes before, and those that follow.</param>
-    /// <param name="isFinal">Whether the last line ends here, too.</param>
-    private bool TryTake(TextFile file, ReadOnlySpan<byte> bytes, bool isFinal)
+    /// <param name="isEnd">Whether the file ends here for now.</param>
+    /// <param name="isLimit">Whether no record may be longer.</param>
+    private FileState Take(TextFile file, ReadOnlySpan<byte> bytes, bool isEnd, bool isLimit)
     {
         var lineFeed = file.Format.LineFeed;
         var text = bytes[_before.At.Length..];
-        var skipped = Progress.At == 0 ? Math.Min(text.Length, file.Format.MarkBytes) : Progress.IsCut ? LateLineFeed(text, lineFeed) : 0;
+        var isFinal = isEnd && IsComplete(file);
+
+        // Records that were given in part are parsed as they were then. Older silos accept invalid bytes, and count those lines.
+        var isNew = Progress.Seen == Progress.At;
+        if (!isNew && Progress.Seen - Progress.At <= text.Length)
+        {
+            text = text[..(int)(Progress.Seen - Progress.At)];
+            isFinal = true;
+        }
+
+        var skipped = Skipped(file, text);
         var lines = text[skipped..];
+        if (lines.IsEmpty)
+        {
+            return FileState.Ended;
+        }
+
+        var line = FirstLine(file, text[..skipped]);
         lines = lines[..(isFinal ? lines.Length : LineFeeds.EndOfLast(lines, lineFeed))];
-        var decoded = file.Format.CodePage == TextFormat.Plain.CodePage ? lines : Encoding.UTF8.GetBytes(file.Format.Encoding.GetString(lines));
-        if (_failure is var (failed, message))
+        var decoded = file.ToUtf8(lines, keepsInvalid: isNew);
+        var parser = _parser ??= CreateParser(file);
+        var (length, error) = parser.Parse(decoded, _records, isFinal || isLimit, checksText: isNew);
+        if (length == 0 && isEnd && !lines.IsEmpty && files.IsOverdue(file.Key, Progress.At))
         {
-            if (decoded.StartsWith(failed))
-            {
-                throw new InputException(message);
-            }
-
-            (_failure, _reason) = (null, null);
+            // A file that keeps growing never rests.
+            (length, error) = parser.Parse(decoded, _records, isFinal: true, checksText: isNew);
         }
 
-        var whole = isFinal ? decoded.Length : format.EndOfRecords(decoded);
-        if (whole == 0)
+        if (length == 0)
         {
-            return false;
+            Waiting = lines.IsEmpty ? FoundFiles.Unfinished(Progress.Path, line) : RowFaults.OpenQuote(Progress.Path, line);
+            return FileState.Ended;
         }
 
-        var all = whole;
-        while (!TryRead(file, decoded[..whole], isFinal))
-        {
-            (whole, isFinal) = (Half(decoded[..whole]), false);
-        }
-
-        _reason = whole == all ? null : _reason;
-
-        var taken = skipped + (whole == decoded.Length ? lines.Length : LineFeeds.EndOf(decoded[..whole].Count((byte)'\n'), lines, lineFeed));
+        var taken = skipped
+            + (length == decoded.Length ? lines.Length : LineFeeds.EndOf(decoded[..length].Count((byte)'\n'), lines, lineFeed));
         bytes = bytes[..(_before.At.Length + taken)];
-        _before.Seen = bytes[^Math.Min(bytes.Length, SampleBytes)..].ToArray();
-        Progress = Progress with
+        Plan(Progress.At + taken, bytes, bytes, LineFeeds.Count(text[..taken], lineFeed), lineFeed);
+        if (error is not null)
         {
-            Seen = Progress.At + taken,
-            Start = Progress.At < SampleBytes ? Hash(bytes[..Math.Min(bytes.Length, SampleBytes)]) : Progress.Start,
-            End = Hash(_before.Seen),
+            return Refuse(decoded[..length], line, error);
+        }
+
+        var (kept, count) = (format.IsRecordPerLine ? null : decoded[..length].ToArray(), _records.Count);
+        _places = new RecordPlaces(Progress.Path, line, kept is null ? null : new(() => parser.LinesOf(kept, count)));
+        _next = Math.Min(Progress.Taken, count);
+        _before.Seen = _behind.Before;
+        var behind = _behind.Progress = _behind.Progress with { Taken = Progress.Taken - _next };
+        Progress = Progress with { Seen = behind.Seen, Start = behind.Start, End = behind.End, HasRest = true };
+        return FileState.Continues;
+    }
+
+    private FileState RefuseLongLine(TextFile file)
+    {
+        var lineFeed = file.Format.LineFeed;
+        var text = file.Read(Progress.At, 2 * SampleBytes).AsSpan();
+        var skipped = Skipped(file, text);
+        var end = file.EndOfLine(Progress.At + text.Length);
+        var last = Before(file, end);
+        var isWhole = last.AsSpan().EndsWith(lineFeed);
+        if (!isWhole && !IsComplete(file))
+        {
+            return FileState.Ended;
+        }
+
+        Plan(end, file.Read(0, SampleBytes), last, LineFeeds.Count(text[..skipped], lineFeed) + (isWhole ? 1 : 0), lineFeed);
+        return Refuse(
+            file.ToUtf8(text.Slice(skipped, SampleBytes), keepsInvalid: false),
+            FirstLine(file, text[..skipped]),
+            $"Line 1 of {Progress.Path} is longer than {maxLineBytes:N0} bytes. "
+            + "Break it, or raise Cluster:Data:MaxLineBytes on the silos.");
+    }
+
+    private FileState Refuse(ReadOnlySpan<byte> record, long line, string error)
+    {
+        var place = new RecordPlaces(Progress.Path, line, null).Of(0);
+        Bad = new DeadLetter(Encoding.UTF8.GetString(record.TrimEnd("\r\n"u8)), place, RecordParser<T>.AtLine(error, line));
+        Waiting = null;
+        return FileState.Bad;
+    }
+
+    /// <summary>Prepares the progress that <see cref="Pass"/> moves to.</summary>
+    /// <param name="end">The place in the text.</param>
+    /// <param name="first">The first bytes of the text; ignored once they are hashed.</param>
+    /// <param name="last">The bytes before the place.</param>
+    /// <param name="lines">The number of line feeds up to there.</param>
+    /// <param name="lineFeed">The bytes of a line feed.</param>
+    private void Plan(long end, ReadOnlySpan<byte> first, ReadOnlySpan<byte> last, int lines, ReadOnlySpan<byte> lineFeed)
+    {
+        _behind.Before = last[^Math.Min(last.Length, SampleBytes)..].ToArray();
+        _behind.Progress = Progress with
+        {
+            At = end,
+            Seen = end,
+            Start = Progress.At < SampleBytes ? Hash(first[..Math.Min(first.Length, SampleBytes)]) : Progress.Start,
+            End = Hash(_behind.Before),
+            IsCut = !last.EndsWith(lineFeed),
+            Lines = Progress.Lines + lines,
+            HasRest = true,
         };
-        _next = Math.Min(Progress.Taken, _records.Count);
-        _behind = Progress with { At = Progress.Seen, Taken = Progress.Taken - _next, IsCut = isFinal && !bytes.EndsWith(lineFeed) };
-        return true;
     }
 
-    /// <summary>Reads whole records. False if one of several does not fit: those before it are to be given first, since somebody may correct it.</summary>
-    /// <exception cref="InputException">The only record does not fit.</exception>
-    private bool TryRead(TextFile file, ReadOnlySpan<byte> records, bool isFinal)
+    private RecordParser<T> CreateParser(TextFile file)
     {
-        var reader = Begin(file);
-        _records.Clear();
-        try
-        {
-            reader.Read(records);
-            if (isFinal)
-            {
-                reader.End();
-                _isBegun = false;
-            }
-
-            return true;
-        }
-        catch (InputException e)
-        {
-            _reason ??= e.Message;
-            _isBegun = false;
-            _records.Clear();
-            _next = 0;
-            if (Half(records) > 0)
-            {
-                return false;
-            }
-
-            // To find the line's number again takes long in a large file, and the record is asked for until it is another one.
-            _failure = (records.ToArray(), _reason);
-            throw new InputException(_reason, e);
-        }
+        var parser = new RecordParser<T>(format, Progress.Path, file.Head, files.Warn, maxLineBytes);
+        parser.Resume(Progress.At - file.Format.MarkBytes, file.Head);
+        return parser;
     }
 
-    /// <summary>The length of about the first half of some records; 0 if there is only one.</summary>
-    private int Half(ReadOnlySpan<byte> records)
+    private bool IsComplete(TextFile file) => file.Format.IsCompressed || file.Rests(time);
+
+    /// <summary>The length of what stands before the next record: a byte-order mark, or the line feed of a line that was cut.</summary>
+    private int Skipped(TextFile file, ReadOnlySpan<byte> text) =>
+        Progress.At == 0 ? Math.Min(text.Length, file.Format.MarkBytes) : Progress.IsCut ? LateLineFeed(text, file.Format.LineFeed) : 0;
+
+    private long FirstLine(TextFile file, ReadOnlySpan<byte> skipped)
     {
-        var end = records[..(records.Length / 2)].LastIndexOf((byte)'\n') + 1;
-        end = end > 0 ? end : records.IndexOf((byte)'\n') + 1;
-        return end < records.Length ? format.EndOfRecords(records[..end]) : 0;
-    }
-
-    /// <summary>The reader, behind what has been read. It looks at the file's beginning if it has to know the titles.</summary>
-    private RecordReader Begin(TextFile file)
-    {
-        _reader ??= format.CreateReader(new Collector(_records), maxLineBytes);
-        if (_isBegun)
+        if (Progress.Lines is not { } lines)
         {
-            return _reader;
+            Progress = Progress with { Lines = lines = file.LinesBefore(Progress.At) };
         }
 
-        _reader.Warn = files.Warn;
-        _reader.ReadHead = file.Head;
-        var whole = file.Format with { CanSplit = false };
-        if (Progress.At == 0 || !format.NeedsBeginning)
-        {
-            _reader.Begin(new FileRange(new InputFile(file.Path, 0, 0) { Format = whole }, 0, 0));
-            _isBegun = true;
-            return _reader;
-        }
-
-        if (!file.Format.IsCompressed && FileKey.Of(file.Path) == file.Key)
-        {
-            var listed = InputFile.Of(file.Path).Inspect(files.Encoding, out _) with { Format = whole };
-            _reader.Begin(new FileRange(listed, Progress.At, listed.Length));
-            _isBegun = true;
-            return _reader;
-        }
-
-        // Nobody can begin in the middle of a compressed file, nor look up the titles of one that is deleted: what has been read is read again.
-        _reader.Begin(new FileRange(new InputFile(file.Path, 0, 0) { Format = whole }, 0, 0));
-        var buffer = new byte[ChunkBytes];
-        for (long at = file.Format.MarkBytes; at < Progress.At;)
-        {
-            var text = buffer.AsSpan(0, file.Read(buffer.AsSpan(0, (int)Math.Min(buffer.Length, Progress.At - at)), at));
-            var lines = text[..LineFeeds.EndOfLast(text, file.Format.LineFeed)];
-            if (lines.IsEmpty)
-            {
-                Array.Resize(ref buffer, buffer.Length * 2);
-                continue;
-            }
-
-            _reader.Read(Encoding.UTF8.GetBytes(file.Format.Encoding.GetString(lines)));
-            at += lines.Length;
-        }
-
-        _isBegun = true;
-        return _reader;
+        return lines + LineFeeds.Count(skipped, file.Format.LineFeed) + 1;
     }
 
     private static int LateLineFeed(ReadOnlySpan<byte> text, ReadOnlySpan<byte> lineFeed)
@@ -385,22 +361,7 @@ internal sealed class TrackedFile<T>(FileProgress progress, FoundFiles files, Li
         return end > 0 && text[..end].TrimEnd("\0\r\n"u8).IsEmpty ? end : 0;
     }
 
-    private static byte[] Before(TextFile file, long at) => Read(file, Math.Max(0, at - SampleBytes), Math.Min(at, SampleBytes));
-
-    private static byte[] Read(TextFile file, long at, long length)
-    {
-        var buffer = new byte[length];
-        return buffer[..file.Read(buffer, at)];
-    }
+    private static byte[] Before(TextFile file, long at) => file.Read(Math.Max(0, at - SampleBytes), Math.Min(at, SampleBytes));
 
     private static ulong Hash(ReadOnlySpan<byte> bytes) => XxHash3.HashToUInt64(bytes);
-
-    private sealed class Collector(List<T> records) : Receiver<T>
-    {
-        public override void Take(T item) => records.Add(item);
-
-        public override void Complete()
-        {
-        }
-    }
 }

@@ -1,0 +1,44 @@
+using System.Text.Json.Serialization;
+
+namespace Cluster.Silo.Streams.Inputs.Files;
+
+/// <summary>How far a file has been read. Older silos drop the properties that they do not know.</summary>
+/// <param name="Path">Where it was last.</param>
+/// <param name="Key">Which file it is.</param>
+internal sealed record FileProgress(string Path, FileKey Key)
+{
+    /// <summary>Up to where all records have been given, in bytes of its text before they are decoded.</summary>
+    public long At { get; init; }
+
+    /// <summary>How many records behind that have been given.</summary>
+    public int Taken { get; init; }
+
+    /// <summary>Up to where it has been read.</summary>
+    public long Seen { get; init; }
+
+    /// <summary>A hash of the beginning of what has been read.</summary>
+    public ulong Start { get; init; }
+
+    /// <summary>A hash of the end of what has been read.</summary>
+    public ulong End { get; init; }
+
+    /// <summary>Whether the last line was taken without a line feed, which may still come.</summary>
+    public bool IsCut { get; init; }
+
+    /// <summary>The number of line feeds before <see cref="At"/>; null if they have not been counted.</summary>
+    public long? Lines { get; init; }
+
+    /// <summary>When the part was last taken over from an older silo, in UTC ticks, or 0. Null if such a silo wrote the position.</summary>
+    public long? TakenOver { get; init; }
+
+    /// <summary>Whether the last read ended before the end of the file.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasRest { get; init; }
+
+    /// <summary>Whether the file left its path after it was read to its end, or its loss has been reported.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasLeft { get; init; }
+
+    /// <summary>Whether another file may, by its name, be this one after it was replaced, copied or compressed.</summary>
+    public bool MayHaveBecome(string other) => other == Path || RotatedLogs.MayBeCopy(other, Path) || RotatedLogs.IsCompressed(other);
+}

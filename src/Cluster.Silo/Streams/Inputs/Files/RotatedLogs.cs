@@ -1,0 +1,80 @@
+using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
+
+namespace Cluster.Silo.Streams.Inputs.Files;
+
+/// <summary>Finds the generations of logs by the names that logrotate gives them.</summary>
+internal sealed partial class RotatedLogs
+{
+    /// <summary>Two changes of a folder that are closer than this may leave it the same time.</summary>
+    private static readonly TimeSpan TimeGranularity = TimeSpan.FromSeconds(2);
+    private readonly ConcurrentDictionary<string, Listing> _quiet = [];
+
+    /// <summary><c>app.log</c> for <c>app.log.1</c>, <c>app.1.log</c>, <c>app.log-20240131.gz</c> and the like; otherwise null.</summary>
+    public static string? LogOf(string name) =>
+        Generation().Match(name) is { Success: true } match ? match.Groups["stem"].Value + match.Groups["extension"].Value : null;
+
+    /// <summary>Whether a file may be a copy of a log: it has a generation's name, or the log's name with a suffix.</summary>
+    public static bool MayBeCopy(string path, string log)
+    {
+        if (path.Length > log.Length && path.StartsWith(log, StringComparison.Ordinal) && path[log.Length] is '.' or '-' or '_' or '~')
+        {
+            return true;
+        }
+
+        // The directive renamecopy moves the log to a temporary name, and copies it from there.
+        var name = Path.GetFileName(log.AsSpan(0, log.Length - (log.EndsWith(".tmp", StringComparison.Ordinal) ? 4 : 0)));
+        var copy = Path.GetFileName(path.AsSpan());
+        return copy.Length > name.Length && copy.StartsWith(Path.GetFileNameWithoutExtension(name))
+            && name.SequenceEqual(LogOf(copy.ToString()))
+            && Path.Join(Path.GetDirectoryName(path.AsSpan()), name) is var nearest && (nearest == log || !File.Exists(nearest));
+    }
+
+    public static bool IsCompressed(string path) =>
+        path.EndsWith(".gz", StringComparison.OrdinalIgnoreCase) || path.EndsWith(".zst", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>The generations of a folder's logs: there, and in the folders directly below that have no log of that name.</summary>
+    public IEnumerable<string> Of(string folder, IEnumerable<string> names)
+    {
+        var own = List(folder);
+        var below = Array.ConvertAll(own.Folders, List);
+        return names.SelectMany(
+            name => own.ByLog[name].Concat(below.Where(old => !old.Names.Contains(name)).SelectMany(old => old.ByLog[name])));
+    }
+
+    public IEnumerable<string> FilesIn(string folder) => List(folder).Names.Select(name => Path.Join(folder, name));
+
+    [GeneratedRegex(@"^(?<stem>.+?)(\.\d{1,3}|[-_.]\d{4}-?\d\d-?\d\d[-_T\d]*)(?<extension>\.[A-Za-z]\w*)??(\.(gz|zst|xz|bz2|lz4))?$")]
+    private static partial Regex Generation();
+
+    private Listing List(string folder)
+    {
+        var modified = Directory.GetLastWriteTimeUtc(folder);
+        if (_quiet.TryGetValue(folder, out var listing) && listing.Modified == modified)
+        {
+            return listing;
+        }
+
+        // The times of files are those of the system's clock.
+        var isQuiet = TimeProvider.System.GetUtcNow() - modified > TimeGranularity;
+        var (files, folders) = Entries(folder);
+        var names = files.Select(file => Path.GetFileName(file)).ToHashSet();
+        listing = new Listing(modified, names, files.ToLookup(file => LogOf(Path.GetFileName(file))), folders);
+        return isQuiet ? _quiet[folder] = listing : listing;
+    }
+
+    private static (string[] Files, string[] Folders) Entries(string folder)
+    {
+        try
+        {
+            return (Directory.GetFiles(folder), Directory.GetDirectories(folder));
+        }
+        catch (Exception e) when (e is DirectoryNotFoundException or UnauthorizedAccessException)
+        {
+            // Folders beside a log belong to others, too. The reader reports a generation that it misses.
+            return ([], []);
+        }
+    }
+
+    private sealed record Listing(DateTime Modified, HashSet<string> Names, ILookup<string?, string> ByLog, string[] Folders);
+}

@@ -1,0 +1,31 @@
+using System.Diagnostics;
+using Cluster.Tests.Hosting;
+
+namespace Cluster.Tests.Streams.Inputs;
+
+/// <summary>Runs the real logrotate on one file, with a configuration and a state of its own.</summary>
+internal static class Logrotate
+{
+    private const string Program = "/usr/sbin/logrotate";
+
+    /// <param name="log">The file.</param>
+    /// <param name="directives">Lines of the configuration, separated by commas.</param>
+    /// <param name="day">The day that <c>dateext</c> gives: logrotate takes no second rotation with the same date.</param>
+    public static void Run(string log, string directives, int day = 1)
+    {
+        Assert.SkipUnless(File.Exists(Program), $"{Program} is missing. Install the package logrotate.");
+        using var own = new TemporaryFolder();
+        string[] lines = ["rotate 9", "createolddir", $"dateformat -202401{day:00}", .. directives.Split(", ")];
+        File.WriteAllText(own.File("config"), $"{log} {{\n{string.Join('\n', lines)}\n}}\n");
+        if (!OperatingSystem.IsWindows())
+        {
+            File.SetUnixFileMode(own.File("config"), UnixFileMode.UserRead);
+        }
+
+        using var process = Process.Start(
+            new ProcessStartInfo(Program, ["--force", "--state", own.File("state"), own.File("config")]) { RedirectStandardError = true })!;
+        var errors = process.StandardError.ReadToEnd();
+        process.WaitForExit();
+        Assert.True(process.ExitCode == 0, errors);
+    }
+}
