@@ -1,13 +1,26 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Files;
 using Cluster.Streams;
+using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Streams.Outputs;
 
 /// <summary>Appends the items of epochs to a file, in which each stands once.</summary>
-internal abstract class FileSink<T>(string path, ItemFormat<T> format, StreamOutput output, FileGuard? guard) : IStreamSink<T>
+internal abstract class FileSink<T>(string path, Func<ItemFormat<T>> createFormat, StreamOutput output, FileGuard? guard, ILogger? logger)
+    : IStreamSink<T>
 {
-    private readonly PublishedFile _file = new(path, output, guard);
+    private static readonly JsonSerializerOptions StrictJson = new()
+    {
+        Converters = { new StrictText<string>(), new StrictText<char>() },
+        IncludeFields = true,
+        NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
+    };
+
+    private readonly PublishedFile _file = new(path, output, guard, logger);
+    private ItemFormat<T> _format = createFormat();
 
     public ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => ValueTask.FromResult(_file.Open());
 
@@ -20,26 +33,73 @@ internal abstract class FileSink<T>(string path, ItemFormat<T> format, StreamOut
         }
 
         var text = new RowWriter();
-        var at = _file.FindEnd();
-        if (at == 0)
+        _format.Begin(text);
+        var starts = new int[items.Count + 1];
+        var refused = new Dictionary<int, string>();
+        for (var i = 0; i < items.Count; i++)
         {
-            format.Begin(text);
+            starts[i] = text.Length;
+            if (Write(text, items[i]) is { } reason)
+            {
+                refused[i] = $"A result cannot be written to {path}: {reason} Correct it or leave it out before the output.";
+            }
         }
 
-        foreach (var item in items)
+        if (refused.Count > 0)
         {
-            format.Write(text, item);
+            throw new BadResultsException(refused);
         }
 
-        _file.Append(epoch, at, text.Written);
+        starts[^1] = text.Length;
+        _file.Append(epoch, text.Written, starts);
         return ValueTask.CompletedTask;
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    /// <summary>Writes an item, or returns why it cannot be written.</summary>
+    private string? Write(RowWriter text, T item)
+    {
+        var start = text.Length;
+        try
+        {
+            _format.Write(text, item);
+
+            // The formats write U+FFFD for a lone surrogate, as they do for that character itself.
+            if (text.Written[start..].IndexOf("\uFFFD"u8) >= 0 || text.Written[start..].IndexOf(@"\uFFFD"u8) >= 0)
+            {
+                JsonSerializer.SerializeToUtf8Bytes(item, StrictJson);
+            }
+
+            return null;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // The properties of the user's type may throw anything, and leave the format in the middle of a line.
+            _format = createFormat();
+            return item is null ? "It is null." : e is EncoderFallbackException ? "It has a lone surrogate, which is no text." : e.Message;
+        }
+    }
+
+    /// <summary>Throws for a string or a character that UTF-8 cannot hold.</summary>
+    private sealed class StrictText<TText> : JsonConverter<TText>
+        where TText : notnull
+    {
+        private readonly UTF8Encoding _strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+        public override TText Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) =>
+            throw new NotSupportedException();
+
+        public override void Write(Utf8JsonWriter writer, TText value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(_strict.GetBytes($"{value}"));
+
+        public override void WriteAsPropertyName(Utf8JsonWriter writer, TText value, JsonSerializerOptions options) =>
+            writer.WritePropertyName(_strict.GetBytes($"{value}"));
+    }
 }
 
-internal sealed class TextFileSink(TextOutput file, StreamOutput output, FileGuard? guard = null)
-    : FileSink<string>(file.Path, new TextItems(), output, guard)
+internal sealed class TextFileSink(TextOutput file, StreamOutput output, FileGuard? guard = null, ILogger<TextFileSink>? logger = null)
+    : FileSink<string>(file.Path, () => new TextItems(), output, guard, logger)
 {
     private sealed class TextItems : ItemFormat<string>
     {
@@ -51,8 +111,10 @@ internal sealed class TextFileSink(TextOutput file, StreamOutput output, FileGua
     }
 }
 
-internal sealed class CsvFileSink<T>(CsvOutput<T> file, StreamOutput output, FileGuard? guard = null)
-    : FileSink<T>(file.Path, new CsvFormat<T>(file.EscapeFormulas), output, guard);
+internal sealed class CsvFileSink<T>(
+    CsvOutput<T> file, StreamOutput output, FileGuard? guard = null, ILogger<CsvFileSink<T>>? logger = null)
+    : FileSink<T>(file.Path, () => new CsvFormat<T>(file.EscapeFormulas), output, guard, logger);
 
-internal sealed class JsonFileSink<T>(JsonOutput<T> file, StreamOutput output, FileGuard? guard = null)
-    : FileSink<T>(file.Path, ItemFormats.Of<T>(ItemFormats.Json), output, guard);
+internal sealed class JsonFileSink<T>(
+    JsonOutput<T> file, StreamOutput output, FileGuard? guard = null, ILogger<JsonFileSink<T>>? logger = null)
+    : FileSink<T>(file.Path, () => ItemFormats.Of<T>(ItemFormats.Json), output, guard, logger);

@@ -1,8 +1,12 @@
 using System.Globalization;
+using System.Text;
 using Cluster.Silo.Data.Results;
 using Cluster.Silo.Files;
+using Cluster.Silo.Streams.Inputs.Files;
 using Cluster.Storage;
 using Cluster.Streams;
+using Microsoft.Extensions.Logging;
+using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Silo.Streams.Outputs;
 
@@ -10,19 +14,26 @@ namespace Cluster.Silo.Streams.Outputs;
 /// A file that grows by what epochs publish. Beside it stands a mark, an empty file whose name has the newest epoch and the length that the file had after it. What a dead publisher left
 /// behind that length is the beginning of what is published again, so it stays, and nobody who reads the file sees a line twice. Two publishers of the same epoch write the same bytes to the
 /// same place.
+/// If the file is rotated before the epoch is repeated, the mark holds the number of the epoch's items that the rotated file has.
 /// </summary>
-internal sealed class PublishedFile(string path, StreamOutput output, FileGuard? guard)
+internal sealed class PublishedFile(string path, StreamOutput output, FileGuard? guard, ILogger? logger = null)
 {
     private const string Suffix = ".published";
+    private const int MostRecentBytes = 4 << 20;
     private readonly string _folder = Path.GetDirectoryName(path) ?? "";
     private readonly string _name = $".{Path.GetFileName(path)}.";
+
+    /// <summary>The last epochs of this publisher. The directive copytruncate drops what is written between its two steps.</summary>
+    private readonly Queue<byte[]> _recent = [];
+    private long _recentBytes;
     private Mark? _mark;
 
     /// <summary>Reads the mark, and returns the newest epoch.</summary>
     /// <exception cref="ResultException">The file cannot be written, or somebody else writes it.</exception>
     public long Open()
     {
-        if (_mark is not null)
+        // A publisher that has replaced this one deletes its mark.
+        if (_mark is not null && (File.Exists(PathOf(_mark)) || Marks().Count == 0))
         {
             return _mark.Epoch;
         }
@@ -32,6 +43,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
             throw new ResultException($"The output '{path}' is not an absolute path. Silos have working directories of their own, so give the whole path.");
         }
 
+        ForgetRecent();
         guard?.CheckWrite(path);
         if (!Directory.Exists(_folder))
         {
@@ -55,7 +67,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
             Write(new Mark(output.ToString(), 0, 0));
             if (Marks().Find(IsOthers) is { } rival)
             {
-                File.Delete(Path.Combine(_folder, NameOf(_mark!)));
+                File.Delete(PathOf(_mark!));
                 _mark = null;
                 throw Taken(rival);
             }
@@ -68,44 +80,29 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         return _mark.Epoch;
     }
 
-    /// <summary>Where the next epoch begins: behind the last one, or at the beginning if the file was moved away.</summary>
-    /// <exception cref="ResultException">The file lacks what was published.</exception>
-    public long FindEnd()
+    /// <summary>Adds what an epoch publishes, and makes it durable.</summary>
+    /// <param name="epoch">The epoch.</param>
+    /// <param name="text">The header that a new file gets, and the items.</param>
+    /// <param name="starts">Where each item begins in the text, and where the last one ends.</param>
+    /// <exception cref="ResultException">The file cannot be written, or lacks what was published.</exception>
+    public void Append(long epoch, ReadOnlySpan<byte> text, int[] starts)
     {
         guard?.CheckWrite(path);
-        var file = new FileInfo(path);
-        if (!file.Exists && _mark!.Length > 0)
-        {
-            Write(_mark with { Length = 0 });
-        }
-
-        return !file.Exists || file.Length >= _mark!.Length
-            ? _mark!.Length
-            : throw new ResultException(
-                $"The output {path} has {file.Length:N0} bytes, and {_mark.Length:N0} were written to it: somebody has changed it. Move it away, and the stream goes on in a new one.");
-    }
-
-    /// <summary>Adds what an epoch publishes, and makes it durable.</summary>
-    /// <exception cref="ResultException">The file cannot be written.</exception>
-    public void Append(long epoch, long at, ReadOnlySpan<byte> text)
-    {
         try
         {
-            using (var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete))
+            using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+            ReadOnlySpan<byte> rest;
+            int done;
+            do
             {
-                var there = new byte[Math.Min(text.Length, RandomAccess.GetLength(file) - at)];
-                var same = there.AsSpan(0, RandomAccess.Read(file, there, at)).CommonPrefixLength(text);
-                if (same < text.Length)
-                {
-                    // What differs was torn by a power failure.
-                    RandomAccess.SetLength(file, at + same);
-                    RandomAccess.Write(file, text[same..], at + same);
-                }
-
-                RandomAccess.FlushToDisk(file);
+                done = WasEmptied(file) ? BeginAnew(file, epoch, text, starts) : ItemsRotated(epoch);
+                rest = Rest(text, starts, done);
+                Complete(file, _mark!.Length, rest);
             }
+            while (HasHole(file));
 
-            Write(new Mark(output.ToString(), epoch, at + text.Length));
+            Write(new Mark(output.ToString(), epoch, _mark.Length + rest.Length));
+            Remember(text[starts[Math.Min(done, starts.Length - 1)]..]);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -113,15 +110,149 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         }
     }
 
-    private void Write(Mark mark)
+    private bool WasEmptied(SafeFileHandle file) => RandomAccess.GetLength(file) switch
+    {
+        0 => true,
+        var length when length >= _mark!.Length => HasHole(file),
+        var length => throw new ResultException(
+            $"The output {path} has {length:N0} bytes, and {_mark.Length:N0} were written to it: somebody has changed it. "
+            + "Move it away, and the stream goes on in a new one."),
+    };
+
+    /// <summary>A write just after a truncation leaves a hole where the last line feed stood.</summary>
+    private bool HasHole(SafeFileHandle file)
+    {
+        Span<byte> last = [1];
+        return _mark!.Length > 0 && RandomAccess.Read(file, last, _mark.Length - 1) == 1 && last[0] == 0;
+    }
+
+    /// <summary>Moves the mark to the file that follows a rotated one. Returns how many of the epoch's items rotated files have.</summary>
+    private int BeginAnew(SafeFileHandle file, long epoch, ReadOnlySpan<byte> text, int[] starts)
+    {
+        var before = ItemsRotated(epoch);
+        var rest = Rest(text, starts, before);
+        var (written, dropped) = CompareWithRotated(FileKey.Of(file), rest);
+        var end = starts[^1] - rest.Length + written;
+        var done = written == 0 ? before : Math.Max(before, Array.FindLastIndex(starts, start => start <= end));
+        if (HasHole(file))
+        {
+            RandomAccess.SetLength(file, 0);
+        }
+
+        if (_mark!.Length > 0 || done > before)
+        {
+            Write(_mark with { Length = 0 }, done > 0 ? $"{epoch} {done}" : null);
+        }
+
+        ForgetRecent();
+        if (dropped.Length > 0)
+        {
+            Complete(file, 0, [.. text[..starts[0]], .. dropped]);
+            Write(_mark with { Length = starts[0] + dropped.Length });
+            Remember(dropped);
+        }
+
+        return done;
+    }
+
+    /// <summary>How many bytes of an epoch a publisher wrote to the rotated file before it died, and which lines that file lacks.</summary>
+    private (int Written, byte[] Dropped) CompareWithRotated(FileKey? file, ReadOnlySpan<byte> rest)
+    {
+        byte[] recent = [.. _recent.SelectMany(epoch => epoch)];
+        try
+        {
+            if (RotatedOutput.Read(path, _mark!.Length - recent.Length, recent.Length + rest.Length + 1) is not { } rotated)
+            {
+                return (0, []);
+            }
+
+            if (rotated.Tail is { } whole && whole.AsSpan().StartsWith(recent))
+            {
+                var tail = whole.AsSpan(recent.Length).TrimEnd((byte)0);
+                return (rotated.Modified >= File.GetLastWriteTimeUtc(PathOf(_mark)) && rest.StartsWith(tail) ? tail.Length : 0, []);
+            }
+
+            if (rotated.IsCopyOf(file) && rotated.Tail is { } part && recent.AsSpan().StartsWith(part))
+            {
+                return (0, recent[(part.AsSpan().LastIndexOf((byte)'\n') + 1)..]);
+            }
+
+            if (rotated.IsCopyOf(file))
+            {
+                logger?.FileNoticed($"The output {path} was truncated after {_mark.Length:N0} bytes, and its copy {rotated.Name} lacks "
+                    + "the last of them: these results are lost. Rotate it with create instead of copytruncate.");
+            }
+        }
+        catch (InputException e)
+        {
+            logger?.FileNoticed($"{e.Message} So it is not known whether the rotation of {path} has lost or doubled its last results.");
+        }
+
+        return (0, []);
+    }
+
+    private void Remember(ReadOnlySpan<byte> items)
+    {
+        _recent.Enqueue(items.ToArray());
+        for (_recentBytes += items.Length; _recentBytes - _recent.Peek().Length > MostRecentBytes;)
+        {
+            _recentBytes -= _recent.Dequeue().Length;
+        }
+    }
+
+    private void ForgetRecent()
+    {
+        _recent.Clear();
+        _recentBytes = 0;
+    }
+
+    /// <summary>What belongs after the mark's length when rotated files have the first items.</summary>
+    private ReadOnlySpan<byte> Rest(ReadOnlySpan<byte> text, int[] starts, int done) =>
+        done >= starts.Length - 1 ? [] : _mark!.Length > 0 ? text[starts[done]..] : (byte[])[.. text[..starts[0]], .. text[starts[done]..]];
+
+    private static void Complete(SafeFileHandle file, long at, ReadOnlySpan<byte> text)
+    {
+        var there = new byte[Math.Clamp(RandomAccess.GetLength(file) - at, 0, text.Length)];
+        var same = there.AsSpan(0, RandomAccess.Read(file, there, at)).CommonPrefixLength(text);
+        if (same < text.Length)
+        {
+            // What differs was torn by a power failure.
+            RandomAccess.SetLength(file, at + same);
+            RandomAccess.Write(file, text[same..], at + same);
+        }
+
+        RandomAccess.FlushToDisk(file);
+    }
+
+    /// <summary>How many of an epoch's items the mark says are in rotated files.</summary>
+    private int ItemsRotated(long epoch) =>
+        _mark!.Length == 0 && File.Exists(PathOf(_mark)) && File.ReadAllText(PathOf(_mark)).Split(' ') is [var of, var items]
+            && of == $"{epoch}" ? int.Parse(items, CultureInfo.InvariantCulture) : 0;
+
+    private void Write(Mark mark, string? note = null)
     {
         try
         {
-            File.WriteAllBytes(Path.Combine(_folder, NameOf(mark)), []);
+            if (note is null)
+            {
+                File.WriteAllBytes(PathOf(mark), []);
+            }
+            else
+            {
+                var draft = Path.Combine(_folder, $"{_name}{Guid.NewGuid():N}");
+                using (var file = File.OpenHandle(draft, FileMode.CreateNew, FileAccess.Write))
+                {
+                    RandomAccess.Write(file, Encoding.UTF8.GetBytes(note), 0);
+                    RandomAccess.FlushToDisk(file);
+                }
+
+                File.Move(draft, PathOf(mark), overwrite: true);
+            }
+
             FolderSync.Flush(_folder);
             foreach (var old in Marks().Where(old => old != mark && old.Output == mark.Output && old.Epoch <= mark.Epoch))
             {
-                File.Delete(Path.Combine(_folder, NameOf(old)));
+                File.Delete(PathOf(old));
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -136,14 +267,15 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
 
     private ResultException Taken(Mark other) => new(
         $"The output {path} belongs to the stream output {other.Output}. Name another file. "
-        + $"If that stream is gone for good, delete {Path.Combine(_folder, NameOf(other))} and move the file away.");
+        + $"If that stream is gone for good, delete {PathOf(other)} and move the file away.");
 
     private ResultException Unwritable(Exception e) => new($"The output {path} cannot be written: {e.Message} The silo's user needs to write to its folder, too.", e);
 
     private List<Mark> Marks() =>
         [.. Directory.EnumerateFiles(_folder, "*", new EnumerationOptions { AttributesToSkip = 0 }).Select(file => Read(Path.GetFileName(file))).OfType<Mark>()];
 
-    private string NameOf(Mark mark) => string.Create(CultureInfo.InvariantCulture, $"{_name}{mark.Output}.{mark.Epoch}.{mark.Length}{Suffix}");
+    private string PathOf(Mark mark) =>
+        Path.Combine(_folder, string.Create(CultureInfo.InvariantCulture, $"{_name}{mark.Output}.{mark.Epoch}.{mark.Length}{Suffix}"));
 
     private Mark? Read(string name)
     {

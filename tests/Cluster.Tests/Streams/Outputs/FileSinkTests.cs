@@ -113,9 +113,35 @@ public sealed class FileSinkTests : IDisposable
         }).ToList());
     }
 
+    [Fact]
+    public async Task Publish_ItemsThatCannotBeWritten_NamesEachAndWritesNothing()
+    {
+        var text = new TextFileSink(new TextOutput(_folder.File("a.txt")), Output);
+        var json = new JsonFileSink<Visits>(new JsonOutput<Visits>(_folder.File("a.json")), Output);
+        var shares = new JsonFileSink<Share>(new JsonOutput<Share>(_folder.File("b.json")), Output);
+        var csv = new CsvFileSink<Share>(new CsvOutput<Share>(Path), Output);
+
+        Assert.Equal([1, 2], await RefusedAsync(text, ["\U0001F600 \uFFFD", "half \uD83D", null!]));
+        Assert.Equal([1], await RefusedAsync(json, [new("\uFFFD", 1), new("\uDE00", 2)]));
+        Assert.Equal([0], await RefusedAsync(shares, [new("a", 0), new("b", 1)]));
+        Assert.Equal([0, 1, 3], await RefusedAsync(csv, [null!, new("\uD83D", 1), new("a", 1), new("b", 0)]));
+        Assert.All(Directory.GetFiles(_folder.Path), file => Assert.Equal(0, new FileInfo(file).Length));
+
+        await csv.PublishAsync(1, [new("a", 1)]);
+        Assert.Equal("Name,Parts\na,1\n", File.ReadAllText(Path));
+    }
+
+    private static async Task<IEnumerable<int>> RefusedAsync<T>(IStreamSink<T> sink, T[] items) =>
+        (await Assert.ThrowsAsync<BadResultsException>(() => sink.PublishAsync(1, items))).Refused.Keys.Order();
+
     private static async Task<string> RefusalAsync<T>(IStreamSink<T> sink) => (await Assert.ThrowsAsync<ResultException>(() => sink.LastPublishedAsync())).Message;
 
     private CsvFileSink<Visits> Csv() => new(new CsvOutput<Visits>(Path), Output);
 
     private sealed record Visits(string Page, int Clicks);
+
+    private sealed record Share(string Name, int Parts)
+    {
+        public int Parts { get => field > 0 ? field : throw new InvalidOperationException("No parts."); } = Parts;
+    }
 }
