@@ -78,6 +78,14 @@ public sealed class ReleasedProgramTests
     }
 
     [LongFact]
+    public async Task Streams_ThatTheSecondReleaseLeftWithOpenWindows_GoOn_AndTheirGroupsOfGroupsAreCorrected()
+    {
+        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, Token, fill: Unpack("format2-streams.tar.gz"));
+
+        await RunAsync(silos, "check-streams", SecondProgram);
+    }
+
+    [LongFact]
     public async Task Program_WrittenForTheSecondRelease_StoresAndFindsEverything()
     {
         await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, Token);

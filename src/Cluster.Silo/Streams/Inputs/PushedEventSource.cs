@@ -65,10 +65,11 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
 
         public Task? Arrival => _next;
 
-        public string? Waiting =>
-            _next is { IsCompleted: false } && time.GetElapsedTime(_askedAt) > 2 * Wait && hosts.All.ContainsKey(PushedEvent.Parts(log).Silo)
-                ? $"The silo {PushedEvent.Parts(log).Silo} has pushed events and does not answer."
-                : null;
+        public bool HasEnded => !hosts.All.ContainsKey(PushedEvent.Parts(log).Silo);
+
+        public string? Waiting => _next is { IsCompleted: false } && time.GetElapsedTime(_askedAt) > 2 * Wait && !HasEnded
+            ? $"The silo {PushedEvent.Parts(log).Silo} has pushed events and does not answer."
+            : null;
 
         public DeadLetter? Bad { get; private set; }
 

@@ -73,9 +73,9 @@ internal sealed class PartClocks
     /// <summary>Adds one of the part's clocks to those of other parts.</summary>
     public SiloClock AddTo(SiloClock others, int clock)
     {
-        var (time, rule) = (Times[clock], _timelines.SettingsOf(clock));
-        var isNever = rule.Idle == Idleness.Never.Ticks;
-        if (isNever && _isShared)
+        var (time, patience) = (Times[clock], _timelines.SettingsOf(clock).Patience());
+        var overdue = SilenceOf(clock) > patience ? SilenceOf(clock) : null;
+        if (_isShared && overdue is null && (time != None || patience == Idleness.Never.Ticks))
         {
             others = others.WithShared((_source * Times.Length) + clock, Math.Max(0, time));
         }
@@ -88,13 +88,20 @@ internal sealed class PartClocks
         }
 
         return IsIdle(clock)
-            ? others with { Idle = Math.Max(others.Idle ?? 0, isNever ? time : time + SilenceOf(clock)!.Value) }
+            ? others with { Idle = Math.Max(others.Idle ?? 0, time + (overdue ?? 0)) }
             : others with { Active = Math.Min(others.Active ?? long.MaxValue, time) };
     }
 
     private long? SilenceOf(int clock) => _atEnd - _silentSince[clock];
 
-    /// <summary>A part that no producer has to itself says nothing about a producer's pause.</summary>
-    private bool IsIdle(int clock) => _timelines.SettingsOf(clock).Patience() is var patience
-        && SilenceOf(clock) > (patience == Idleness.Never.Ticks && (_isShared || _hasEnded) ? TimeSpan.TicksPerSecond : patience);
+    /// <summary>
+    /// Some parts would hold time in vain: without idleness, those that no producer has to itself; otherwise the logs of dead silos,
+    /// which each restart leaves.
+    /// </summary>
+    private bool IsIdle(int clock)
+    {
+        var patience = _timelines.SettingsOf(clock).Patience();
+        var isInVain = patience == Idleness.Never.Ticks ? _isShared || _hasEnded : _isShared && _hasEnded;
+        return SilenceOf(clock) > (isInVain ? TimeSpan.TicksPerSecond : patience);
+    }
 }

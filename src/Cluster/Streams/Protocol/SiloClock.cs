@@ -9,7 +9,7 @@ namespace Cluster.Streams.Protocol;
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.SiloClock")]
 internal readonly record struct SiloClock([property: Id(0)] bool IsHeld, [property: Id(1)] long? Active, [property: Id(2)] long? Idle)
 {
-    /// <summary>The clocks of inputs that are never idle and are spread over all silos. The greatest time of each counts.</summary>
+    /// <summary>The clocks of inputs that are not idle and are spread over all silos. The greatest time of each counts.</summary>
     [Id(3)]
     public Dictionary<int, long>? Shared { get; init; }
 
