@@ -47,11 +47,15 @@ public sealed class ConnectorTests(RegisterCluster cluster, PostgresForStreams d
         await stream.StopAsync(Ended);
 
         await File.AppendAllTextAsync(log, "two\n", Ended);
-        File.Move(log, folder.File("app.log.1"));
-        await File.WriteAllTextAsync(log, "three\n", Ended);
+        foreach (var line in new[] { "three\n", "four\n" })
+        {
+            Inputs.Logrotate.Run(log, "create, compress, delaycompress");
+            await File.AppendAllTextAsync(log, line, Ended);
+        }
+
         await StartAsync();
 
-        await Eventually.TrueAsync(() => File.ReadAllLines(copy).Order().SequenceEqual(["one", "three", "two"]), "both logs are copied");
+        await Eventually.TrueAsync(() => File.ReadAllLines(copy).Order().SequenceEqual(["four", "one", "three", "two"]), "all are copied");
         await stream.StopAsync(Ended);
 
         Task<StreamJob> StartAsync() => cluster.Client.Streams.From(new TextFiles(log)).To(new TextOutput(copy)).StartAsync("rotated", Ended);

@@ -13,6 +13,7 @@ internal sealed class StreamCluster(
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+    private readonly StreamPlan _plan = stream.Plan with { StartedAt = stream.StartedAt };
     private readonly StreamDocuments _documents = services.Documents(stream.Plan.Name, stopping);
     private readonly TaskCompletionSource _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly LossLog _losses = new(stream, services);
@@ -60,7 +61,7 @@ internal sealed class StreamCluster(
     {
         _driver = new StreamDriver(stream.Record, this, StreamRules.Standard);
         var code = await RepeatAsync(() => Task.FromResult(services.CodeOf(stream.Plan)));
-        var connections = services.Connections(stream.Plan);
+        var connections = services.Connections(_plan);
         await using var sinks = new StreamSinks(code, connections);
         _sinks = sinks;
         _inputs = await RepeatAsync(() => Task.FromResult(code.Sources.Select(source => source.Open(connections)).ToList()));
@@ -126,7 +127,7 @@ internal sealed class StreamCluster(
     }
 
     public async Task<ShareAnswer> OpenAsync(string silo, StreamShare share) =>
-        (await AskAsync(silo, host => host.OpenAsync(stream.Plan, share)))?.Opened ?? new ShareAnswer(false);
+        (await AskAsync(silo, host => host.OpenAsync(_plan, share)))?.Opened ?? new ShareAnswer(false);
 
     public async Task<EpochReport?> EndAsync(string silo, EpochEnd end) => (await AskAsync(silo, host => host.EndAsync(stream.Plan.Name, end)))?.Report;
 

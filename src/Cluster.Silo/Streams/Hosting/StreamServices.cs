@@ -82,8 +82,17 @@ internal sealed class StreamServices(
 
     private sealed class StreamConnections(StreamPlan plan, IServiceProvider services) : IConnections
     {
-        public IStreamSource<T> Open<T>(StreamSource<T> source) => StreamConnectors.Create(
-            source is PushedEvents<T> pushed ? new PushedEvents<T>(plan.InboxOf(plan.Of(PieceKind.Source).First(input => input.Name == pushed.Name))) : source, services);
+        public IStreamSource<T> Open<T>(StreamSource<T> source)
+        {
+            if (source is PushedEvents<T> pushed)
+            {
+                source = new PushedEvents<T>(plan.InboxOf(plan.Of(PieceKind.Source).First(input => input.Name == pushed.Name)));
+            }
+
+            var opened = StreamConnectors.Create(source, services);
+            (opened as Inputs.IFileSource)?.StreamStartedAt = plan.StartedAt ?? DateTimeOffset.MaxValue;
+            return opened;
+        }
 
         public IStreamSink<T> Open<T>(StreamSink<T> sink, int output) => StreamConnectors.Create(
             sink, new StreamOutput(plan.Name, plan.Of(PieceKind.Sink).ElementAt(output).Slot, plan.Life, plan.Format), services);

@@ -23,6 +23,10 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     [Id(6)]
     public int Format { get; init; }
 
+    /// <summary>When the stream first started. The driver fills it in from the stored stream.</summary>
+    [Id(7)]
+    public DateTimeOffset? StartedAt { get; init; }
+
     public IEnumerable<StreamPiece> Of(PieceKind kind) => Pieces.Where(piece => piece.Kind == kind);
 
     /// <summary>The name under which the silos keep the events that are pushed to an input.</summary>
