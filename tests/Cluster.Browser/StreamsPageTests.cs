@@ -49,5 +49,42 @@ public sealed class StreamsPageTests(RunningCluster cluster, Chromium chromium)
         }
     }
 
-    private static ILocator Card(Tab tab) => tab.Page.Locator("[data-stream=page-lines]");
+    [LongFact]
+    public async Task BadEvents_AreShownAsText_AndSkippedFromThePageAndOverHttp()
+    {
+        await cluster.HealthyAsync();
+        var folder = Directory.CreateTempSubdirectory("cluster-streams-page-");
+        using var host = await cluster.ConnectAsync();
+        try
+        {
+            var file = Path.Combine(folder.FullName, "numbers.json");
+            await File.WriteAllTextAsync(file, "1\nbroken\n<b>two\n3\n", Cancel);
+            var stream = await host.Services.GetRequiredService<ClusterClient>().Streams.From(new JsonFiles<long>(file))
+                .CountByKey().ToView("numbers").StartAsync("page-bad", Cancel);
+            await using var tab = await chromium.OpenAsync(cluster.Url);
+            await tab.GoAsync("/streams");
+            await Expect(Card(tab, "page-bad")).ToContainTextAsync("The event: broken");
+
+            using var skipped = await cluster.Http.PostAsync("api/streams/page-bad/skip", null, Cancel);
+            Assert.Equal("broken", (await skipped.Content.ReadFromJsonAsync<DeadLetter>(Cancel))!.Event);
+            await chromium.ShootAllAsync(
+                cluster.Url, "/streams", "streams-held", shot => Expect(Card(shot, "page-bad")).ToContainTextAsync("<b>two"));
+            await Card(tab, "page-bad").GetByRole(AriaRole.Button, new() { Name = "Skip this event" }).ClickAsync();
+            await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Skip it" }).ClickAsync();
+            await Expect(Card(tab, "page-bad")).ToContainTextAsync("Set aside: 2.");
+
+            using var refused = await cluster.Http.PostAsync("api/streams/page-bad/skip", null, Cancel);
+            using var rewound = await cluster.Http.PostAsync("api/streams/page-bad/rewind?to=2026-03-01T00:00:00Z", null, Cancel);
+            Assert.Equal((HttpStatusCode.Conflict, HttpStatusCode.OK), (refused.StatusCode, rewound.StatusCode));
+            await stream.StopAsync(Cancel);
+            await stream.ForgetAsync(Cancel);
+        }
+        finally
+        {
+            await host.StopAsync(Cancel);
+            folder.Delete(recursive: true);
+        }
+    }
+
+    private static ILocator Card(Tab tab, string name = "page-lines") => tab.Page.Locator($"[data-stream={name}]");
 }

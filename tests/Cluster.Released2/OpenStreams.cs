@@ -1,7 +1,9 @@
 using Cluster;
 using Cluster.Streams;
 
-/// <summary>Streams with open windows, sessions and groups of groups: "fill-streams" starts them, and "check-streams" goes on with them.</summary>
+/// <summary>
+/// Streams with open windows, sessions and groups of groups: "fill-streams" starts them, and "check-streams" goes on with them.
+/// </summary>
 internal static class OpenStreams
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 5, 12, 0, 0, TimeSpan.Zero);
@@ -12,7 +14,8 @@ internal static class OpenStreams
         var timed = sales.WithTime(sale => sale.Time, TimeSpan.FromDays(1));
         var cities = sales.GroupBy(sale => sale.City).Select(g => new Total(g.Key, g.Sum(sale => sale.Price), g.Count()));
         var stream = await cities.ToView("cities")
-            .And(cities.GroupBy(_ => "all").Select(g => new Total(g.Key, g.Max(city => city.Sum), g.Sum(city => city.Count))).ToView("regrouped"))
+            .And(cities.GroupBy(_ => "all").Select(g => new Total(g.Key, g.Max(city => city.Sum), g.Sum(city => city.Count)))
+                .ToView("regrouped"))
             .And(Totals(timed.SessionWindow(TimeSpan.FromMinutes(10))).ToView("sessions"))
             .And(Totals(timed.TumblingWindow(TimeSpan.FromHours(1)).Distinct().TumblingWindow(TimeSpan.FromHours(2))).ToView("distinct"))
             .And(Totals(sales.WithTime(sale => sale.Time, TimeSpan.FromDays(2)).TumblingWindow(TimeSpan.FromHours(1))).ToView("hours"))

@@ -43,8 +43,8 @@ internal sealed class StreamListCommand() : CliCommand("list", "Lists all stream
             foreach (var stream in streams)
             {
                 table.AddTexts(
-                    stream.Name, stream.State.ToString(), $"{stream.Events:N0}", $"{stream.Late:N0}", $"{stream.SetAside:N0}", $"{stream.Epoch}",
-                    $"{stream.Silos}", KeyText.Display(stream.Problem ?? "", 80));
+                    stream.Name, stream.State.ToString(), $"{stream.Events:N0}", $"{stream.Late:N0}", $"{stream.SetAside:N0}",
+                    $"{stream.Epoch}", $"{stream.Silos}", KeyText.Display(stream.Problem ?? "", 80));
             }
 
             context.Terminal.OutputConsole().Write(table);

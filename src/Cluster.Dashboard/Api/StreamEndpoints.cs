@@ -21,7 +21,8 @@ internal static class StreamEndpoints
         stream.MapPost("/stop", StopAsync).WithName("StopStream").WithSummary("Stop a stream behind what it has read; started again, it goes on from there");
         stream.MapPost("/skip", SkipAsync).WithName("SkipEvent").WithSummary("Set aside the one bad event that holds a stream up")
             .ProducesProblem(StatusCodes.Status409Conflict);
-        stream.MapPost("/rewind", RewindAsync).WithName("RewindStream").WithSummary("Set a stream's event time back; no event is read again");
+        stream.MapPost("/rewind", RewindAsync).WithName("RewindStream")
+            .WithSummary("Set a stream's event time back; no event is read again");
         stream.MapPost("/events", PushAsync).WithName("PushEvents").WithSummary("Give a stream an event or an array of events; answered when they are on the disks of two silos")
             .ProducesProblem(StatusCodes.Status504GatewayTimeout);
     }

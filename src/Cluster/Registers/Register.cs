@@ -129,6 +129,14 @@ public sealed class Register<T>
     public async IAsyncEnumerable<RegisterValue<T>> WatchAsync(
         RegisterVersion? after = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
+        await foreach (var reply in WatchRepliesAsync(after, cancellationToken).ConfigureAwait(false))
+            yield return _registers.Value<T>(reply, null);
+    }
+
+    /// <summary>The changes, before their values are read as the type.</summary>
+    internal async IAsyncEnumerable<RegisterReply> WatchRepliesAsync(
+        RegisterVersion? after, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
         var known = after;
         RegisterReply? before = null;
         while (true)
@@ -145,7 +153,7 @@ public sealed class Register<T>
             var isNews = isNew && (before is null || IsChange(before, reply));
             (known, before) = (isNew ? reply.Version : known, reply);
             if (isNews)
-                yield return _registers.Value<T>(reply, null);
+                yield return reply;
         }
     }
 

@@ -81,7 +81,8 @@ public sealed class EventStream<T>
         ArgumentNullException.ThrowIfNull(zone);
         return TimeZoneInfo.TryFindSystemTimeZoneById(zone.Id, out _)
             ? Window(Sliding(size, every) with { Zone = zone.Id })
-            : throw new ArgumentException($"The silos find a zone by its id, and '{zone.Id}' is none. Use one such as Europe/Berlin.", nameof(zone));
+            : throw new ArgumentException(
+                $"The silos find a zone by its id, and '{zone.Id}' is none. Use one such as Europe/Berlin.", nameof(zone));
     }
 
     /// <summary>For each key the events between two silences.</summary>
@@ -134,7 +135,8 @@ public sealed class EventStream<T>
     internal Node OutputOf(StreamSink<T> sink) => OutputOf(sink, Parts());
 
     internal static Node OutputOf(StreamSink<T> sink, NodeParts parts) => (Node)Activator.CreateInstance(
-        typeof(OutputNode<,>).MakeGenericType(typeof(T), sink.GetType()), parts with { Settings = JsonSerializer.Serialize(sink, sink.GetType()) })!;
+        typeof(OutputNode<,>).MakeGenericType(typeof(T), sink.GetType()),
+        parts with { Settings = JsonSerializer.Serialize(sink, sink.GetType()) })!;
 
     private static WindowSettings Sliding(TimeSpan size, TimeSpan every)
     {
@@ -184,7 +186,8 @@ public sealed class GroupedStream<TKey, T>
     }
 
     /// <summary>
-    /// What is to be known of each group: <c>g =&gt; new { g.Key, Clicks = g.Count() }</c>. Each epoch, a second by default, yields the groups that have changed in it, and takes their earlier
+    /// What is to be known of each group: <c>g =&gt; new { g.Key, Clicks = g.Count() }</c>. Each epoch, a second by default, yields the
+    /// groups that have changed in it, and takes their earlier
     /// values back from later groups and from sinks with keys. The function is
     /// also called for single events, so it should do no more than that.
     /// </summary>

@@ -24,7 +24,8 @@ public static class PipelineTest
 
     /// <summary>
     /// Runs a pipeline over some events again and again, each time in another order of what happens: silos die and join, drivers are replaced, messages are late, lost and repeated.
-    /// The input also waits, and pauses for less than would make it idle. Each event must be counted once: as used, late, filtered or set aside.
+    /// The input also waits, and pauses for less than would make it idle. Each event must be counted once: as used, late, filtered or set
+    /// aside.
     /// Yields the results, which are the same each time: those of windows in the order of time and keys; of groups that never end, the last one of each.
     /// </summary>
     /// <param name="pipeline">The pipeline. It goes through all that it would on its way to the silos.</param>
@@ -47,7 +48,8 @@ public static class PipelineTest
             var simulated = new SimulatedEvents();
             simulated.Add(all);
 #pragma warning disable CA5394 // The numbers are to be the same each time.
-            var simulation = new StreamSimulation(StreamCode.Read(plan, assemblies), simulated, new Random(seed).Next, StreamRules.Standard);
+            var simulation = new StreamSimulation(
+                StreamCode.Read(plan, assemblies), simulated, new Random(seed).Next, StreamRules.Standard);
 #pragma warning restore CA5394
             simulation.Run(seed % MostTroubles);
             var counts = simulation.Record.Counts with { LastSetAside = null };
@@ -64,8 +66,8 @@ public static class PipelineTest
             if (simulation.Record.Events != all.Length || counts != firstCounts)
             {
                 throw new InvalidOperationException(
-                    $"Course {seed} has read {simulation.Record.Events} of {all.Length} events, with {counts}; the first had {firstCounts}. "
-                    + "A function depends on more than its arguments.");
+                    $"Course {seed} has read {simulation.Record.Events} of {all.Length} events, with {counts}; "
+                    + $"the first had {firstCounts}. A function depends on more than its arguments.");
             }
         }
 

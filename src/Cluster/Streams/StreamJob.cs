@@ -65,7 +65,9 @@ public sealed class StreamJob
         }
     }
 
-    /// <summary>Sets the one event aside that holds the stream up, and returns it. A failed stream runs again; a stopped one stays so.</summary>
+    /// <summary>
+    /// Sets the one event aside that holds the stream up, and returns it. A failed stream runs again; a stopped one stays so.
+    /// </summary>
     /// <exception cref="StreamNotFoundException">The cluster has no stream of this name.</exception>
     /// <exception cref="InvalidOperationException">No event holds the stream up.</exception>
     /// <exception cref="OutcomeUnknownException">The silo did not answer. Look at the status before you skip again.</exception>

@@ -77,11 +77,15 @@ public sealed record StreamStatus
     [Id(14)]
     public IReadOnlyList<string> Views { get; init; } = [];
 
-    /// <summary>How many of the late events were in time by their own input: time had moved on while that was idle or not yet there.</summary>
+    /// <summary>
+    /// How many of the late events were in time by their own input: time had moved on while that was idle or not yet there.
+    /// </summary>
     [Id(15)]
     public long LateByIdleness { get; init; }
 
-    /// <summary>How many events no operator or sink took, because of a <c>Where</c>, an empty <c>SelectMany</c> or a null key of a join.</summary>
+    /// <summary>
+    /// How many events no operator or sink took, because of a <c>Where</c>, an empty <c>SelectMany</c> or a null key of a join.
+    /// </summary>
     [Id(16)]
     public long Filtered { get; init; }
 
@@ -89,7 +93,9 @@ public sealed record StreamStatus
     [Id(17)]
     public long SetAside { get; init; }
 
-    /// <summary>The bad event that holds the stream up, shortened; null if none does. <see cref="StreamJob.SkipAsync"/> passes it.</summary>
+    /// <summary>
+    /// The bad event that holds the stream up, shortened; null if none does. <see cref="StreamJob.SkipAsync"/> passes it.
+    /// </summary>
     [Id(18)]
     public DeadLetter? HeldAt { get; init; }
 

@@ -16,7 +16,8 @@ public sealed class WindowGroup<TKey, T> : Group<TKey, T>
     public DateTime Start => _window.StartTime;
 
     /// <summary>When the window begins, by the clock of its time zone. UTC if it has none.</summary>
-    public DateTimeOffset LocalStart => TimeZoneInfo.ConvertTime(new DateTimeOffset(_window.Start, TimeSpan.Zero), _zone ?? TimeZoneInfo.Utc);
+    public DateTimeOffset LocalStart =>
+        TimeZoneInfo.ConvertTime(new DateTimeOffset(_window.Start, TimeSpan.Zero), _zone ?? TimeZoneInfo.Utc);
 
     /// <summary>When the window ends. It has the events before.</summary>
     public DateTime End => _window.EndTime;

@@ -148,7 +148,8 @@ public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>,
 
         Assert.Contains($"{name}: running", (await command.RunAsync("streams", "show", name)).Output, StringComparison.Ordinal);
         Assert.Contains("nothing to skip", (await command.RunAsync("streams", "skip", name)).Error, StringComparison.Ordinal);
-        Assert.Contains("2026-03-01 11:00:00", (await command.RunAsync("streams", "rewind", name, "--to", "2026-03-01T12:00+01:00")).Output);
+        Assert.Contains(
+            "2026-03-01 11:00:00", (await command.RunAsync("streams", "rewind", name, "--to", "2026-03-01T12:00+01:00")).Output);
         Assert.Equal("Stopped", (await command.DocumentAsync("streams", "stop", name)).GetProperty("state").GetString());
         Assert.Contains(name, (await command.RunAsync("streams", "list")).Output, StringComparison.Ordinal);
         Assert.Contains("Its name is free", (await command.RunAsync("streams", "forget", name)).Output, StringComparison.Ordinal);

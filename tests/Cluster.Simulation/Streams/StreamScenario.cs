@@ -55,14 +55,17 @@ internal static class StreamScenario
         Compare("late for sessions", lateForSessions, simulated.ResultsOf<Sale>(5));
         Compare("shops by their number of sales", ByNumber(counted), simulated.ResultsOf<Turnover>(6));
         Compare("distinct", Windows(Distinct(inputs)), simulated.ResultsOf<Turnover>(7));
-        Compare("results that the sink takes", counted.Select(sale => sale.Money).Where(money => money % 7 != 0), simulated.ResultsOf<int>(8));
+        Compare("results that the sink takes", counted.Select(sale => sale.Money).Where(money => money % 7 != 0),
+            simulated.ResultsOf<int>(8));
 
-        var broken = all.SelectMany(input => input).Where(sale => IsKept(sale) && IsBroken(sale)).Select(sale => JsonSerializer.Serialize(sale)).ToList();
+        var broken = all.SelectMany(input => input).Where(sale => IsKept(sale) && IsBroken(sale))
+            .Select(sale => JsonSerializer.Serialize(sale)).ToList();
         var refused = counted.Where(sale => sale.Money % 7 == 0).Select(sale => $"{sale.Money}").ToList();
         Compare("dead letters", broken.Concat(refused), [.. simulated.ResultsOf<DeadLetter>(9).Select(letter => letter.Event)]);
 
         // Each event that was read is in the sums, or is counted as filtered or set aside.
-        var accounted = simulated.ResultsOf<Turnover>(3).Sum(shop => shop.Sales) + record.Counts.Filtered + record.Counts.SetAside - refused.Count;
+        var accounted = simulated.ResultsOf<Turnover>(3).Sum(shop => shop.Sales)
+            + record.Counts.Filtered + record.Counts.SetAside - refused.Count;
         Compare("events", [record.Events, record.Events], [all.Sum(input => input.Length), accounted]);
         var late = sales.Count(sale => !sale.IsOnTime) + lateForSessions.Count;
         Compare("late events, and those by idleness", [late, 0], [record.Late, record.Counts.LateByIdleness]);
@@ -97,11 +100,13 @@ internal static class StreamScenario
 
         // A time of its own, a day later. No event is late for it.
         var distinct = sales.WithTime(sale => sale.Time.AddDays(1), TimeSpan.FromMinutes(1), Idleness.Never).Select(sale => sale.Shop)
-            .TumblingWindow(3 * Size).Distinct().TumblingWindow(Size).GroupBy(shop => shop).Select(g => new Turnover(g.Key, g.Start, g.Count(), 0));
+            .TumblingWindow(3 * Size).Distinct().TumblingWindow(Size).GroupBy(shop => shop)
+            .Select(g => new Turnover(g.Key, g.Start, g.Count(), 0));
         return
         [
             Output(byShop), Output(all), Output(windows.Late()), Output(forever), Output(sessions), Output(timed.SessionWindow(Gap).Late()),
-            Output(byNumber), Output(distinct), Output(sales.Select(sale => IsBroken(sale) ? throw new FormatException("Broken.") : sale.Money)),
+            Output(byNumber), Output(distinct),
+            Output(sales.Select(sale => IsBroken(sale) ? throw new FormatException("Broken.") : sale.Money)),
             EventStream<DeadLetter>.OutputOf(new SimulatedSink<DeadLetter>(), new NodeParts([], [])),
             ViewNode<Turnover>.Of(forever.Node, new ViewSettings("sums", false), null),
         ];
@@ -145,19 +150,25 @@ internal static class StreamScenario
     private static IEnumerable<Turnover> WindowsOfWindows(IEnumerable<Sale> sales) =>
         sales.GroupBy(sale => StartOf(sale.Time, 3 * Size)).Select(group => Sum(group, group.Key) with { Shop = "all" });
 
-    private static IEnumerable<Turnover> ByNumber(IEnumerable<Sale> sales) => sales.GroupBy(sale => sale.Shop).Select(shop => Sum(shop, default))
-        .Where(shop => shop.Sales % 3 > 0).GroupBy(shop => shop.Sales % 4)
-        .Select(g => new Turnover($"{g.Key}", default, g.Count(), g.Max(shop => shop.Money)));
+    private static IEnumerable<Turnover> ByNumber(IEnumerable<Sale> sales) =>
+        sales.GroupBy(sale => sale.Shop).Select(shop => Sum(shop, default))
+            .Where(shop => shop.Sales % 3 > 0).GroupBy(shop => shop.Sales % 4)
+            .Select(g => new Turnover($"{g.Key}", default, g.Count(), g.Max(shop => shop.Money)));
 
     private static IEnumerable<Sale> Distinct(Sale[][] inputs) => inputs.SelectMany(input => input)
-        .GroupBy(sale => (sale.Shop, StartOf(sale.Time, 3 * Size))).Select(same => new Sale(same.Key.Shop, 0, same.Min(sale => sale.Time).AddDays(1)));
+        .GroupBy(sale => (sale.Shop, StartOf(sale.Time, 3 * Size)))
+        .Select(same => new Sale(same.Key.Shop, 0, same.Min(sale => sale.Time).AddDays(1)));
 
-    /// <summary>An event from before the clock of its input counts if it overlaps a session that is open then, or is open by itself.</summary>
+    /// <summary>
+    /// An event from before the clock of its input counts if it overlaps a session that is open then, or is open by itself.
+    /// </summary>
     private static (List<Turnover> Sessions, List<Sale> Late) Sessions(Sale[][] inputs)
     {
         var (sessions, late) = (new List<List<Sale>>(), new List<Sale>());
-        var arrivals = inputs.SelectMany(input => input.Select((sale, i) => (Sale: sale, Clock: input[..(i + 1)].Max(one => one.Time) - Lateness)));
-        foreach (var (sale, clock) in arrivals.Select(one => (one.Sale, Clock: Later(one.Clock, one.Sale.Time))).OrderBy(one => (one.Clock, one.Sale.Time)))
+        var arrivals = inputs.SelectMany(
+            input => input.Select((sale, i) => (Sale: sale, Clock: input[..(i + 1)].Max(one => one.Time) - Lateness)));
+        foreach (var (sale, clock) in arrivals.Select(one => (one.Sale, Clock: Later(one.Clock, one.Sale.Time)))
+            .OrderBy(one => (one.Clock, one.Sale.Time)))
         {
             var open = sessions.FindAll(session => session[0].Shop == sale.Shop
                 && session.Max(one => one.Time) + Gap > clock && session.Min(one => one.Time) < sale.Time + Gap);

@@ -20,7 +20,8 @@ public sealed class ChangingResultTests
 
         var results = PipelineTest.Run(
             (EventStream<Purchase> all) => all.GroupBy(sale => sale.Shop).Select(g => new Takings(g.Key, g.Sum(sale => sale.Price)))
-                .GroupBy(_ => 0).Select(g => (g.Count(), g.Sum(t => t.Total), g.Sum(t => (double)t.Total), g.Min(t => t.Total), g.Max(t => (long)t.Total))),
+                .GroupBy(_ => 0).Select(
+                    g => (g.Count(), g.Sum(t => t.Total), g.Sum(t => (double)t.Total), g.Min(t => t.Total), g.Max(t => (long)t.Total))),
             sales,
             Seeds);
 
@@ -80,7 +81,8 @@ public sealed class ChangingResultTests
 
         Assert.Contains("JsonOutput /out.json can only append", Refusal(counts.GroupBy(_ => 0).Select(g => g.Sum(count => count))));
         Assert.Contains("count each change", Refusal(counts.Concat(shops.Select(_ => 1L)).GroupBy(_ => 0).Select(g => g.Count())));
-        Assert.Contains("count each change", Refusal(counts.WithTime(_ => DateTime.UnixEpoch).TumblingWindow(TimeSpan.FromDays(1)).Distinct()));
+        Assert.Contains(
+            "count each change", Refusal(counts.WithTime(_ => DateTime.UnixEpoch).TumblingWindow(TimeSpan.FromDays(1)).Distinct()));
         Assert.Null(Refusal(counts.Where(count => count > 100)));
         Assert.Null(Refusal(counts.GroupBy(_ => 0).Select(g => g.Max(count => count))));
 

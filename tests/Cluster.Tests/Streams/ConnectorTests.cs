@@ -61,7 +61,7 @@ public sealed class ConnectorTests(RegisterCluster cluster, PostgresForStreams d
         Task<StreamJob> StartAsync() => cluster.Client.Streams.From(new TextFiles(log)).To(new TextOutput(copy)).StartAsync("rotated", Ended);
     }
 
-    private static async Task<object?> ExecuteAsync(NpgsqlConnection connection, string sql)
+    internal static async Task<object?> ExecuteAsync(NpgsqlConnection connection, string sql)
     {
         await using var command = new NpgsqlCommand(sql, connection);
         return await command.ExecuteScalarAsync(Ended) is var found and not DBNull ? found : null;

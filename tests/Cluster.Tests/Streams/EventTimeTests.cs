@@ -13,16 +13,17 @@ public sealed class EventTimeTests
     public void Branches_WithTheirOwnLateness_JudgeEventsByIt() => Assert.Equal(
         10,
         PipelineTest.Run(
-            (EventStream<int> minutes) => minutes.WithTime(minute => Noon.AddMinutes(minute)).TumblingWindow(Minute).GroupBy(_ => 0).Select(_ => 0L)
-                .Concat(minutes.WithTime(minute => Noon.AddMinutes(minute), 60 * Minute).TumblingWindow(Minute).GroupBy(_ => 1).Select(g => g.Count())),
-            Enumerable.Range(0, 10).Reverse(),
+            (EventStream<DateTime> times) => times.WithTime(time => time).TumblingWindow(Minute).GroupBy(_ => 0).Select(_ => 0L)
+                .Concat(times.WithTime(time => time, 60 * Minute).TumblingWindow(Minute).GroupBy(_ => 1).Select(g => g.Count())),
+            Enumerable.Range(0, 10).Select(minute => Noon.AddMinutes(-minute)),
             Seeds).Sum());
 
     [Fact]
     public void Distinct_BeforeShorterWindows_KeepsTheEarliestTimes() => Assert.Equal(
         [(1, 1L), (7, 2L), (61, 1L)],
         PipelineTest.Run(
-            (EventStream<(int Minute, string User)> visits) => visits.WithTime(visit => Noon.AddMinutes(visit.Minute)).Select(visit => visit.User)
+            (EventStream<(int Minute, string User)> visits) => visits
+                .WithTime(visit => Noon.AddMinutes(visit.Minute)).Select(visit => visit.User)
                 .TumblingWindow(60 * Minute).Distinct()
                 .TumblingWindow(Minute).GroupBy(_ => 0).Select(g => ((int)(g.Start - Noon).TotalMinutes, g.Count())),
             [(1, "a"), (7, "b"), (7, "c"), (30, "a"), (61, "a")],
@@ -48,7 +49,8 @@ public sealed class EventTimeTests
 
         Assert.Equal(sessions, string.Join(' ', PipelineTest.Run((EventStream<int> all) => Count(Sessions(all)), events, Seeds)));
         Assert.Equal(late, string.Join(' ', PipelineTest.Run(
-            (EventStream<int> all) => Count(Sessions(all)).Where(_ => false).Concat(Sessions(all).Late().Select(second => $"{second}")), events, Seeds)));
+            (EventStream<int> all) =>
+                Count(Sessions(all)).Where(_ => false).Concat(Sessions(all).Late().Select(second => $"{second}")), events, Seeds)));
     }
 
     [Theory]

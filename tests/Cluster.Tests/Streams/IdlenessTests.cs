@@ -90,7 +90,8 @@ public sealed class IdlenessTests
     public void Branches_WithTimesADayApart_KeepTheirOwnThroughIdlenessAndARestart()
     {
         var times = _events.Add(_first);
-        var stream = new SteppedStream(_events, Output(Count(times.WithTime(time => time))), Output(Count(times.WithTime(time => time.AddDays(1)))));
+        var stream = new SteppedStream(
+            _events, Output(Count(times.WithTime(time => time))), Output(Count(times.WithTime(time => time.AddDays(1)))));
         for (var minute = 0; minute < 10; minute++)
         {
             _first.Add(Noon.AddMinutes(minute));
@@ -138,7 +139,8 @@ public sealed class IdlenessTests
         Assert.Equal((2, 1), (Counted, stream.Record.Late));
     }
 
-    private static EventStream<long> Count(EventStream<DateTime> times) => times.TumblingWindow(Five).GroupBy(_ => 0).Select(g => g.Count());
+    private static EventStream<long> Count(EventStream<DateTime> times) =>
+        times.TumblingWindow(Five).GroupBy(_ => 0).Select(g => g.Count());
 
     private SteppedStream Counting(EventStream<DateTime> times) => new(_events, Output(Count(times)));
 

@@ -29,6 +29,20 @@ public sealed class RegisterTests(RegisterCluster cluster)
     }
 
     [Fact]
+    public async Task Value_OfAnotherType_IsBad_AndCanBePassed()
+    {
+        var (registers, ended) = (cluster.Client.Registers, TestContext.Current.CancellationToken);
+        await registers.Get<string>("mistyped").WriteAsync("many", cancellationToken: ended);
+        await using var run = new SourceRun<ChangedRegister<int>>(() => new RegisterSource<int>(new(["mistyped"]), cluster.Client));
+
+        await Eventually.GivesAsync(async () => (await run.ReadAsync()).Count == 0 ? run.Bad : null, bad => bad?.Event == "many");
+        run.Readers.Single().PassBad();
+        await registers.Get<int>("mistyped").WriteAsync(5, cancellationToken: ended);
+
+        await Eventually.GivesAsync(() => run.ReadAsync(), read => read is [{ Value: 5 }]);
+    }
+
+    [Fact]
     public async Task RemovedKeys_ThatNoItemHas_AreDeleted()
     {
         var sink = new RegisterSink<int>(new RegisterOutput<int>("stock/"), new StreamOutput("stock", 0), cluster.Client);

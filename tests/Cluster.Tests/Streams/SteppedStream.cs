@@ -37,7 +37,9 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
 
     public static Node Output<T>(EventStream<T> results) => results.OutputOf(new SimulatedSink<T>());
 
-    /// <summary>Kills the silo and starts another from what is stored: with a changed record, or another build of the same pieces.</summary>
+    /// <summary>
+    /// Kills the silo and starts another from what is stored: with a changed record, or another build of the same pieces.
+    /// </summary>
     public void Restart(Func<StreamRecord, StreamRecord>? change = null, params Node[] outputs)
     {
         var record = JsonSerializer.Deserialize<StreamRecord>(_stored)!;

@@ -3,7 +3,9 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Driving;
 
-/// <summary>Logs that a stream has lost events to idleness or has set some aside: at once, and then once a minute while it goes on.</summary>
+/// <summary>
+/// Logs that a stream has lost events to idleness or has set some aside: at once, and then once a minute while it goes on.
+/// </summary>
 internal sealed class LossLog(StoredStream stream, StreamServices services)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);

@@ -1,4 +1,5 @@
 using Cluster.Silo.Streams.Hosting;
+using Cluster.Silo.Streams.Inputs.Files;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
@@ -64,7 +65,8 @@ internal sealed class StreamGrain(StreamServices services, IClusterMembershipSer
             var stream = Current ?? new StoredStream(plan, services.Time.GetUtcNow(), new StreamRecord());
             stream = stream.Plan.Pipeline == plan.Pipeline ? stream : await UpgradeAsync(plan, mayDrop);
             await _driving;
-            await SaveAsync(stream with { Record = stream.Record with { Phase = StreamPhase.Running, Failures = 0, Error = null, Held = null } });
+            await SaveAsync(
+                stream with { Record = stream.Record with { Phase = StreamPhase.Running, Failures = 0, Error = null, Held = null } });
             Drive(_stream!);
         },
         cancellationToken);
@@ -72,7 +74,8 @@ internal sealed class StreamGrain(StreamServices services, IClusterMembershipSer
     public Task<StreamLocation?> LocateAsync(CancellationToken cancellationToken) => Task.FromResult(
         Current is var (plan, _, record)
             ? new StreamLocation(
-                plan, record.Run, record.Epoch, record.Watermark, IsRunning ? record.Silos : [], record.State, record.Rewound ?? record.Watermarks)
+                plan, record.Run, record.Epoch, record.Watermark, IsRunning ? record.Silos : [], record.State,
+                record.Rewound ?? record.Watermarks)
             : null);
 
     public Task<StreamStatus?> GetStatusAsync(CancellationToken cancellationToken)
@@ -108,7 +111,8 @@ internal sealed class StreamGrain(StreamServices services, IClusterMembershipSer
 
     public async Task<bool> RewindAsync(long time, CancellationToken cancellationToken)
     {
-        await ChangeAsync(() => _stream is null ? Task.CompletedTask : AlterAsync(record => record.RewoundTo(time), IsRunning), cancellationToken);
+        await ChangeAsync(
+            () => _stream is null ? Task.CompletedTask : AlterAsync(record => record.RewoundTo(time), IsRunning), cancellationToken);
         return _stream is not null;
     }
 
@@ -224,6 +228,7 @@ internal sealed class StreamGrain(StreamServices services, IClusterMembershipSer
         try
         {
             var (code, connections) = (await Task.Run(() => services.Load(plan)), services.Connections(plan));
+            FileLoops.ThrowIfOutputIsRead(code.Sources.Select(source => source.Source), code.Outputs.Select(output => output.Sink));
             foreach (var source in code.Sources)
             {
                 source.Open(connections);

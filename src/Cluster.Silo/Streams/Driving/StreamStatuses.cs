@@ -55,8 +55,9 @@ internal static class StreamStatuses
     {
         if (counts.LateByIdleness > 0)
         {
-            yield return $"Late only because time moved on without their input: {counts.LateByIdleness:N0}. If a producer paused, give WithTime "
-                + "Idleness.Never or a longer Idleness.After. If a wrong date moved time, use 'cluster streams rewind'.";
+            yield return $"Late only because time moved on without their input: {counts.LateByIdleness:N0}. "
+                + "If a producer paused, give WithTime Idleness.Never or a longer Idleness.After. "
+                + "If a wrong date moved time, use 'cluster streams rewind'.";
         }
 
         if (counts.LastSetAside is { } last)

@@ -94,13 +94,15 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
                 catch (JsonException e)
                 {
                     var error = $"It was pushed to an earlier build, and does not fit {TypeNames.Of(typeof(T))}: {e.Message}";
-                    (Bad, _rest) = (new DeadLetter(Encoding.UTF8.GetString(pushed.Content), PlaceOf(index), error), [.. _given.Skip(index)]);
+                    Bad = new DeadLetter(Encoding.UTF8.GetString(pushed.Content), PlaceOf(index), error);
+                    _rest = [.. _given.Skip(index)];
                     return true;
                 }
             }
 
             _askedAt = time.GetTimestamp();
-            _next = _given.Count == limit ? null : FindAsync(limit, Wait, _given.Count > 0 ? TimeSpan.Zero : PauseWhenEnded, cancellationToken);
+            var pause = _given.Count > 0 ? TimeSpan.Zero : PauseWhenEnded;
+            _next = _given.Count == limit ? null : FindAsync(limit, Wait, pause, cancellationToken);
             return _next is null;
         }
 

@@ -1,4 +1,5 @@
 using Cluster.Registers;
+using Cluster.Registers.Protocol;
 using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Inputs;
@@ -9,24 +10,34 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
     public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) => ValueTask.FromResult(changes.Names);
 
     public ValueTask<IStreamReader<ChangedRegister<T>>> OpenAsync(string part, string? position, CancellationToken cancellationToken) =>
-        ValueTask.FromResult<IStreamReader<ChangedRegister<T>>>(new Reader(cluster.Registers.Get<T>(part), position));
+        ValueTask.FromResult<IStreamReader<ChangedRegister<T>>>(new Reader(cluster.Registers, part, position));
 
     /// <summary>Asks for the next value ahead, so that reading never waits for one.</summary>
-    private sealed class Reader(Register<T> register, string? position) : IStreamReader<ChangedRegister<T>>
+    private sealed class Reader(ClusterRegisters registers, string name, string? position) : IStreamReader<ChangedRegister<T>>
     {
         private readonly CancellationTokenSource _closed = new();
-        private IAsyncEnumerator<RegisterValue<T>>? _values;
+        private readonly List<RegisterVersion> _given = [];
+        private IAsyncEnumerator<RegisterReply>? _values;
         private Task<bool>? _next;
 
         public string Position { get; private set; } = position ?? "";
 
         public Task? Arrival => _next;
 
+        public DeadLetter? Bad { get; private set; }
+
+        public string PlaceOf(int index) => Place(_given[index]);
+
+        public void PassBad() => (Position, _next, Bad) = (_values!.Current.Version.ToString(), null, null);
+
         public async ValueTask<bool> ReadAsync(ICollection<ChangedRegister<T>> events, int limit, CancellationToken cancellationToken)
         {
+            _given.Clear();
             for (; limit > 0; limit--)
             {
-                _values ??= register.WatchAsync(Position.Length == 0 ? null : RegisterVersion.Parse(Position), _closed.Token).GetAsyncEnumerator(CancellationToken.None);
+                _values ??= registers.Get<T>(name)
+                    .WatchRepliesAsync(Position.Length == 0 ? null : RegisterVersion.Parse(Position), _closed.Token)
+                    .GetAsyncEnumerator(CancellationToken.None);
                 _next ??= _values.MoveNextAsync().AsTask();
                 if (!_next.IsCompleted)
                 {
@@ -44,9 +55,20 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
                     throw;
                 }
 
-                var value = _values.Current;
-                events.Add(new ChangedRegister<T>(register.Name, value.Value, value.Exists));
-                (Position, _next) = (value.Version.ToString(), null);
+                var reply = _values.Current;
+                try
+                {
+                    var value = registers.Value<T>(reply, null);
+                    events.Add(new ChangedRegister<T>(name, value.Value, value.Exists));
+                }
+                catch (RegisterTypeException e)
+                {
+                    Bad = new DeadLetter($"{registers.Value<AnyValue>(reply, null).Value}", Place(reply.Version), e.Message);
+                    return true;
+                }
+
+                _given.Add(reply.Version);
+                (Position, _next) = (reply.Version.ToString(), null);
             }
 
             return true;
@@ -59,5 +81,7 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
             await (_values?.DisposeAsync() ?? default);
             _closed.Dispose();
         }
+
+        private string Place(RegisterVersion version) => $"register {name}, version {version}";
     }
 }

@@ -40,8 +40,11 @@ internal sealed class BadEvents(bool hasSink, IReadOnlyCollection<string>? skipp
 
     private static string Shorten(string text)
     {
-        var letters = text.EnumerateRunes().Take(ShortText + 1).Select(letter => Rune.IsControl(letter) ? $"\\u{letter.Value:x4}" : $"{letter}").ToList();
-        return letters.Count > ShortText ? $"{string.Concat(letters[..ShortText])}... ({text.Length:N0} characters)" : string.Concat(letters);
+        var letters = text.EnumerateRunes().Take(ShortText + 1)
+            .Select(letter => Rune.IsControl(letter) ? $"\\u{letter.Value:x4}" : $"{letter}").ToList();
+        return letters.Count > ShortText
+            ? $"{string.Concat(letters[..ShortText])}... ({text.Length:N0} characters)"
+            : string.Concat(letters);
     }
 }
 

@@ -18,13 +18,13 @@ internal static class ChangingResults
         foreach (var output in code.Outputs.Where(output => !output.HasKeys).Cast<Node>())
         {
             // The values of running groups, and their extremes, make a log whose last row of a key is right.
-            if (Enumerable.Range(1, code.Tasks - 1)
-                .FirstOrDefault(task => code.IsIn(output, task) && code.IsRegrouped(task) && !StreamPieces.HasOnlyExtremes((Node)code.NodeOf(task)))
-                is > 0 and var regrouped)
+            var regrouped = Enumerable.Range(1, code.Tasks - 1).Where(task => code.IsIn(output, task) && code.IsRegrouped(task))
+                .FirstOrDefault(task => !StreamPieces.HasOnlyExtremes((Node)code.NodeOf(task)));
+            if (regrouped > 0)
             {
                 throw new ArgumentException(
-                    $"The {code.TitleOf(regrouped)} groups running groups, so its rows can disappear, and {StreamPieces.TitleOf(output)} can only "
-                    + "append. Use ToView, a PostgresOutput with keys, or a RegisterOutput.");
+                    $"The {code.TitleOf(regrouped)} groups running groups, so its rows can disappear, "
+                    + $"and {StreamPieces.TitleOf(output)} can only append. Use ToView, a PostgresOutput with keys, or a RegisterOutput.");
             }
         }
     }

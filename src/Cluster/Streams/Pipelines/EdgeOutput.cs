@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Cluster.Data;
 using Cluster.Data.Pipelines;
@@ -43,22 +44,13 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
 
         Emitted++;
         _fates.Used();
-        foreach (ref readonly var window in CollectionsMarshal.AsSpan(flow.Windows))
+        if (flow.HasWindows)
         {
-            if (window.IsForever)
-            {
-                Add(_running, key, value * Sign);
-                continue;
-            }
-
-            Add(_windowed, Behind(window, key), value);
-            if (flow.Straggler is { } row)
-            {
-                flow.Straggler = null;
-                Behind(window with { HasRows = true }, []);
-                Stragglers.WriteKey(_key, key[..node.PlaceLength(key)], row);
-                Add(_rows, _key.Written, 1);
-            }
+            EmitInWindows(key, value);
+        }
+        else
+        {
+            Add(_running, key, value * Sign);
         }
     }
 
@@ -122,15 +114,43 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
         }
     }
 
+    private void EmitInWindows(ReadOnlySpan<byte> key, long value)
+    {
+        foreach (ref readonly var window in CollectionsMarshal.AsSpan(flow.Windows))
+        {
+            if (window.IsForever)
+            {
+                Add(_running, key, value * Sign);
+                continue;
+            }
+
+            Add(_windowed, Behind(window, key), value);
+            if (flow.Straggler is { } row)
+            {
+                flow.Straggler = null;
+                Behind(window with { HasRows = true }, []);
+                Stragglers.WriteKey(_key, key[..node.PlaceLength(key)], row);
+                Add(_rows, _key.Written, 1);
+            }
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Add(Folding table, ReadOnlySpan<byte> key, long value)
     {
         if (_pendingKeys is null)
         {
             table.Add(key, value);
-            return;
         }
+        else
+        {
+            Hold(table, key, value);
+        }
+    }
 
-        _pendingKeys.Write(key);
+    private void Hold(Folding table, ReadOnlySpan<byte> key, long value)
+    {
+        _pendingKeys!.Write(key);
         _pending.Add((_pendingKeys.Length, value, table));
     }
 

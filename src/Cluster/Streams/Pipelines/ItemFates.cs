@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Cluster.Data.Pipelines;
 using Cluster.Streams.Protocol;
 
@@ -10,6 +9,9 @@ internal sealed class ItemFates
     private Fate _fate;
     private string? _error;
     private EventCounts _counts;
+
+    // Apart from the others, since a filter may drop most events.
+    private long _filtered;
 
     [Flags]
     private enum Fate
@@ -41,9 +43,12 @@ internal sealed class ItemFates
             return _error;
         }
 
-        _counts += _fate.HasFlag(Fate.Late)
-            ? new EventCounts { Late = 1, LateByIdleness = _fate.HasFlag(Fate.LateInAnyCase) ? 0 : 1 }
-            : new EventCounts { Filtered = isEvent && _fate == Fate.None ? 1 : 0 };
+        if (_fate.HasFlag(Fate.Late))
+        {
+            _counts += new EventCounts { Late = 1, LateByIdleness = _fate.HasFlag(Fate.LateInAnyCase) ? 0 : 1 };
+        }
+
+        _filtered += isEvent && _fate == Fate.None ? 1 : 0;
         return null;
     }
 
@@ -52,7 +57,7 @@ internal sealed class ItemFates
     /// <summary>Returns the counts since the last call.</summary>
     public EventCounts Take()
     {
-        (var counts, _counts) = (_counts, default);
+        (var counts, _counts, _filtered) = (_counts with { Filtered = _filtered }, default, 0);
         return counts;
     }
 }
@@ -62,41 +67,70 @@ internal sealed class Branches<T>(StreamFlow flow) : Receiver<T>
 {
     private readonly ItemFates _fates = flow.Fates;
     private readonly bool _mayUndo = flow.Policy.MayUndo;
+    private Receiver<T>[] _receivers = [];
 
-    public List<Receiver<T>> Receivers { get; } = [];
+    /// <summary>The index of the item at work.</summary>
+    public int Index { get; private set; }
 
-    public override void Take(T item)
+    public void Add(Receiver<T> receiver) => _receivers = [.. _receivers, receiver];
+
+    public override void Take(T item) => Take(new ReadOnlySpan<T>(in item));
+
+    public void Take(ReadOnlySpan<T> items)
     {
-        _fates.Begin();
-        if (_mayUndo)
+        for (Index = 0; Index < items.Length; Index++)
+        {
+            try
+            {
+                if (TakePlain(items))
+                {
+                    return;
+                }
+            }
+            catch (Exception e) when (flow.HandlesErrors)
+            {
+                flow.Undo();
+                flow.Fail(items[Index], e);
+                continue;
+            }
+
+            if (_mayUndo)
+            {
+                flow.Accept();
+            }
+
+            if (_fates.End(isEvent: flow.Part is not null) is { } error)
+            {
+                flow.SetAside(flow.LetterOf(items[Index], error));
+            }
+        }
+    }
+
+    public override void Complete() => Array.ForEach(_receivers, receiver => receiver.Complete());
+
+    /// <summary>Hands items on from <see cref="Index"/>. False when it stops after one that has to be accepted or counted.</summary>
+    private bool TakePlain(ReadOnlySpan<T> items)
+    {
+        var (fates, receivers, mayUndo) = (_fates, _receivers, _mayUndo);
+        if (mayUndo)
         {
             flow.Mark();
         }
 
-        try
+        for (var index = Index; index < items.Length; Index = ++index)
         {
-            foreach (var receiver in CollectionsMarshal.AsSpan(Receivers))
+            fates.Begin();
+            foreach (var receiver in receivers)
             {
-                receiver.Take(item);
+                receiver.Take(items[index]);
+            }
+
+            if (mayUndo || !fates.IsPlain)
+            {
+                return false;
             }
         }
-        catch (Exception e) when (flow.HandlesErrors)
-        {
-            flow.Undo();
-            flow.Fail(item, e);
-            return;
-        }
 
-        if (_mayUndo)
-        {
-            flow.Accept();
-        }
-
-        if (!_fates.IsPlain && _fates.End(isEvent: flow.Part is not null) is { } error)
-        {
-            flow.SetAside(flow.LetterOf(item, error));
-        }
+        return true;
     }
-
-    public override void Complete() => Receivers.ForEach(receiver => receiver.Complete());
 }

@@ -83,7 +83,7 @@ internal sealed class PartClocks
         if (time == None)
         {
             // Its first event may be of any time.
-            var holds = _atEnd is null || (!_isShared && !IsIdle(clock));
+            var holds = _atEnd is null || (!_isShared && !_hasEnded && !IsIdle(clock));
             return others with { IsHeld = others.IsHeld || holds };
         }
 

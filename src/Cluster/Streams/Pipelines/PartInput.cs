@@ -45,7 +45,9 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
         Clocks.NoteRead(now, isAtEnd: false);
     }
 
-    /// <summary>Reads events ahead, unless some have not been taken. After a failure, the next call begins anew from the position.</summary>
+    /// <summary>
+    /// Reads events ahead, unless some have not been taken. After a failure, the next call begins anew from the position.
+    /// </summary>
     /// <exception cref="HeldException">The next event cannot be read, and the policy is to wait.</exception>
     public abstract ValueTask FillAsync(int limit, BadEvents policy, CancellationToken cancellationToken);
 
@@ -71,18 +73,19 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
 }
 
 /// <inheritdoc cref="PartInput"/>
-internal sealed class PartInput<T>(AssignedPart part, PartClocks clocks, EventNode<T> node, IStreamSource<T> source) : PartInput(part, clocks)
+internal sealed class PartInput<T>(AssignedPart part, PartClocks clocks, EventNode<T> node, IStreamSource<T> source)
+    : PartInput(part, clocks)
 {
     private readonly string _name = part.Name;
     private readonly List<T> _read = [];
     private IStreamReader<T>? _reader;
     private ReadEnd? _end;
     private bool _isAtBad;
-    private int _index;
+    private Branches<T>? _branches;
 
     public override string Title => _reader?.Title ?? $"{StreamPieces.TitleOf(node)}, part {_name}";
 
-    public override string Place => _reader?.PlaceOf(_index) ?? Title;
+    public override string Place => _reader?.PlaceOf(_branches!.Index) ?? Title;
 
     public override Task? Arrival => _reader?.Arrival;
 
@@ -132,21 +135,15 @@ internal sealed class PartInput<T>(AssignedPart part, PartClocks clocks, EventNo
         }
 
         (flow.Part, flow.Now) = (this, now);
-        var branches = flow.BranchesOf(node);
-        var events = CollectionsMarshal.AsSpan(_read);
-        for (var index = 0; index < events.Length; index++)
-        {
-            _index = index;
-            branches.Take(events[index]);
-        }
-
+        _branches = flow.BranchesOf(node);
+        _branches.Take(CollectionsMarshal.AsSpan(_read));
         flow.Part = null;
         if (end.Bad is not null)
         {
             flow.SetAside(end.Bad);
         }
 
-        var count = events.Length + (end.Bad is null ? 0 : 1);
+        var count = _read.Count + (end.Bad is null ? 0 : 1);
         NoteRead(end, count, now);
         _read.Clear();
         _end = null;

@@ -26,7 +26,8 @@ internal abstract class Publisher : IAsyncDisposable
     /// <param name="letters">Further results, for a sink of dead letters.</param>
     /// <param name="cancellationToken">Ends the attempt.</param>
     public abstract Task<Dictionary<int, string>> PublishAsync(
-        long epoch, IEnumerable<byte[]> parts, IReadOnlySet<int> without, IReadOnlyList<DeadLetter> letters, CancellationToken cancellationToken);
+        long epoch, IEnumerable<byte[]> parts, IReadOnlySet<int> without, IReadOnlyList<DeadLetter> letters,
+        CancellationToken cancellationToken);
 
     /// <summary>Gives the text of a result by its index.</summary>
     public abstract Func<int, string> TextsOf(IEnumerable<byte[]> parts, IReadOnlyList<DeadLetter> letters, JsonSerializerOptions options);
@@ -42,11 +43,13 @@ internal sealed class Publisher<T>(IStreamSink<T> sink) : Publisher
     public override ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => sink.LastPublishedAsync(cancellationToken);
 
     public override async Task<Dictionary<int, string>> PublishAsync(
-        long epoch, IEnumerable<byte[]> parts, IReadOnlySet<int> without, IReadOnlyList<DeadLetter> letters, CancellationToken cancellationToken)
+        long epoch, IEnumerable<byte[]> parts, IReadOnlySet<int> without, IReadOnlyList<DeadLetter> letters,
+        CancellationToken cancellationToken)
     {
         var all = Read(parts, letters);
         var removed = all.FindAll(result => result.Key is [Removed, ..]);
-        var indexes = Enumerable.Range(0, all.Count).Where(index => all[index].Key is not [Removed, ..] && !without.Contains(index)).ToList();
+        var indexes = Enumerable.Range(0, all.Count).Where(index => all[index].Key is not [Removed, ..] && !without.Contains(index))
+            .ToList();
         var shortened = new HashSet<int>();
         while (indexes.Count + removed.Count > 0)
         {
@@ -80,13 +83,18 @@ internal sealed class Publisher<T>(IStreamSink<T> sink) : Publisher
     public override ValueTask DisposeAsync() => sink.DisposeAsync();
 
     private ValueTask PublishAsync(
-        long epoch, List<KeyValuePair<byte[], T>> items, List<KeyValuePair<byte[], T>> removed, CancellationToken cancellationToken) => sink switch
+        long epoch, List<KeyValuePair<byte[], T>> items, List<KeyValuePair<byte[], T>> removed, CancellationToken cancellationToken)
+    {
+        if (sink is IStreamTable<T> table)
         {
-            IStreamTable<T> table => table.PublishAsync(epoch, items, removed.Select(result => result.Key[1..])),
-            _ when removed.Count > 0 => ((IKeyedSink<T>)sink).PublishAsync(
-                epoch, items.ConvertAll(result => result.Value), removed.ConvertAll(result => result.Value), cancellationToken),
-            _ => sink.PublishAsync(epoch, items.ConvertAll(result => result.Value), cancellationToken),
-        };
+            return table.PublishAsync(epoch, items, removed.Select(result => result.Key[1..]));
+        }
+
+        var values = items.ConvertAll(result => result.Value);
+        return removed.Count > 0
+            ? ((IKeyedSink<T>)sink).PublishAsync(epoch, values, removed.ConvertAll(result => result.Value), cancellationToken)
+            : sink.PublishAsync(epoch, values, cancellationToken);
+    }
 
     private List<KeyValuePair<byte[], T>> Read(IEnumerable<byte[]> parts, IReadOnlyList<DeadLetter> letters)
     {

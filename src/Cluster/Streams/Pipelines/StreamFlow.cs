@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Cluster.Data.Pipelines;
 using Cluster.Streams.Protocol;
 
@@ -42,7 +41,8 @@ internal sealed class StreamFlow : Flow
             code.NodeOf(edge.To).Feed(this, output);
         }
 
-        foreach (var (number, output) in code.Outputs.Index().Where(output => output.Item.TakesDeadLetters || code.IsIn((Node)output.Item, task)))
+        foreach (var (number, output) in code.Outputs.Index()
+            .Where(output => output.Item.TakesDeadLetters || code.IsIn((Node)output.Item, task)))
         {
             _outputs.Add(new ResultBuffer(number));
             output.Feed(this, _outputs[^1]);
@@ -83,6 +83,9 @@ internal sealed class StreamFlow : Flow
     /// <summary>The windows of the item at work.</summary>
     public List<TimeWindow> Windows { get; set; } = WithoutWindow;
 
+    /// <summary>False if the item at work is known to have no window.</summary>
+    public bool HasWindows => Windows != WithoutWindow;
+
     /// <summary>What is to be kept of the item at work in case its session finds it late; see <see cref="Stragglers"/>.</summary>
     public byte[]? Straggler { get; set; }
 
@@ -97,7 +100,7 @@ internal sealed class StreamFlow : Flow
         }
         else if (Code.IsIn(node, _task))
         {
-            BranchesOf(node).Receivers.Add(next);
+            BranchesOf(node).Add(next);
             _drain = () => gathering.Drain(this, BranchesOf(node));
         }
     }
@@ -105,17 +108,10 @@ internal sealed class StreamFlow : Flow
     public override void Read<T>(SourceNode<T> source, Receiver<T> next) =>
         throw new NotSupportedException("A stream reads no datasets of files.");
 
-    public void Read<T>(EventNode<T> source, Receiver<T> next) => BranchesOf(source).Receivers.Add(next);
+    public void Read<T>(EventNode<T> source, Receiver<T> next) => BranchesOf(source).Add(next);
 
     /// <summary>Connects a receiver to the events that the sessions of a task find late.</summary>
-    public void ReadLate<T>(int task, Receiver<T> next)
-    {
-        if (task == _task)
-        {
-            var branch = new Branches<T>(this) { Receivers = { next } };
-            _late += row => branch.Take(JsonSerializer.Deserialize<T>(row, Code.Json)!);
-        }
-    }
+    public void ReadLate(int task, Action<byte[]> take) => _late += task == _task ? take : null;
 
     /// <summary>What takes the items of a source or an operator.</summary>
     public Branches<T> BranchesOf<T>(Node<T> origin) =>
@@ -255,7 +251,7 @@ internal sealed class StreamFlow : Flow
         var place = new RowWriter();
         window.Write(place);
         place.Write(key);
-        for (Begin(place.Written); count > 0 && row.Length > 0; count--)
+        for (Begin(place.Written); count > 0; count--)
         {
             _late?.Invoke(row);
         }

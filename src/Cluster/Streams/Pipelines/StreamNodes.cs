@@ -68,7 +68,8 @@ internal static class StreamNames
             ["output"] = typeof(OutputNode<,>),
             ["outputs"] = typeof(OutputsNode),
         },
-        new[] { typeof(WindowGroup<,>), typeof(ChangedRegister<>), typeof(DeadLetter) }.Concat(Descriptions).Concat(PlanNames.Datasets.Types.Values)
+        new[] { typeof(WindowGroup<,>), typeof(ChangedRegister<>), typeof(DeadLetter) }.Concat(Descriptions)
+            .Concat(PlanNames.Datasets.Types.Values)
             .ToDictionary(type => type.FullName!, StringComparer.Ordinal));
 
     private static IEnumerable<Type> Descriptions => typeof(StreamNames).Assembly.GetTypes().Where(type =>

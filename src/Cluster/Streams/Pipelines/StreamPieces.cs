@@ -26,6 +26,9 @@ internal static class StreamPieces
     /// <summary>What people call a source, a sink or an operator with state.</summary>
     public static string TitleOf(Node node) => node is IGatheringNode ? State(node, 0).Title : $"{KindOf(node)} {NameOf(node)}".TrimEnd();
 
+    /// <summary>Tells a type from those that the codecs write otherwise.</summary>
+    public static byte[] FormOf(Type type) => Convert.FromHexString(Hash(ShapeOf(type, [])))[..sizeof(int)];
+
     /// <summary>Whether an operator is a group that asks for no aggregate but <c>Min</c> and <c>Max</c>.</summary>
     public static bool HasOnlyExtremes(Node node) => OperatorOf(node) == "group" && !AggregatesOf(node.Parts.Functions[1].Method)
         .Any(aggregate => aggregate.Split(' ')[0] is nameof(Group<,>.Count) or nameof(Group<,>.Sum) or nameof(Group<,>.Average));

@@ -29,7 +29,8 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
 
     /// <summary>Publishes a record's epoch to one sink, or returns the results that must be set aside first.</summary>
     /// <exception cref="HeldException">The sink refuses a result, and the policy is to wait.</exception>
-    public async Task<Refusal?> PublishAsync(int output, StreamRecord record, IReadOnlyList<byte[]> documents, CancellationToken cancellationToken)
+    public async Task<Refusal?> PublishAsync(
+        int output, StreamRecord record, IReadOnlyList<byte[]> documents, CancellationToken cancellationToken)
     {
         if (_published.GetValueOrDefault(output) == record.Epoch)
         {
@@ -37,12 +38,15 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
         }
 
         var (slot, isLetters) = (code.SinkSlots[output], code.Outputs[output].TakesDeadLetters);
-        List<DeadLetter> letters = isLetters ? [.. Outputs(ofLetters: false).SelectMany(other => LettersOf(other, RefusedBy(other), []))] : [];
+        List<DeadLetter> letters = isLetters
+            ? [.. Outputs(ofLetters: false).SelectMany(other => LettersOf(other, RefusedBy(other), []))]
+            : [];
         Dictionary<int, string> refused;
         try
         {
             var without = RefusedBy(output).Select(result => result.Index).ToHashSet();
-            refused = await PublisherOf(output).PublishAsync(record.Epoch, PartsOf(output), without, letters, cancellationToken).ConfigureAwait(false);
+            refused = await PublisherOf(output).PublishAsync(record.Epoch, PartsOf(output), without, letters, cancellationToken)
+                .ConfigureAwait(false);
         }
         catch
         {
@@ -65,7 +69,9 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
         var results = refused.OrderBy(result => result.Key).Select(result => new RefusedResult(slot, result.Key, result.Value)).ToList();
         var all = results.Zip(LettersOf(output, results, letters), (result, letter) => (Result: result, Letter: letter)).ToList();
         var allowed = all.FindAll(one => policy.Allows(one.Letter));
-        return allowed.Count > 0 ? new Refusal([.. allowed.Select(one => one.Result)], allowed[^1].Letter) : throw new HeldException(all[0].Letter);
+        return allowed.Count > 0
+            ? new Refusal([.. allowed.Select(one => one.Result)], allowed[^1].Letter)
+            : throw new HeldException(all[0].Letter);
 
         List<RefusedResult> RefusedBy(int sink) => [.. record.Refused.Where(result => result.Slot == code.SinkSlots[sink])];
 

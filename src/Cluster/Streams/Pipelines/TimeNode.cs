@@ -16,9 +16,13 @@ internal interface ITimeNode
 /// <param name="Ahead">How far an event may be ahead of the silo's clock.</param>
 internal sealed record TimeSettings(long Lateness, long? Idle = null, long Ahead = 365 * TimeSpan.TicksPerDay)
 {
-    /// <summary>Without a rule for idleness, the settings are the lateness alone: stored streams know their operators by that text.</summary>
+    /// <summary>
+    /// Without a rule for idleness, the settings are the lateness alone: stored streams know their operators by that text.
+    /// </summary>
     public static TimeSettings Read(string settings) =>
-        long.TryParse(settings, CultureInfo.InvariantCulture, out var lateness) ? new(lateness) : JsonSerializer.Deserialize<TimeSettings>(settings)!;
+        long.TryParse(settings, CultureInfo.InvariantCulture, out var lateness)
+            ? new(lateness)
+            : JsonSerializer.Deserialize<TimeSettings>(settings)!;
 
     public string Write() => Idle is null ? Lateness.ToString(CultureInfo.InvariantCulture) : JsonSerializer.Serialize(this);
 
@@ -41,7 +45,9 @@ internal sealed class TimeNode<T, TTime>(NodeParts parts) : Node<T>(parts), ITim
 
         public override void Take(T item)
         {
-            var time = typeof(TTime) == typeof(DateTime) ? (DateTime)(object)_selector(item)! : ((DateTimeOffset)(object)_selector(item)!).UtcDateTime;
+            var time = typeof(TTime) == typeof(DateTime)
+                ? (DateTime)(object)_selector(item)!
+                : ((DateTimeOffset)(object)_selector(item)!).UtcDateTime;
             time = time.Kind == DateTimeKind.Local ? time.ToUniversalTime() : time;
             if (flow.Part is not { } part)
             {

@@ -44,7 +44,8 @@ internal sealed class Timelines
 
     /// <summary>Whether an operator's results keep the times of their events. Sessions have no bound on how far back these lie.</summary>
     public bool KeepsTime(IGatheringNode node) => node is IDistinctNode && EventTime.WindowsOf(node) is { IsSession: false }
-        && _code.Edges.Any(edge => edge.From > 0 && _code.NodeOf(edge.From) == node && EventTime.WindowsOf(_code.NodeOf(edge.To)) is not null);
+        && _code.Edges.Any(
+            edge => edge.From > 0 && _code.NodeOf(edge.From) == node && EventTime.WindowsOf(_code.NodeOf(edge.To)) is not null);
 
     /// <summary>No window that a clock's events go to has closed after this.</summary>
     public long WatermarkOf(int clock, Watermarks watermarks) => SlotsOf(_lineOfClock[clock]).Max(slot => watermarks.Of(slot.Slot));
@@ -82,7 +83,9 @@ internal sealed class Timelines
     private IEnumerable<(int Task, int Slot)> SlotsOf(int line) => Enumerable.Range(1, _code.Tasks - 1)
         .Where(task => _lineOfTask[task] == line).Select(task => (task, _code.StateSlots[task - 1])).DefaultIfEmpty((0, -1 - line));
 
-    /// <summary>A task's watermark when that of its timeline is at a time. An open window may still yield events from its start on.</summary>
+    /// <summary>
+    /// A task's watermark when that of its timeline is at a time. An open window may still yield events from its start on.
+    /// </summary>
     private long Reaches(int task, long time) => _code.Edges.Where(edge => edge.To == task && edge.From > 0)
         .Select(edge => _code.NodeOf(edge.From) is var node && KeepsTime(node)
             ? new FixedWindows(EventTime.WindowsOf(node)!).FirstOpen(Reaches(edge.From, time))

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Cluster.Data;
 using Cluster.Data.Pipelines;
 using Cluster.Streams.Protocol;
@@ -21,7 +20,11 @@ internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNo
         var stream = (StreamFlow)flow;
         if (Settings.IsLate && stream.Code.JudgeOf(this) is { } judge)
         {
-            stream.ReadLate(judge, next);
+            // A straggler that an earlier build kept with another type is counted, and cannot be given.
+            var (branch, form, rows) = (new Branches<T>(stream), StreamPieces.FormOf(typeof(T)), flow.Rows.Get<T>());
+            branch.Add(next);
+            stream.ReadLate(
+                judge, row => branch.Take(row.AsSpan().StartsWith(form) ? [rows.Read(RowReader.Over(row[form.Length..]))] : []));
         }
         else
         {
@@ -32,7 +35,9 @@ internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNo
     private sealed class Windowing(StreamFlow flow, WindowSettings settings, bool keepsLate, Receiver<T> next) : Receiver<T>
     {
         private readonly FixedWindows? _fixed = settings.IsSession ? null : new(settings);
+        private readonly byte[]? _form = keepsLate ? StreamPieces.FormOf(typeof(T)) : null;
         private readonly List<TimeWindow> _windows = [];
+        private readonly RowWriter _row = new();
 
         public override void Take(T item)
         {
@@ -80,9 +85,15 @@ internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNo
                 : Stragglers.WindowOf(time.Ticks, time.Kind, time.Clock));
             if (mayBeLate)
             {
-                // As JSON, since the next build may have another type.
-                var row = keepsLate ? JsonSerializer.SerializeToUtf8Bytes(item, flow.Code.Json) : [];
-                flow.Straggler = [IsInTimeByItsInput(time) ? (byte)1 : (byte)0, .. row];
+                _row.Length = 0;
+                _row.Write(IsInTimeByItsInput(time) ? (byte)1 : (byte)0);
+                if (_form is not null)
+                {
+                    _row.Write(_form);
+                    flow.Rows.Get<T>().Write(_row, item);
+                }
+
+                flow.Straggler = _row.Written.ToArray();
             }
         }
 

@@ -8,7 +8,8 @@ namespace Cluster.Streams.Pipelines;
 /// <param name="Size">How long a window is in ticks; of a session, how long its key must be silent before it ends.</param>
 /// <param name="Step">The ticks from the start of a window to that of the next one; 0 for sessions.</param>
 /// <param name="IsLate">Whether the events go on that come too late for all their windows, in place of the others.</param>
-/// <param name="Zone">The id of the time zone whose clock the windows follow, or null. Stored streams know their windows without it.</param>
+/// <param name="Zone">The id of the time zone whose clock the windows follow, or null. Stored streams know their windows without
+/// it.</param>
 internal sealed record WindowSettings(
     long Size, long Step, bool IsLate = false, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Zone = null)
 {
@@ -84,5 +85,6 @@ internal sealed class FixedWindows(WindowSettings settings)
         return local - (OffsetAt(local - after) == after ? after : before);
     }
 
-    private long OffsetAt(long moment) => _zone!.GetUtcOffset(new DateTime(Math.Clamp(moment, 0, DateTime.MaxValue.Ticks), DateTimeKind.Utc)).Ticks;
+    private long OffsetAt(long moment) =>
+        _zone!.GetUtcOffset(new DateTime(Math.Clamp(moment, 0, DateTime.MaxValue.Ticks), DateTimeKind.Utc)).Ticks;
 }

@@ -54,7 +54,9 @@ internal sealed class KeyedPanes(int group)
 
     public bool HasEnded(long watermark) => All.Any(pane => pane.Window.End <= watermark);
 
-    /// <summary>Removes the sessions that have ended and the stragglers that are late. Reports the ends of sessions that others join.</summary>
+    /// <summary>
+    /// Removes the sessions that have ended and the stragglers that are late. Reports the ends of sessions that others join.
+    /// </summary>
     public List<Pane> TakeEnded(IGatheringNode node, long gap, long watermark, Action<long> noteEnd)
     {
         List<Pane> ended = [];

@@ -19,7 +19,9 @@ internal abstract class KeyedState(long epoch)
     protected long Sealed { get; private set; } = epoch;
 
     public static KeyedState Of(IGatheringNode node, long epoch) =>
-        EventTime.WindowsOf(node) is { IsSession: true } sessions ? new SessionState(node, sessions.Size, epoch) : new WindowState(node, epoch);
+        EventTime.WindowsOf(node) is { IsSession: true } sessions
+            ? new SessionState(node, sessions.Size, epoch)
+            : new WindowState(node, epoch);
 
     public bool CanGoBackTo(long epoch) => epoch == Sealed || epoch == _oldest;
 

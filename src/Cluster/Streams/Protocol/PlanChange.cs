@@ -45,7 +45,8 @@ internal sealed class PlanChange
 
         // Sinks remember epochs by slot, also those of forgotten streams, so a counter would not do.
         var pieces = _next.Pieces.Select(piece => piece with { Slot = _continued.GetValueOrDefault(piece)?.Slot ?? RandomNumberGenerator.GetInt32(FirstAddedSlot, int.MaxValue) });
-        return (_next with { Life = _before.Life, Format = _before.Format, Pieces = [.. pieces] }, record with { Parts = parts.ToDictionary(), IsRebuilt = false });
+        var plan = _next with { Life = _before.Life, Format = _before.Format, Pieces = [.. pieces] };
+        return (plan, record with { Parts = parts.ToDictionary(), IsRebuilt = false });
     }
 
     private void Continue(StreamPiece piece, StreamPiece? old)

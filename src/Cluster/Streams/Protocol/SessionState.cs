@@ -62,7 +62,8 @@ internal sealed class SessionState : KeyedState
                 if (_keys.TryGetValue(name, out var panes) && panes.HasEnded(watermark))
                 {
                     Touch(name, panes);
-                    closed.AddRange(panes.TakeEnded(_node, _gap, watermark, end => NoteEnd(end, name)).Select(pane => new ClosedWindow(name, pane)));
+                    closed.AddRange(
+                        panes.TakeEnded(_node, _gap, watermark, end => NoteEnd(end, name)).Select(pane => new ClosedWindow(name, pane)));
                     if (panes.IsEmpty)
                     {
                         _keys.Remove(name);

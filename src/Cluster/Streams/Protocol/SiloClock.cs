@@ -25,8 +25,10 @@ internal readonly record struct SiloClock([property: Id(0)] bool IsHeld, [proper
         this with { Shared = new(Shared ?? []) { [input] = Math.Max(time, Shared?.GetValueOrDefault(input) ?? 0) } };
 
     /// <summary>The clock with other times. The function must keep their order.</summary>
-    public SiloClock Select(Func<long, long> map) => new(IsHeld, Active is { } active ? map(active) : null, Idle is { } idle ? map(idle) : null)
+    public SiloClock Select(Func<long, long> map) => this with
     {
+        Active = Active is { } active ? map(active) : null,
+        Idle = Idle is { } idle ? map(idle) : null,
         Shared = Shared?.ToDictionary(input => input.Key, input => map(input.Value)),
     };
 }

@@ -33,7 +33,8 @@ internal static class StoredSections
 
     /// <summary>Loads some key groups of a silo's documents into the states of some slots.</summary>
     public static async Task LoadAsync(
-        IStreamDocuments documents, StoredGroups stored, IEnumerable<(int Slot, KeyedState State)> states, HashSet<int> groups, Watermarks closed)
+        IStreamDocuments documents, StoredGroups stored, IEnumerable<(int Slot, KeyedState State)> states, HashSet<int> groups,
+        Watermarks closed)
     {
         foreach (var name in groups.Count > 0 ? stored.Documents : [])
         {

@@ -12,7 +12,9 @@ internal static class Stragglers
     /// <summary>The window that a straggler waits in: from its time to just after its clock. It does not merge.</summary>
     public static TimeWindow WindowOf(long time, DateTimeKind kind, long clock) => new(time, clock + 1, kind);
 
-    /// <summary>Writes the key of a pair that keeps the event itself, in case it is late: the session's key, the event, and the key's length.</summary>
+    /// <summary>
+    /// Writes the key of a pair that keeps the event itself, in case it is late: the session's key, the event, and the key's length.
+    /// </summary>
     public static void WriteKey(RowWriter to, ReadOnlySpan<byte> name, ReadOnlySpan<byte> row)
     {
         to.Write(name);
@@ -24,7 +26,7 @@ internal static class Stragglers
     public static ReadOnlySpan<byte> NameOf(IGatheringNode node, in TimeWindow window, ReadOnlySpan<byte> key) =>
         key[..(window.HasRows ? NameLength(key) : node.PlaceLength(key))];
 
-    /// <summary>Whether only idleness made the event late, and its JSON if that was kept.</summary>
+    /// <summary>Whether only idleness made the event late, and its bytes if that was kept.</summary>
     public static ReadOnlySpan<byte> RowOf(ReadOnlySpan<byte> key, out bool isByIdleness)
     {
         isByIdleness = key[NameLength(key)] == 1;

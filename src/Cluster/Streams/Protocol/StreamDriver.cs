@@ -163,7 +163,8 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         var watermarks = _watermarks;
         var parts = await NewPartsAsync().ConfigureAwait(false);
         var answers = Record.Silos.Select((silo, i) =>
-            silos.EndAsync(silo, new EpochEnd(Record.Run, epoch, watermarks.All, parts[i], _saved.DocumentOf(i), watermarks.Slots))).ToList();
+            silos.EndAsync(silo, new EpochEnd(Record.Run, epoch, watermarks.All, parts[i], _saved.DocumentOf(i), watermarks.Slots)))
+                .ToList();
 
         for (var waiting = answers.ToList(); waiting.Count > 0;)
         {
@@ -232,8 +233,16 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     /// Publishes the results, and then the dead letters. The record is stored in between: a driver that was replaced may find the results
     /// published, and does not know which of them its successor has set aside.
     /// </summary>
-    private async Task<bool> PublishAsync() => Record.Results.Count == 0 || (await PublishAsync(letters: false).ConfigureAwait(false)
-        && (!Record.HasLetters || (await SaveAsync(Record).ConfigureAwait(false) && await PublishAsync(letters: true).ConfigureAwait(false))));
+    private async Task<bool> PublishAsync()
+    {
+        if (Record.Results.Count == 0)
+        {
+            return true;
+        }
+
+        return await PublishAsync(letters: false).ConfigureAwait(false) && (!Record.HasLetters
+            || (await SaveAsync(Record).ConfigureAwait(false) && await PublishAsync(letters: true).ConfigureAwait(false)));
+    }
 
     /// <summary>What a sink refuses is stored before the sink gets the rest, since it will not refuse an epoch that it has.</summary>
     private async Task<bool> PublishAsync(bool letters)

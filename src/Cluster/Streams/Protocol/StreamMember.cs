@@ -316,11 +316,14 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
             Reading = attempt.Meter.Last,
             Problem = troubled?.ProblemAt(now),
             Held = troubled?.Held,
-            Silence = silent?.Clocks.HoldingSilence() is { } ticks ? $"{silent.Title} has been silent for {ticks / TimeSpan.TicksPerSecond:N0} s" : null,
+            Silence = silent?.Clocks.HoldingSilence() is { } ticks
+                ? $"{silent.Title} has been silent for {ticks / TimeSpan.TicksPerSecond:N0} s"
+                : null,
         };
     }
 
-    private async Task<EpochReport?> ReportAsync(Attempt attempt, EpochEnd end, EpochReport reading, TaskCompletionSource<EpochReport?> report)
+    private async Task<EpochReport?> ReportAsync(
+        Attempt attempt, EpochEnd end, EpochReport reading, TaskCompletionSource<EpochReport?> report)
     {
         EpochReport? made = null;
         try

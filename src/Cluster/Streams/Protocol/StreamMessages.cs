@@ -6,7 +6,8 @@ namespace Cluster.Streams.Protocol;
 
 /// <summary>How far a part of a source has been read.</summary>
 /// <param name="Position">The reader's position.</param>
-/// <param name="Clock">The latest time of its events less the lateness, in ticks; null when there was none. Of several clocks, the least.</param>
+/// <param name="Clock">The latest time of its events less the lateness, in ticks; null when there was none. Of several clocks, the
+/// least.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.PartPosition")]
 internal sealed record PartPosition([property: Id(0)] string Position, [property: Id(1)] long? Clock)
 {

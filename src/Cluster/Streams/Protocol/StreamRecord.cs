@@ -49,7 +49,9 @@ internal sealed record StreamRecord
     /// <summary>The watermarks of single operators by their slots, where these are further.</summary>
     public Dictionary<int, long>? SlotWatermarks { get; init; }
 
-    /// <summary>The watermarks before time was set back. The stored state has windows that closed by them, until it is stored whole.</summary>
+    /// <summary>
+    /// The watermarks before time was set back. The stored state has windows that closed by them, until it is stored whole.
+    /// </summary>
     public Watermarks? Rewound { get; init; }
 
     /// <summary>Whether the groups of running groups follow from those, by this build. Otherwise the next epoch makes them anew.</summary>
@@ -77,7 +79,9 @@ internal sealed record StreamRecord
 
     public long Late { get; init; }
 
-    /// <summary>The events that are in no result. Its late ones are in <see cref="Late"/>, with those that earlier releases counted.</summary>
+    /// <summary>
+    /// The events that are in no result. Its late ones are in <see cref="Late"/>, with those that earlier releases counted.
+    /// </summary>
     public EventCounts Counts { get; init; }
 
     /// <summary>The documents that are needed.</summary>
@@ -147,7 +151,8 @@ internal sealed record StreamRecord
         Rewound = Rewound ?? Watermarks,
         Watermark = Math.Min(Watermark, time),
         SlotWatermarks = SlotWatermarks?.ToDictionary(slot => slot.Key, slot => Math.Min(slot.Value, time)),
-        Parts = Parts.ToDictionary(part => part.Key, part => new PartPosition(part.Value.Position, part.Value.Clock > time ? time : part.Value.Clock)),
+        Parts = Parts.ToDictionary(
+            part => part.Key, part => new PartPosition(part.Value.Position, part.Value.Clock > time ? time : part.Value.Clock)),
     };
 
     private StoredGroups StateOf(int silo, IReadOnlyList<int> owners, EpochReport report)

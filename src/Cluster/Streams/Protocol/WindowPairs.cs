@@ -95,7 +95,9 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
         }
     }
 
-    /// <summary>Writes all pairs as they were before the open epoch, before the sealed one, or are now. The pairs of a running group are together.</summary>
+    /// <summary>
+    /// Writes all pairs as they were before the open epoch, before the sealed one, or are now. The pairs of a running group are together.
+    /// </summary>
     public void WriteGroups(PairBlockWriter to, bool undoesOpen, bool undoesSealed)
     {
         var values = Values();

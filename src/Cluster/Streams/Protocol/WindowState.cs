@@ -122,7 +122,8 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
     /// <summary>Times of different kinds share their windows.</summary>
     private WindowPairs Open(TimeWindow window)
     {
-        var pairs = CollectionsMarshal.GetValueRefOrAddDefault(_open, window with { Kind = default }, out _) ??= new WindowPairs(node, window);
+        ref var pairs = ref CollectionsMarshal.GetValueRefOrAddDefault(_open, window with { Kind = default }, out _);
+        pairs ??= new WindowPairs(node, window);
         pairs.Window = pairs.Window.With(window);
         return pairs;
     }

@@ -17,7 +17,9 @@ internal sealed class SimulatedEvents : IConnections
     /// <summary>Whether the parts say that they wait while they pause.</summary>
     public bool IsWaiting { get; set; }
 
-    /// <summary>How often time has passed while the parts waited. A part that was not read meanwhile says at its next read that it waits.</summary>
+    /// <summary>
+    /// How often time has passed while the parts waited. A part that was not read meanwhile says at its next read that it waits.
+    /// </summary>
     public int Waits { get; set; }
 
     /// <summary>Says which results the sinks refuse.</summary>
@@ -113,7 +115,8 @@ internal sealed class SimulatedEvents : IConnections
                 return default;
             }
 
-            if (items.Index().Where(item => refuses(item.Item.Value)).ToDictionary(item => item.Index, _ => "It is refused.") is { Count: > 0 } bad)
+            if (items.Index().Where(item => refuses(item.Item.Value))
+                .ToDictionary(item => item.Index, _ => "It is refused.") is { Count: > 0 } bad)
             {
                 throw new BadResultsException(bad);
             }

@@ -15,7 +15,7 @@ namespace Cluster.Streams.Testing;
 /// <param name="isFenced">Whether a driver cannot store a record over that of another.</param>
 internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, Func<int, int> draw, StreamRules rules, bool isFenced = true)
 {
-    private const int MostSteps = 100_000;
+    private const int MostSteps = 150_000;
     private const int MostRuns = 100;
     private const int FirstSilos = 3;
     private const int MostSilos = 5;
@@ -389,9 +389,13 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
             return answer.Task;
         }
 
-        private (bool IsReplaced, Refusal? Refusal) Publish(StreamRecord record, int output) => record.Results.All(world._documents.ContainsKey)
-            ? (false, sinks.PublishAsync(output, record, [.. record.Results.Select(name => world._documents[name])], default).GetAwaiter().GetResult())
-            : (true, null);
+        private (bool IsReplaced, Refusal? Refusal) Publish(StreamRecord record, int output)
+        {
+            var documents = record.Results.Select(world._documents.GetValueOrDefault).OfType<byte[]>().ToList();
+            return documents.Count == record.Results.Count
+                ? (false, sinks.PublishAsync(output, record, documents, CancellationToken.None).GetAwaiter().GetResult())
+                : (true, null);
+        }
 
         /// <summary>Calls a silo, again while an answer is lost, until the silo is taken for dead.</summary>
         private Task<T> Ask<T>(string name, Func<StreamMember, Task<T>> call, T ifGone)

@@ -22,7 +22,6 @@ public sealed class BadRecordTests : IDisposable
     [InlineData("a.csv", "3,24\" screen", "quotation mark in its middle")]
     [InlineData("a.csv", "3,\"open", "quote that is not closed")]
     [InlineData("a.csv", "-3,a", "negative")]
-    [InlineData("a.csv", "3,K\u00F6ln", "not UTF-8")]
     [InlineData("a.json", "{\"id\":3,", "does not fit Item")]
     [InlineData("a.json.gz", "{\"name\":\"a\"}", "does not fit Item")]
     [InlineData("a.json", "[{\"id\":3,\"name\":\"a\"},{}]", "does not fit Item")]
@@ -36,7 +35,7 @@ public sealed class BadRecordTests : IDisposable
         foreach (var line in new[] { 7, 9 + record.Count('\n') })
         {
             var bad = run.Bad!;
-            Assert.Equal((record.Replace('\u00F6', '\uFFFD'), $"{_folder.File(name)}, line {line}"), (bad.Event, bad.Place));
+            Assert.Equal((record, $"{_folder.File(name)}, line {line}"), (bad.Event, bad.Place));
             Assert.Contains(error, bad.Error);
             Assert.Contains($"line {line}", bad.Error, StringComparison.OrdinalIgnoreCase);
 
@@ -108,31 +107,14 @@ public sealed class BadRecordTests : IDisposable
     [InlineData(null, new byte[] { 0xC3 })]
     [InlineData("shift_jis", new byte[] { 0x81, 0x20 })]
     [InlineData("utf-16", new byte[] { 0x00, 0xD8 })]
-    public async Task Line_WithInvalidBytes_IsBad(string? encoding, byte[] invalid)
+    public async Task Line_WithInvalidBytes_IsReadAsInJobs_WithAWarning(string? encoding, byte[] invalid)
     {
         var written = TextEncodings.Find(encoding ?? "utf-8")!;
         File.WriteAllBytes(_folder.File("a.log"), [.. written.GetBytes("one\n"), .. invalid, .. written.GetBytes("x\nthree\n")]);
         await using var run = _folder.Lines("a.log", encoding);
 
-        Assert.Equal(["one"], await _folder.ReadAsync(run));
-        Assert.Equal(("\uFFFDx", $"{_folder.File("a.log")}, line 2"), (run.Bad?.Event, run.Bad?.Place));
-        run.Readers.Single().PassBad();
-        Assert.Equal(["three"], await _folder.ReadAsync(run));
-    }
-
-    /// <summary>That release gave such a line with U+FFFD, and its position counts the line.</summary>
-    [Fact]
-    public async Task InvalidBytes_ThatTheOldReleaseHasRead_AreNotBad()
-    {
-        Write("a.log", "one\nK\u00F6ln\nthree\nfour\n");
-        var hash = System.IO.Hashing.XxHash3.HashToUInt64(File.ReadAllBytes(_folder.File("a.log")));
-        await using var run = _folder.Lines("a.log");
-        await _folder.ReadAsync(run, 1);
-
-        await run.RestartAsync(
-            () => { }, now => $$"""{{now[..now.IndexOf("\"At\"")]}}"At":0,"Taken":3,"Seen":20,"Start":{{hash}},"End":{{hash}}}]""");
-
-        Assert.Equal(["four"], await _folder.ReadAsync(run));
+        Assert.Equal(["one", "\uFFFDx", "three"], await _folder.ReadAsync(run));
+        Assert.Contains(_folder.Log.Lines, line => line.Contains($"{_folder.File("a.log")} has bytes that are not in its encoding"));
     }
 
     [Fact]

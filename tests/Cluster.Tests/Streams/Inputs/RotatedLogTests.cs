@@ -38,6 +38,22 @@ public sealed class RotatedLogTests : IDisposable
     }
 
     [Theory]
+    [InlineData("create", "app.log")]
+    [InlineData("copytruncate, olddir old", "")]
+    public async Task Generation_HasEnded_AndItsLogHasNot(string way, string path)
+    {
+        Write();
+        await using var run = _folder.Lines(path);
+        await _folder.ReadAsync(run);
+
+        Rotate(way);
+        await _folder.ReadAsync(run);
+
+        Assert.Equal(
+            [(true, "app.log.1"), (false, "app.log")], run.Readers.Select(reader => (reader.HasEnded, Path.GetFileName(reader.Title))));
+    }
+
+    [Theory]
     [MemberData(nameof(Ways))]
     public async Task Logs_WithTheSameFirstLine_GiveEachLineOnce(string way, string path)
     {

@@ -58,6 +58,10 @@ internal sealed class FilesReader<T> : IStreamReader<T>
 
     public string? Waiting { get; private set; }
 
+    public string? Title => _tracked.LastOrDefault()?.Progress.Path;
+
+    public bool HasEnded => _found?[_part].All(file => file.IsRotated) == true;
+
     public DeadLetter? Bad => _stopped?.Bad;
 
     public void PassBad()

@@ -22,6 +22,9 @@ internal sealed record FoundFile(string Path, FileKey Key, long Length, DateTime
     /// <summary>Whether the source's path does not match it: it is a generation of a log that the path matches.</summary>
     public bool IsUnnamed { get; init; }
 
+    /// <summary>Whether it is a generation of one of the source's logs, so that its producer writes elsewhere now.</summary>
+    public bool IsRotated { get; init; }
+
     /// <summary>Why a file that is being written has no part yet; null if it holds no event.</summary>
     public string? Waiting { get; init; }
 }
@@ -165,7 +168,7 @@ internal sealed class FoundFiles(
         guard?.CheckRead(path);
         var files = List(cancellationToken);
         guard?.CheckRead(files.Select(file => file.Path));
-        var keys = new HashSet<FileKey>();
+        var (keys, names) = (new HashSet<FileKey>(), files.Select(file => Path.GetFileName(file.Path)).ToHashSet());
         foreach (var (index, listed) in files.Concat(GenerationsOf(files)).Index())
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -182,6 +185,7 @@ internal sealed class FoundFiles(
             {
                 Rests = TextFile.Rests(modified, time),
                 IsUnnamed = isUnnamed,
+                IsRotated = isUnnamed || (RotatedLogs.LogOf(Path.GetFileName(listed.Path)) is { } log && names.Contains(log)),
             };
             found.Add(isKnown ? file : Inspect(file));
         }

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using System.Text.Unicode;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
@@ -42,7 +41,7 @@ internal sealed partial class RecordParser<T>
         for (var size = 64L * 1024; _format.NeedsBeginning && _head.WrittenCount == 0 && position > 0; size *= 2)
         {
             ReadOnlySpan<byte> rest = readHead((int)Math.Min(size, position));
-            while (_head.WrittenCount < HeadBytes && Parse(rest, [], isFinal: false, checksText: false).Length is > 0 and var length)
+            while (_head.WrittenCount < HeadBytes && Parse(rest, [], isFinal: false).Length is > 0 and var length)
             {
                 rest = rest[length..];
             }
@@ -58,12 +57,11 @@ internal sealed partial class RecordParser<T>
     /// <param name="lines">Whole lines.</param>
     /// <param name="records">Takes the records.</param>
     /// <param name="isFinal">Whether a quote that is still open will never be closed.</param>
-    /// <param name="checksText">Whether invalid UTF-8 makes a record bad.</param>
     /// <returns>The length of the good records, or that of the bad one with its error. 0 while the first record has no end.</returns>
     /// <exception cref="InputException">The header does not fit, so no record can be read.</exception>
-    public (int Length, string? Error) Parse(ReadOnlySpan<byte> lines, List<T> records, bool isFinal, bool checksText)
+    public (int Length, string? Error) Parse(ReadOnlySpan<byte> lines, List<T> records, bool isFinal)
     {
-        if (!_isWary && _format.EndOfRegular(lines) is > 0 and var whole && Read(lines[..whole], records, checksText) is null)
+        if (!_isWary && _format.EndOfRegular(lines) is > 0 and var whole && Read(lines[..whole], records) is null)
         {
             return (whole, null);
         }
@@ -79,7 +77,7 @@ internal sealed partial class RecordParser<T>
             }
 
             end += length > 0 ? length : LineFormat<T>.EndOfLine(lines[end..]);
-            error = Read(lines[good..end], records, checksText);
+            error = Read(lines[good..end], records);
             if (error is null)
             {
                 good = end;
@@ -115,7 +113,7 @@ internal sealed partial class RecordParser<T>
         while (records.Count < count && rows.TryPop(out var row))
         {
             var before = records.Count;
-            Read(lines[row.Bytes], records, checksText: false);
+            Read(lines[row.Bytes], records);
             found.AsSpan(Math.Max(0, count - records.Count)..(count - before)).Fill(row.Line);
         }
 
@@ -126,14 +124,8 @@ internal sealed partial class RecordParser<T>
     private static partial Regex LineNumber();
 
     /// <summary>Adds all records of some lines, or none and returns the error.</summary>
-    private string? Read(ReadOnlySpan<byte> lines, List<T> records, bool checksText)
+    private string? Read(ReadOnlySpan<byte> lines, List<T> records)
     {
-        if (checksText && !Utf8.IsValid(lines))
-        {
-            return $"Line 1 of {_path} has bytes that are not UTF-8, or not in the encoding that was named. "
-                + "Correct the line, or give the source the file's Encoding.";
-        }
-
         Begin();
         var before = records.Count;
         _collector.Records = records;

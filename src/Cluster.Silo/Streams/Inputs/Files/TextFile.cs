@@ -154,9 +154,7 @@ internal sealed partial class TextFile : IDisposable
     }
 
     /// <summary>Some lines of the text as UTF-8.</summary>
-    /// <param name="lines">Bytes of the file.</param>
-    /// <param name="keepsInvalid">Whether invalid bytes become invalid UTF-8 instead of U+FFFD.</param>
-    public ReadOnlySpan<byte> ToUtf8(ReadOnlySpan<byte> lines, bool keepsInvalid)
+    public ReadOnlySpan<byte> ToUtf8(ReadOnlySpan<byte> lines)
     {
         if (Format.CodePage == TextEncodings.Utf8)
         {
@@ -164,15 +162,8 @@ internal sealed partial class TextFile : IDisposable
         }
 
         var encoding = (Encoding)Format.Encoding.Clone();
-        encoding.DecoderFallback = new DecoderReplacementFallback(keepsInvalid ? "\uFFFF" : "\uFFFD");
-        var decoded = Encoding.UTF8.GetBytes(encoding.GetString(lines));
-        for (var rest = decoded.AsSpan(); keepsInvalid && rest.IndexOf("\uFFFF"u8) is >= 0 and var invalid; rest = rest[invalid..])
-        {
-            // U+FFFF is no character. With this first byte it is a sequence of four bytes that lacks its last.
-            rest[invalid] = 0xF0;
-        }
-
-        return decoded;
+        encoding.DecoderFallback = new DecoderReplacementFallback("\uFFFD");
+        return Encoding.UTF8.GetBytes(encoding.GetString(lines));
     }
 
     /// <summary>The number of line feeds before a place.</summary>

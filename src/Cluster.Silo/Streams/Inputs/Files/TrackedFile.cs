@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Hashing;
 using System.Text;
+using System.Text.Unicode;
 using Cluster.Formats;
 using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
@@ -232,9 +233,8 @@ internal sealed class TrackedFile<T>(
         var text = bytes[_before.At.Length..];
         var isFinal = isEnd && IsComplete(file);
 
-        // Records that were given in part are parsed as they were then. Older silos accept invalid bytes, and count those lines.
-        var isNew = Progress.Seen == Progress.At;
-        if (!isNew && Progress.Seen - Progress.At <= text.Length)
+        // Records that were given in part are parsed as they were then.
+        if (Progress.Seen != Progress.At && Progress.Seen - Progress.At <= text.Length)
         {
             text = text[..(int)(Progress.Seen - Progress.At)];
             isFinal = true;
@@ -249,13 +249,19 @@ internal sealed class TrackedFile<T>(
 
         var line = FirstLine(file, text[..skipped]);
         lines = lines[..(isFinal ? lines.Length : LineFeeds.EndOfLast(lines, lineFeed))];
-        var decoded = file.ToUtf8(lines, keepsInvalid: isNew);
+        var decoded = file.ToUtf8(lines);
+        if (file.Format.CodePage == Encoding.UTF8.CodePage ? !Utf8.IsValid(decoded) : decoded.IndexOf("\uFFFD"u8) >= 0)
+        {
+            files.Warn(
+                $"The file {Progress.Path} has bytes that are not in its encoding. They are read as U+FFFD. Name the file's Encoding.");
+        }
+
         var parser = _parser ??= CreateParser(file);
-        var (length, error) = parser.Parse(decoded, _records, isFinal || isLimit, checksText: isNew);
+        var (length, error) = parser.Parse(decoded, _records, isFinal || isLimit);
         if (length == 0 && isEnd && !lines.IsEmpty && files.IsOverdue(file.Key, Progress.At))
         {
             // A file that keeps growing never rests.
-            (length, error) = parser.Parse(decoded, _records, isFinal: true, checksText: isNew);
+            (length, error) = parser.Parse(decoded, _records, isFinal: true);
         }
 
         if (length == 0)
@@ -297,7 +303,7 @@ internal sealed class TrackedFile<T>(
 
         Plan(end, file.Read(0, SampleBytes), last, LineFeeds.Count(text[..skipped], lineFeed) + (isWhole ? 1 : 0), lineFeed);
         return Refuse(
-            file.ToUtf8(text.Slice(skipped, SampleBytes), keepsInvalid: false),
+            file.ToUtf8(text.Slice(skipped, SampleBytes)),
             FirstLine(file, text[..skipped]),
             $"Line 1 of {Progress.Path} is longer than {maxLineBytes:N0} bytes. "
             + "Break it, or raise Cluster:Data:MaxLineBytes on the silos.");
