@@ -44,7 +44,7 @@ internal sealed class StreamListCommand() : CliCommand("list", "Lists all stream
             {
                 table.AddTexts(
                     stream.Name, stream.State.ToString(), $"{stream.Events:N0}", $"{stream.Late:N0}", $"{stream.SetAside:N0}",
-                    $"{stream.Epoch}", $"{stream.Silos}", KeyText.Display(stream.Problem ?? "", 80));
+                    $"{stream.Epoch}", $"{stream.Silos}", stream.Problem is { } problem ? KeyText.Display(problem, 80) : "");
             }
 
             context.Terminal.OutputConsole().Write(table);
