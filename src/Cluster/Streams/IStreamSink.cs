@@ -7,7 +7,7 @@ internal interface IStreamSink<T> : IAsyncDisposable
     ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken);
 
     /// <summary>Publishes all items of an epoch, or none. Epochs come in their order. One that was published before changes nothing.</summary>
-    /// <exception cref="BadResultsException">The sink can never take some items. The caller may try the epoch again without them.</exception>
+    /// <exception cref="BadResultsException">The sink can never take some items. It may get the epoch again without them.</exception>
     ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken);
 }
 
