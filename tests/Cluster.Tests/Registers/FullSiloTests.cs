@@ -49,6 +49,23 @@ public sealed class FullSiloTests : IAsyncDisposable
     }
 
     [LongFact]
+    public async Task SessionRead_ThatOnlyTheFullSiloCanTake_IsAnswered()
+    {
+        await FillAsync();
+        var (other, session) = (RegistersOf(_silos[1]), ConsistencyLevel.Session(new RegisterSession()));
+
+        foreach (var name in Names.Except(Large).Take(20))
+        {
+            await other.Get<int>(name).WriteAsync(1, session, cancellationToken: Token);
+            await other.Get<int>(name).WriteAsync(2, session, cancellationToken: Token);
+            var read = other.ReadOp(name, RegisterDurability.Durable, session);
+            var reply = await _silos[0].Services.GetRequiredService<WeakOps>().ExecuteAsync(read);
+
+            Assert.Equal((RegisterReplyKind.Done, 2), (reply.Kind, other.Value<int>(reply, session).Value));
+        }
+    }
+
+    [LongFact]
     public async Task Sweeps_WaitUntilThereIsRoom()
     {
         await FillAsync();

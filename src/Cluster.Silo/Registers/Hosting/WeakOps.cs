@@ -189,10 +189,10 @@ internal sealed class WeakOps(
         var merged = ConvergentCodec.EncodeState(repair.Merged);
         foreach (var lagging in repair.Lagging)
         {
-            if (lagging == hosts.Local)
-                await replicas.MergeAsync(op.Shard, key, repair.Merged);
-            else
+            if (lagging != hosts.Local)
                 _ = TellAsync(lagging, host => host.MergeStateAsync(op.Shard, key, merged));
+            else if (replicas.Shard(op.Shard).Merge(key, repair.Merged) is var durable && replicas.HasRoom(op.Shard))
+                await durable; // On a full disk the read is answered from memory.
         }
 
         return repair.Answers - 1;
