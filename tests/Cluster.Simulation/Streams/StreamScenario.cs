@@ -160,7 +160,7 @@ internal static class StreamScenario
         .Select(same => new Sale(same.Key.Shop, 0, same.Min(sale => sale.Time).AddDays(1)));
 
     /// <summary>
-    /// An event from before the clock of its input counts if it overlaps a session that is open then, or is open by itself.
+    /// An event from before the clock of its input counts if it lies in a session that is open then, or is open by itself.
     /// </summary>
     private static (List<Turnover> Sessions, List<Sale> Late) Sessions(Sale[][] inputs)
     {
@@ -170,9 +170,10 @@ internal static class StreamScenario
         foreach (var (sale, clock) in arrivals.Select(one => (one.Sale, Clock: Later(one.Clock, one.Sale.Time)))
             .OrderBy(one => (one.Clock, one.Sale.Time)))
         {
-            var open = sessions.FindAll(session => session[0].Shop == sale.Shop
-                && session.Max(one => one.Time) + Gap > clock && session.Min(one => one.Time) < sale.Time + Gap);
-            if (open.Count == 0 && sale.Time + Gap <= clock)
+            var isRecent = sale.Time + Gap > clock;
+            var open = sessions.FindAll(session => session[0].Shop == sale.Shop && session.Max(one => one.Time) + Gap > clock
+                && session.Exists(one => isRecent ? one.Time < sale.Time + Gap : one.Time <= sale.Time));
+            if (open.Count == 0 && !isRecent)
             {
                 late.Add(sale);
                 continue;

@@ -40,7 +40,7 @@ public sealed class EventTimeTests
     [Theory]
     [InlineData("0 20 10", "0:3", "")]
     [InlineData("0 20 40 60 80 10", "0:6", "")]
-    [InlineData("20 40 60 80 5", "5:5", "")]
+    [InlineData("20 40 60 80 5", "20:4", "5")]
     [InlineData("0 100 10", "0:1 100:1", "10")]
     [InlineData("0 100 80", "0:1 80:2", "")]
     public void Session_TakesAnEventOutOfOrder_WhileItIsOpen(string seconds, string sessions, string late)

@@ -139,6 +139,26 @@ public sealed class IdlenessTests
         Assert.Equal((2, 1), (Counted, stream.Record.Late));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Sessions_AfterAWrongDate_CountLateEvents_WithoutWaitingForThatDate(int inputs)
+    {
+        var times = (inputs == 1 ? _events.Add(_first) : _events.Add(_first, _second)).WithTime(time => time, default, Idleness.Never);
+        var stream = new SteppedStream(_events, Output(times.SessionWindow(Five).GroupBy(_ => 0).Select(g => g.Count())));
+        _first.AddRange([Noon, Noon.AddDays(100), Noon.AddSeconds(1), Noon.AddMinutes(1)]);
+        _second.AddRange([Noon.AddMinutes(2)]);
+        stream.Run();
+        Assert.Equal((1, 2), (Counted, stream.Record.Late));
+
+        stream.Restart(record => record.RewoundTo(Noon.AddMinutes(2).Ticks));
+        _first.AddRange([Noon.AddMinutes(3), Noon.AddMinutes(4)]);
+        _second.Add(Noon.AddMinutes(4));
+        stream.Run();
+
+        Assert.Equal((1 + inputs, 2), (Counted, stream.Record.Late));
+    }
+
     private static EventStream<long> Count(EventStream<DateTime> times) =>
         times.TumblingWindow(Five).GroupBy(_ => 0).Select(g => g.Count());
 

@@ -20,8 +20,6 @@ internal sealed class KeyedPanes(int group)
 
     public bool IsEmpty => !All.Any();
 
-    public IEnumerable<long> Ends => All.Select(pane => pane.Window.End);
-
     private IEnumerable<Pane> All => _stragglers is null ? _panes : _panes.Concat(_stragglers.Values);
 
     public static KeyedPanes Read(RowReader from)
@@ -34,6 +32,9 @@ internal sealed class KeyedPanes(int group)
 
         return panes;
     }
+
+    /// <summary>The watermarks at which <see cref="TakeEnded"/> may have something to do.</summary>
+    public IEnumerable<long> DueTimes(long gap) => All.Select(pane => Stragglers.DueOf(pane.Window, gap));
 
     public void Write(RowWriter to)
     {
@@ -52,7 +53,7 @@ internal sealed class KeyedPanes(int group)
         return copy;
     }
 
-    public bool HasEnded(long watermark) => All.Any(pane => pane.Window.End <= watermark);
+    public bool IsDue(long gap, long watermark) => DueTimes(gap).Any(due => due <= watermark);
 
     /// <summary>
     /// Removes the sessions that have ended and the stragglers that are late. Reports the ends of sessions that others join.
@@ -60,17 +61,25 @@ internal sealed class KeyedPanes(int group)
     public List<Pane> TakeEnded(IGatheringNode node, long gap, long watermark, Action<long> noteEnd)
     {
         List<Pane> ended = [];
-        foreach (var straggler in _stragglers?.Values.TakeWhile(pane => pane.Window.End <= watermark).ToList() ?? [])
+        foreach (var straggler in _stragglers?.Values.Where(pane => Stragglers.DueOf(pane.Window, gap) <= watermark).ToList() ?? [])
         {
             var (window, clock) = (straggler.Window, straggler.Window.End - 1);
-            _stragglers!.Remove(window);
             var own = new TimeWindow(window.Start, window.Start + gap, window.Kind, Merges: true);
-            var open = _panes.FindAll(pane => pane.Window.End > clock && pane.Window.Overlaps(own));
+            var isRecent = own.End > clock;
+            var around = _panes.FindAll(pane => pane.Window.Overlaps(own) && (isRecent || pane.Window.Start <= own.Start));
+            var open = around.FindAll(pane => pane.Window.End > clock);
+            if (!isRecent && open.Count == 0 && around.Exists(pane => pane.Window.End > watermark))
+            {
+                // Its session may yet last until its clock.
+                continue;
+            }
+
+            _stragglers!.Remove(window);
             if (window.HasRows)
             {
                 ended.AddRange(open.Count == 0 ? [straggler] : []);
             }
-            else if (open.Count > 0 || own.End > clock)
+            else if (open.Count > 0 || isRecent)
             {
                 straggler.Window = own;
                 Join(node, straggler, open);
@@ -83,8 +92,8 @@ internal sealed class KeyedPanes(int group)
         return ended;
     }
 
-    /// <summary>Folds a pair into its window. Gives the window's end when the window is new or has grown.</summary>
-    public long? Fold(IGatheringNode node, TimeWindow window, ReadOnlySpan<byte> key, long value)
+    /// <summary>Folds a pair into its window. Gives the window when it is new or its end has moved.</summary>
+    public TimeWindow? Fold(IGatheringNode node, TimeWindow window, ReadOnlySpan<byte> key, long value)
     {
         if ((window.Merges ? _panes.Find(pane => pane.Window == window) : _stragglers?.GetValueOrDefault(window)) is { } found)
         {
@@ -96,7 +105,7 @@ internal sealed class KeyedPanes(int group)
         var merged = window.Merges ? _panes.FindAll(other => other.Window.Overlaps(window)) : [];
         Join(node, pane, merged);
         pane.Fold(node, key, value);
-        return merged.Exists(other => other.Window.End == pane.Window.End) ? null : pane.Window.End;
+        return merged.Exists(other => other.Window.End == pane.Window.End) ? null : pane.Window;
     }
 
     private void Join(IGatheringNode node, Pane pane, List<Pane> others)

@@ -45,21 +45,21 @@ internal sealed class SessionState : KeyedState
         }
 
         Touch(owned, panes);
-        if (panes.Fold(_node, window, key, value) is { } end)
+        if (panes.Fold(_node, window, key, value) is { } grown)
         {
-            NoteEnd(end, owned);
+            NoteEnd(Stragglers.DueOf(grown, _gap), owned);
         }
     }
 
     public override void Close(long watermark, PairBlockWriter? results, PairBlockWriter? earlier)
     {
-        var closed = new List<ClosedWindow>();
+        var (closed, seen) = (new List<ClosedWindow>(), new HashSet<KeyedPanes>());
         while (_ends.Count > 0 && _ends.First() is var (end, names) && end <= watermark)
         {
             _ends.Remove(end);
             foreach (var name in names)
             {
-                if (_keys.TryGetValue(name, out var panes) && panes.HasEnded(watermark))
+                if (_keys.TryGetValue(name, out var panes) && seen.Add(panes) && panes.IsDue(_gap, watermark))
                 {
                     Touch(name, panes);
                     closed.AddRange(
@@ -164,7 +164,7 @@ internal sealed class SessionState : KeyedState
         }
 
         _keys[name] = panes;
-        foreach (var end in panes.Ends)
+        foreach (var end in panes.DueTimes(_gap))
         {
             NoteEnd(end, name);
         }

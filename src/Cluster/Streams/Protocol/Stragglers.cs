@@ -4,13 +4,18 @@ using Cluster.Data.Pipelines;
 namespace Cluster.Streams.Protocol;
 
 /// <summary>
-/// Events of sessions that came after the clock of their input had passed their time. They wait in the key's state until the watermark has
-/// passed that clock. All events that came in time before them are then known, so the verdict does not depend on timing.
+/// Events of sessions that came after the clock of their input had passed their time. They wait in the key's state until no event that is
+/// still to come can change the verdict, so it does not depend on timing.
 /// </summary>
 internal static class Stragglers
 {
     /// <summary>The window that a straggler waits in: from its time to just after its clock. It does not merge.</summary>
     public static TimeWindow WindowOf(long time, DateTimeKind kind, long clock) => new(time, clock + 1, kind);
+
+    /// <summary>
+    /// The watermark at which a window is first looked at. For a straggler that is at most a gap after its time: its clock may be wrong.
+    /// </summary>
+    public static long DueOf(in TimeWindow window, long gap) => window.Merges ? window.End : Math.Min(window.End, window.Start + gap);
 
     /// <summary>
     /// Writes the key of a pair that keeps the event itself, in case it is late: the session's key, the event, and the key's length.
