@@ -141,6 +141,8 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         Assert.Equal(HttpStatusCode.OK, (await viewer.GetAsync("api/locks/roles", Cancel)).StatusCode);
         Assert.Contains("takes the role operator, which vera does not have", await DetailAsync(await viewer.PostAsJsonAsync("api/locks/roles/break", request, Cancel), HttpStatusCode.Forbidden), StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.Forbidden, (await @operator.PostAsJsonAsync("api/jobs/wordcount", new { paths = new[] { "/none" } }, Cancel)).StatusCode);
+        Assert.Equal(HttpStatusCode.NotFound, (await @operator.PostAsync("api/streams/none/skip", null, Cancel)).StatusCode);
+        Assert.Equal(HttpStatusCode.NotFound, (await @operator.PostAsync("api/streams/none/rewind", null, Cancel)).StatusCode);
 
         await using var tab = await chromium.OpenAsync(dashboard.Url);
         await tab.Page.GotoAsync("/locks?name=roles");

@@ -11,7 +11,7 @@ internal static class ApiRoles
         "TerminateSaga",
     ];
 
-    private static readonly HashSet<string> OfBoth = ["CancelJob", "StopStream", "SignalSaga"];
+    private static readonly HashSet<string> OfBoth = ["CancelJob", "StopStream", "SkipEvent", "RewindStream", "SignalSaga"];
 
     /// <summary>Has each call that changes something ask for a role, calls that are added later among them: those of nobody else are for developers.</summary>
     public static void RequireRoles(this IEndpointConventionBuilder api) => api.Finally(endpoint =>
