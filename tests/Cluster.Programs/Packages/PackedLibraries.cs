@@ -21,6 +21,11 @@ internal sealed class PackedLibraries(string folder)
                 "pack", Path.Combine("src", project), "--no-build", "--configuration", Configuration, "--output", Path.Combine(folder, "feed"), $"-p:PackageVersion={Version}");
         }
 
+        foreach (var package in Directory.GetFiles(Path.Combine(folder, "feed"), "*.nupkg"))
+        {
+            PackageContents.Check(package, GlobalPackages());
+        }
+
         await File.WriteAllTextAsync(
             Path.Combine(folder, "nuget.config"),
             """<configuration><packageSources><add key="cluster" value="feed" /></packageSources></configuration>""",

@@ -38,6 +38,9 @@ public sealed partial class PackedToolTests : IAsyncLifetime
         var packages = new PackedLibraries(_folder);
         await packages.PackAsync("Cluster.Cli");
         await PackedLibraries.DotnetAsync(_folder, [], "tool", "install", "Cluster.Cli", "--tool-path", "tool", "--version", packages.Version, "--configfile", "nuget.config");
+        Assert.Contains(
+            Directory.GetFiles(Path.Combine(_folder, "tool"), "ThirdPartyNotices.txt", SearchOption.AllDirectories),
+            notices => notices.Contains("/notices/microsoft.ml.onnxruntime", StringComparison.Ordinal));
 
         var up = await _cluster.DocumentAsync("up", "--detach", "--silos", "1");
         Assert.Equal(

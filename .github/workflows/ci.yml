@@ -1,0 +1,48 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test-and-pack:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    container:
+      # .ci/run installs Debian's packages, and Ubuntu does not have all of them.
+      image: debian:12
+      # Tests kill processes and wait until they are gone, which takes an init that reaps them.
+      options: --init --shm-size=2g
+    steps:
+      - name: Install what the actions and the SDK need
+        run: |
+          apt-get update -q
+          apt-get install -yq --no-install-recommends bzip2 ca-certificates curl git libicu72 procps
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      # Without micromamba, the tests that compare with Python's libraries skip.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - name: Build and test
+        run: .ci/run
+      - name: Pack
+        run: dotnet pack Cluster.sln --output artifacts/packages -p:ContinuousIntegrationBuild=true
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages
+          path: artifacts/packages/*.nupkg
+          if-no-files-found: error
