@@ -36,11 +36,13 @@ try
 }
 catch (Exception e) when (e is ClusterException or OperationCanceledException)
 {
-    Console.Error.WriteLine($"The tour ends here: {(e is ClusterException ? e.Message : "no answer within two minutes.")}");
+    // The AppHost and the dashboard show the last line of standard error as the cause, so the cause is the only line there.
+    var cause = e is ClusterException ? e.Message.ReplaceLineEndings(" ") : "no answer within two minutes.";
+    Console.Error.WriteLine($"The tour ends here: {cause}");
     if (Command is { } cluster)
     {
-        Console.Error.WriteLine($"What runs: {cluster} status");
-        Console.Error.WriteLine($"What the silos report: {cluster} logs silo");
+        Console.WriteLine($"What runs: {cluster} status");
+        Console.WriteLine($"What the silos report: {cluster} logs silo");
     }
 
     return 1;

@@ -67,6 +67,7 @@ public sealed class LoneDashboardTests(LoneDashboard dashboard, Chromium chromiu
         await tab.ShootAsync("resources-elsewhere");
         await tab.GoAsync("/");
         await Expect(tab.Page.Locator(".page-header")).ToContainTextAsync("Not reachable");
+        await Expect(tab.Page.Locator(".capability .badge")).ToHaveTextAsync(Enumerable.Repeat("Unavailable", 8));
         await tab.ShootAsync("overview-no-cluster");
     }
 }

@@ -26,13 +26,20 @@ public sealed class RunningCluster : IAsyncLifetime
     /// <summary>A folder for what tests write.</summary>
     public string Folder => _folder.FullName;
 
+    /// <summary>The AppHost's arguments, besides those for storage and output.</summary>
+    internal string[] Arguments { get; init; } = ["--no-tour", "--drills"];
+
+    /// <summary>How many silos those arguments start.</summary>
+    internal int Silos { get; init; } = 3;
+
+    /// <summary>The AppHost's environment. Silos of one machine share queries only if they are told from which size on.</summary>
+    internal Dictionary<string, string> Variables { get; } =
+        new() { ["Cluster__Sql__SplitBytes"] = (64 << 20).ToString(CultureInfo.InvariantCulture) };
+
     public async ValueTask InitializeAsync()
     {
         var data = Path.Combine(_folder.FullName, "data");
-
-        // Silos of one machine share queries only if they are told from which size on.
-        var environment = new Dictionary<string, string> { ["Cluster__Sql__SplitBytes"] = (64 << 20).ToString(CultureInfo.InvariantCulture) };
-        _appHost = ProgramRun.Start(Repository.AppHost, _folder.FullName, ["--embedded", "--no-tour", "--drills", "--plain", "--data", data], environment);
+        _appHost = ProgramRun.Start(Repository.AppHost, Folder, ["--embedded", "--plain", "--data", data, .. Arguments], Variables);
         var info = await Patience.UntilAsync(
             () =>
             {
@@ -51,7 +58,7 @@ public sealed class RunningCluster : IAsyncLifetime
             all => all.Any(resource => resource is { Name: "dashboard", State: ResourceState.Running }),
             "the dashboard to run");
         Http = new HttpClient { BaseAddress = new Uri(resources.Single(resource => resource.Name == "dashboard").Endpoints[0]) };
-        await HealthyAsync();
+        await HealthyAsync(Silos);
     }
 
     public async ValueTask DisposeAsync()

@@ -116,6 +116,10 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         Assert.Equal(hotel.X, car.X);
         Assert.NotEqual(hotel.Y, car.Y);
         await Expect(tab.Page.Locator(".flow-stage")).ToHaveCountAsync(4);
+        await Expect(tab.Page.Locator(".saga-step", new() { HasText = "ticket" })).ToContainTextAsync("not run");
+        await using var show = cluster.Run("saga", "show", id);
+        Assert.True(await show.HasEndedAsync());
+        Assert.Matches("ticket +not run", show.Output);
 
         var history = tab.Page.GetByRole(AriaRole.Region, new() { Name = "History" });
         await Expect(history.Locator("[data-run]")).ToHaveCountAsync(7);

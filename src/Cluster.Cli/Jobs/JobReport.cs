@@ -66,12 +66,13 @@ internal static class JobReport
     private static IEnumerable<string> Summary(JobStatus status, JobResult result)
     {
         var empty = result.Empty > 0 ? $", and {Number(result.Empty)} empty ones" : "";
-        yield return IsWordCount(status.Kind)
-            ? $"{Number(result.Total)} words, {Number(result.Distinct)} different{empty}"
+        var isPipeline = status.Kind == "Pipeline";
+        yield return isPipeline ? $"{Number(result.Total)} {(result.Total == 1 ? "item" : "items")}"
+            : IsWordCount(status.Kind) ? $"{Number(result.Total)} words, {Number(result.Distinct)} different{empty}"
             : $"{Number(result.Distinct)} keys, whose values sum to {Number(result.Total)}{empty}";
         yield return $"{Number(result.Files)} {(result.Files == 1 ? "file" : "files")}, {ByteSize.Format(result.Bytes)} in {Duration.Format(result.Elapsed)}"
             + $" ({ByteSize.FormatRate(result.Bytes, result.Elapsed)}) on {string.Join(", ", JobDocument.SilosOf(status))}";
-        yield return $"sha256 {result.Sha256} over the sorted counts";
+        yield return $"sha256 {result.Sha256} over the {(isPipeline ? "items" : "sorted counts")}";
         if (status.Output is { } output)
         {
             yield return $"written to {output}";

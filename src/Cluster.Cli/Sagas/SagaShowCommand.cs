@@ -47,7 +47,8 @@ internal sealed class SagaShowCommand : CliCommand
             table.AddTexts(
                 $"{step.Stage + 1}",
                 step.IsPivot ? $"{step.Name} (pivot)" : SagaText.Name(step),
-                step.IsStuck ? $"{step.State} (stuck)" : step.State.ToString(),
+                step.State == SagaStepState.Waiting && saga.State != SagaState.Running ? "not run"
+                    : step.IsStuck ? $"{step.State} (stuck)" : step.State.ToString(),
                 step.Attempts == 0 ? "" : $"{step.Attempts}",
                 SagaText.Cell(step.Error ?? "", 80));
         }

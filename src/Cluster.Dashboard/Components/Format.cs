@@ -9,6 +9,17 @@ internal static class Format
 
     public static string Count(long value) => value.ToString("N0", CultureInfo.InvariantCulture);
 
+    /// <summary>A count with its noun: 1 item, 1,024 items.</summary>
+    public static string Count(long value, string noun) => $"{Count(value)} {noun}{(value == 1 ? "" : "s")}";
+
+    /// <summary>What a job yielded, in the terms of its kind.</summary>
+    public static string Result(string kind, JobResult result) => kind switch
+    {
+        JobKinds.WordCount => $"{Count(result.Total, "word")}, {Count(result.Distinct)} different",
+        JobKinds.Pipeline => Count(result.Total, "item"),
+        _ => Count(result.Distinct, "key"),
+    };
+
     /// <summary>Bytes in decimal units with three significant digits: 883 kB, 4.40 MB.</summary>
     public static string Bytes(double bytes)
     {

@@ -46,7 +46,8 @@ internal sealed record Glance(
 
     private static IEnumerable<string> ResourceProblems(IReadOnlyList<ResourceStatus> resources, SettledRestarts restarts)
     {
-        foreach (var resource in resources)
+        // The tour is a sample client. The cluster serves whether or not it succeeds.
+        foreach (var resource in resources.Where(resource => resource.Name != "tour"))
         {
             var because = resource.Reason is { Length: > 0 } reason ? $": {reason}" : ".";
             if (resource.State is ResourceState.Unhealthy or ResourceState.FailedToStart)

@@ -14,6 +14,7 @@ internal static class LiveServiceCollectionExtensions
         services.AddScoped<BrowserConnection>();
         services.AddScoped<CircuitHandler>(provider => provider.GetRequiredService<BrowserConnection>());
         services.AddSingleton<JobSubscriptions>();
+        services.AddSingleton<CapabilityWatch>();
         services.AddHostedService<ResourceWatch>();
         services.AddHostedService<SiloWatch>();
         services.AddHostedService<SiloScaler>();

@@ -15,6 +15,7 @@ internal sealed class LiveState
         Registers = new(time, OnChanged);
         Sagas = new(time, OnChanged);
         Transactions = new(time, OnChanged);
+        Capabilities = Capability.All.ToDictionary(capability => capability, _ => new LiveValue<Capability.State>(time, OnChanged));
     }
 
     /// <summary>Raised after any of the readings changed, on the watcher's thread.</summary>
@@ -36,6 +37,9 @@ internal sealed class LiveState
 
     /// <summary>Read only while somebody looks.</summary>
     public LiveValue<TransactionPicture> Transactions { get; }
+
+    /// <summary>Read only while somebody looks.</summary>
+    public IReadOnlyDictionary<Capability, LiveValue<Capability.State>> Capabilities { get; }
 
     public TransactionHistory TransactionHistory { get; } = new();
 

@@ -1,3 +1,4 @@
+using Cluster.Dashboard.Access;
 using MudBlazor;
 
 namespace Cluster.Dashboard.Components.Layout;
@@ -7,7 +8,8 @@ namespace Cluster.Dashboard.Components.Layout;
 /// <param name="Icon">Its icon.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="IsInBar">Whether it stands in a phone's bar, which has room for four names; the others stand in the bar's menu.</param>
-internal sealed record PageLink(string Href, string Icon, string Name, bool IsInBar = false)
+/// <param name="Role">The role that the page takes, or null.</param>
+internal sealed record PageLink(string Href, string Icon, string Name, bool IsInBar = false, string? Role = null)
 {
     public static readonly IReadOnlyList<PageLink> All =
     [
@@ -16,7 +18,7 @@ internal sealed record PageLink(string Href, string Icon, string Name, bool IsIn
         new("silos", Icons.Material.Outlined.Workspaces, "Silos"),
         new("jobs", Icons.Material.Outlined.Bolt, "Jobs", IsInBar: true),
         new("streams", Icons.Material.Outlined.Waves, "Streams"),
-        new("sql", Icons.Material.Outlined.TableView, "SQL"),
+        new("sql", Icons.Material.Outlined.TableView, "SQL", Role: ApiRoles.OfPage(typeof(Pages.Sql))),
         new("learning", Icons.Material.Outlined.ModelTraining, "Learning"),
         new("transactions", Icons.Material.Outlined.SwapHoriz, "Transactions"),
         new("sagas", Icons.Material.Outlined.AltRoute, "Sagas", IsInBar: true),
