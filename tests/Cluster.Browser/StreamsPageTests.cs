@@ -62,6 +62,8 @@ public sealed class StreamsPageTests(RunningCluster cluster, Chromium chromium)
             var stream = await host.Services.GetRequiredService<ClusterClient>().Streams.From(new JsonFiles<long>(file))
                 .CountByKey().ToView("numbers").StartAsync("page-bad", Cancel);
             await using var tab = await chromium.OpenAsync(cluster.Url);
+            await tab.GoAsync("/");
+            await Expect(tab.Page.Locator("[data-capability=streams] .badge")).ToHaveTextAsync("1 held up");
             await tab.GoAsync("/streams");
             await Expect(Card(tab, "page-bad")).ToContainTextAsync("The event: broken");
 
