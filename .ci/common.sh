@@ -18,6 +18,7 @@ install_servers() {
   command -v chromium-headless-shell >/dev/null || wanted+=(chromium-headless-shell)
   # The tests start a broker of their own; the service that Debian's package may start beside it does not matter.
   [ -e /usr/lib/rabbitmq/bin/rabbitmq-server ] || command -v rabbitmq-server >/dev/null || wanted+=(rabbitmq-server)
+  command -v python3 >/dev/null || wanted+=(python3)
   command -v ssconvert >/dev/null || wanted+=(gnumeric)
   [ -x /usr/sbin/logrotate ] || wanted+=(logrotate)
   command -v nft >/dev/null || wanted+=(nftables)
@@ -27,6 +28,17 @@ install_servers() {
   export DEBIAN_FRONTEND=noninteractive
   as_root apt-get update -q
   as_root apt-get install -yq --no-install-recommends "${wanted[@]}"
+}
+
+# Prometheus and promtool. Debian's package is only unpacked: installing it would start a service.
+install_prometheus() {
+  if command -v prometheus >/dev/null && command -v promtool >/dev/null; then return 0; fi
+  echo "== Prometheus"
+  local folder="$results/prometheus"
+  mkdir "$folder"
+  (cd "$folder" && { apt-get download -q prometheus || { as_root apt-get update -q && apt-get download -q prometheus; }; })
+  dpkg --extract "$folder"/prometheus_*.deb "$folder"
+  export PATH="$folder/usr/bin:$PATH"
 }
 
 # The Python of Cluster.Referees: the packages of .ci/referees.txt and those given here. Without micromamba its tests skip, and say why.

@@ -26,6 +26,7 @@ public static class ServiceDefaultsExtensions
     {
         builder.AddTelemetry();
         builder.Services.AddLiveness();
+        builder.Services.AddSingleton<MetricsEndpoint>();
         builder.Services.AddServiceDiscovery();
         builder.Services.ConfigureHttpClientDefaults(client =>
         {
@@ -62,6 +63,10 @@ public static class ServiceDefaultsExtensions
         });
         return routes;
     }
+
+    /// <summary>Maps <c>/metrics</c> for Prometheus: the instruments of Cluster, Orleans and .NET, and the health checks.</summary>
+    public static IEndpointConventionBuilder MapMetrics(this IEndpointRouteBuilder routes) =>
+        routes.MapGet(MetricsEndpoint.Path, context => context.RequestServices.GetRequiredService<MetricsEndpoint>().AnswerAsync(context));
 
     private static void AddTelemetry(this IHostApplicationBuilder builder)
     {

@@ -23,7 +23,8 @@ internal static class TelemetrySources
 
     /// <summary>Probes, and what keeps an open page alive, arrive every second or so and would drown what one looks for.</summary>
     public static bool IsWorthTracing(HttpContext request) =>
-        request.Request.Path.Value is not ("/health" or "/alive" or "/settled") && !request.Request.Path.StartsWithSegments("/_blazor", StringComparison.Ordinal);
+        request.Request.Path.Value is not ("/health" or "/alive" or "/settled" or MetricsEndpoint.Path)
+        && !request.Request.Path.StartsWithSegments("/_blazor", StringComparison.Ordinal);
 
     /// <summary>Whether a request goes to the control API of the AppHost, which is watched for as long as a process lives.</summary>
     public static bool IsControl(HttpRequestMessage request, string? control) =>

@@ -11,3 +11,6 @@ spec:
       ports: [{ port: 11111 }, { port: 30000 }, { port: 30001 }]
     - from: [{ namespaceSelector: {}, podSelector: { matchLabels: { cluster-client: "true" } } }]
       ports: [{ port: 30000 }, { port: 30001 }]
+    # Prometheus reads /metrics.
+    - from: [{ namespaceSelector: {}, podSelector: { matchLabels: { cluster-monitor: "true" } } }]
+      ports: [{ port: 8080 }]

@@ -13,6 +13,7 @@ spec:
   template:
     metadata:
       labels: { app.kubernetes.io/name: silo }
+      annotations: { prometheus.io/scrape: "true", prometheus.io/port: "8080", prometheus.io/path: /metrics }
     spec:
       terminationGracePeriodSeconds: 40 # a silo takes up to 25 s to hand its grains over
       automountServiceAccountToken: false

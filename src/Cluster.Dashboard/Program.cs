@@ -33,6 +33,8 @@ app.UseMiddleware<OrleansPagesMiddleware>();
 
 app.MapGroup("").AllowAnonymous().ExcludeFromDescription().MapDefaultEndpoints();
 app.MapStaticAssets().AllowAnonymous();
+app.MapMetrics().ExcludeFromDescription();
+app.MapOidcSignIn();
 app.MapSignOut();
 app.MapApi();
 app.MapOrleansDashboard(Urls.Orleans).RequireAuthorization(AccessScheme.Policy).ExcludeFromDescription();

@@ -17,6 +17,7 @@ internal static class Urls
     public const string Transactions = "/transactions";
     public const string NewJob = "/jobs/new";
     public const string SignIn = "/sign-in";
+    public const string ProviderSignIn = "/sign-in/oidc";
     public const string SignOut = "/sign-out";
     public const string Error = "/error";
     public const string NotFound = "/not-found";
@@ -27,6 +28,9 @@ internal static class Urls
     /// <summary>True for what answers in JSON rather than with a page.</summary>
     public static bool IsForPrograms(HttpContext context) =>
         context.Request.Path.StartsWithSegments(Api) || context.Request.Path.StartsWithSegments(Orleans);
+
+    /// <summary>Only ever back into this site: "//elsewhere" and "https://elsewhere" lead to the overview.</summary>
+    public static string Local(string? url) => url is ['/', not ('/' or '\\'), ..] && !url.Any(char.IsControl) ? url : Overview;
 
     public static string Lock(string name, bool isSemaphore) => $"{Locks}?name={Uri.EscapeDataString(name)}{(isSemaphore ? "&semaphore=true" : "")}";
 

@@ -23,6 +23,7 @@ builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.
 
 await using var app = builder.Build();
 app.MapDefaultEndpoints();
+app.MapMetrics();
 
 // Whoever follows the address that is shown for this silo finds how it is.
 app.MapGet("/", () => Results.Redirect("/health"));

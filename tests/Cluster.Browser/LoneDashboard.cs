@@ -22,6 +22,9 @@ public sealed class LoneDashboard : IAsyncLifetime
     /// <summary>Calls it without a token.</summary>
     public HttpClient Http { get; } = new() { BaseAddress = new Uri($"http://127.0.0.1:{FreePort()}") };
 
+    /// <summary>Further settings for its next start.</summary>
+    public Dictionary<string, string> Variables { get; } = [];
+
     public string Url => Http.BaseAddress!.ToString().TrimEnd('/');
 
     public ValueTask InitializeAsync() => StartAsync(Token);
@@ -34,7 +37,7 @@ public sealed class LoneDashboard : IAsyncLifetime
             await _dashboard.DisposeAsync();
         }
 
-        _dashboard = ProgramRun.Start(Repository.Dashboard, _folder.FullName, [], new Dictionary<string, string>
+        _dashboard = ProgramRun.Start(Repository.Dashboard, _folder.FullName, [], new Dictionary<string, string>(Variables)
         {
             ["ASPNETCORE_URLS"] = Url,
             ["ASPNETCORE_ENVIRONMENT"] = "Anything",

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
 
@@ -43,6 +44,40 @@ internal sealed class ProgramRun : IAsyncDisposable
             start.Environment[name] = value;
         }
 
+        return Start(start);
+    }
+
+    /// <summary>Starts a program of the machine, and skips the test when there is none.</summary>
+    public static ProgramRun StartInstalled(string program, string folder, params string[] arguments)
+    {
+        try
+        {
+            return Start(new ProcessStartInfo(program, arguments)
+            {
+                WorkingDirectory = folder,
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            });
+        }
+        catch (Win32Exception)
+        {
+            Assert.Skip($"{program} is not on the PATH.");
+            throw;
+        }
+    }
+
+    /// <summary>Gives a program of the machine its input, asserts that it ends with 0, and returns what it wrote.</summary>
+    public async Task<string> SucceedAsync(string? input = null)
+    {
+        await _process.StandardInput.WriteAsync(input);
+        _process.StandardInput.Close();
+        Assert.True(await HasEndedAsync() && _process.ExitCode == 0, Output);
+        return Output;
+    }
+
+    private static ProgramRun Start(ProcessStartInfo start)
+    {
         var run = new ProgramRun(new Process { StartInfo = start });
         run._process.OutputDataReceived += (_, line) => run.Write(line.Data);
         run._process.ErrorDataReceived += (_, line) => run.Write(line.Data);

@@ -17,6 +17,8 @@ internal static class Repository
 
     public static string OwnJob => Path.Combine(Root, "samples", "OwnJob", "bin", Flavour, "OwnJob.dll");
 
+    public static string File(params string[] path) => Path.Combine([Root, .. path]);
+
     public static string Text(string name) => Path.Combine(Root, "samples", "data", "text", name);
 
     /// <summary>A table of the tests of learning.</summary>
@@ -31,7 +33,7 @@ internal static class Repository
     private static string FindRoot()
     {
         var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder.FullName, "Cluster.sln")))
+        while (!Path.Exists(Path.Combine(folder.FullName, "Cluster.sln")))
         {
             folder = folder.Parent ?? throw new DirectoryNotFoundException($"No folder above {AppContext.BaseDirectory} holds Cluster.sln.");
         }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 
@@ -25,6 +26,34 @@ public sealed partial class SignInTests(LoneDashboard dashboard, Chromium chromi
     {
         Assert.Contains(">Shared token</strong>", await PageAsync(page, LoneDashboard.Token), StringComparison.Ordinal);
         Assert.Contains(">vera</strong>", await PageAsync(page, LoneDashboard.ViewersToken), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("acquire")]
+    [InlineData("renew")]
+    [InlineData("release")]
+    public async Task CallOfALock_IsRefusedToAViewer(string call)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"/api/locks/x/{call}");
+        request.Headers.Authorization = new("Bearer", LoneDashboard.ViewersToken);
+
+        Assert.Equal(HttpStatusCode.Forbidden, (await dashboard.Http.SendAsync(request, Cancel)).StatusCode);
+    }
+
+    [Fact]
+    public async Task OpenApi_SaysThatCallsTakeABearerToken()
+    {
+        var document = JsonNode.Parse(await PageAsync("/openapi/v1.json", LoneDashboard.Token))!;
+
+        Assert.Equal("""[{"bearer":[]}]""", document["security"]!.ToJsonString());
+        Assert.Equal("bearer", (string?)document["components"]!["securitySchemes"]!["bearer"]!["scheme"]);
+    }
+
+    [Fact]
+    public async Task Metrics_TakeAViewersToken()
+    {
+        Assert.Equal(HttpStatusCode.Unauthorized, (await dashboard.Http.GetAsync("/metrics", Cancel)).StatusCode);
+        Assert.Contains("cluster_health_status", await PageAsync("/metrics", LoneDashboard.ViewersToken), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -8,7 +8,8 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Dashboard.Access;
 
 /// <summary>
-/// The access rule. With tokens: whoever shows one. Without: requests from this machine that also name this machine as their host,
+/// The access rule. With tokens or a provider: whoever shows a token or has signed in.
+/// Without: requests from this machine that also name this machine as their host,
 /// so that a page on the web cannot reach the dashboard by having its own name resolve to 127.0.0.1 (DNS rebinding).
 /// </summary>
 internal sealed class AccessHandler(
@@ -26,9 +27,20 @@ internal sealed class AccessHandler(
 
         if (Request.Headers.Authorization.ToString() is var header && header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase))
         {
-            return users.Find(header[Bearer.Length..].Trim(), Scheme.Name) is { } user
-                ? Granted(user)
-                : AuthenticateResult.Fail("The bearer token is not that of Cluster:Dashboard:Token, nor of a user.");
+            if (users.Find(header[Bearer.Length..].Trim(), Scheme.Name) is { } user)
+            {
+                return Granted(user);
+            }
+
+            if (!users.TakesProviderTokens)
+            {
+                return AuthenticateResult.Fail("The bearer token is not that of Cluster:Dashboard:Token, nor of a user.");
+            }
+
+            var jwt = await Context.AuthenticateAsync(Oidc.Bearer);
+            return jwt.Succeeded
+                ? Granted(users.OfProvider(jwt.Principal, Scheme.Name))
+                : AuthenticateResult.Fail(Oidc.Explain(jwt.Failure));
         }
 
         return await Context.AuthenticateAsync(AccessScheme.Cookie) is { Principal: { } cookie } && users.Find(cookie, Scheme.Name) is { } signedIn
@@ -52,16 +64,23 @@ internal sealed class AccessHandler(
         else
         {
             Response.Headers.WWWAuthenticate = "Bearer";
-            await RefuseAsync(StatusCodes.Status401Unauthorized, "Send the token of Cluster:Dashboard:Token: Authorization: Bearer <token>.");
+            var detail = users.TakesProviderTokens
+                ? (await HandleAuthenticateOnceSafeAsync()).Failure?.Message
+                    ?? $"Send an access token of {OidcOptions.Section}:Authority, or a user's token: Authorization: Bearer <token>."
+                : "Send the token of Cluster:Dashboard:Token: Authorization: Bearer <token>.";
+            await RefuseAsync(StatusCodes.Status401Unauthorized, detail);
         }
     }
 
     protected override Task HandleForbiddenAsync(AuthenticationProperties properties)
     {
         var roles = Context.GetEndpoint()?.Metadata.OfType<IAuthorizeData>().Select(needed => needed.Roles).LastOrDefault(needed => needed is not null);
-        return RefuseAsync(
-            StatusCodes.Status403Forbidden,
-            $"This takes the role {roles?.Replace(",", " or ", StringComparison.Ordinal)}, which {Context.User.Identity?.Name} does not have. Roles are set in {AccessOptions.Section}:Users:{Context.User.Identity?.Name}:Roles.");
+        var name = Context.User.Identity?.Name;
+        var remedy = AccessUsers.IsOfProvider(Context.User)
+            ? $"Roles come from the provider, by {OidcOptions.Section}:RoleClaim and Roles."
+            : $"Roles are set in {AccessOptions.Section}:Users:{name}:Roles.";
+        var role = roles?.Replace(",", " or ", StringComparison.Ordinal) ?? AccessRoles.Viewer;
+        return RefuseAsync(StatusCodes.Status403Forbidden, $"This takes the role {role}, which {name} does not have. {remedy}");
     }
 
     private Task RefuseAsync(int status, string detail) => Results.Problem(detail, statusCode: status).ExecuteAsync(Context);

@@ -9,12 +9,16 @@ internal sealed class AccessOptions
 
     /// <summary>
     /// A secret whose owners have every role, without a name of their own. It is shown in a browser once at the sign-in page, and by a program as a bearer token.
-    /// At least 16 characters. With neither this nor <see cref="Users"/>, only requests that come from this machine and are addressed to it are answered.
+    /// At least 16 characters. Without this, <see cref="Users"/> and <see cref="Oidc"/>,
+    /// only requests that come from this machine and are addressed to it are answered.
     /// </summary>
     public string? Token { get; set; }
 
     /// <summary>People and programs with tokens of their own, by name.</summary>
     public Dictionary<string, AccessUser> Users { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>A provider of OpenID Connect, besides the tokens or in their place.</summary>
+    public OidcOptions? Oidc { get; set; }
 
     /// <summary>The largest file that is taken, in bytes. The dashboard holds it in memory: a quarter of what it may use, and at most 1 GiB, unless set.</summary>
     public long MaxUploadBytes { get; set; } = Math.Min(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4, 1 << 30);
@@ -55,7 +59,7 @@ internal sealed class AccessOptionsValidator : IValidateOptions<AccessOptions>
 
     public ValidateOptionsResult Validate(string? name, AccessOptions options)
     {
-        var problems = new List<string>();
+        var problems = new List<string>(options.Oidc?.Problems() ?? []);
         if (options.Token is { Length: < FewestCharacters })
         {
             problems.Add($"{AccessOptions.Section}:Token must have at least {FewestCharacters} characters; leave it out to answer this machine only.");

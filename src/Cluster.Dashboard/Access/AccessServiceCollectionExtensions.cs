@@ -16,7 +16,7 @@ internal static class AccessServiceCollectionExtensions
         services.AddExceptionHandler<AccessDeniedHandler>();
         services.AddCascadingAuthenticationState();
 
-        services.AddAuthentication(AccessScheme.Name)
+        var authentication = services.AddAuthentication(AccessScheme.Name)
             .AddScheme<AuthenticationSchemeOptions, AccessHandler>(AccessScheme.Name, null)
             .AddCookie(AccessScheme.Cookie, cookie =>
             {
@@ -24,9 +24,23 @@ internal static class AccessServiceCollectionExtensions
                 cookie.Cookie.SameSite = SameSiteMode.Strict;
                 cookie.Cookie.HttpOnly = true;
                 cookie.ExpireTimeSpan = TimeSpan.FromDays(7);
-            });
+                cookie.Events.OnSigningIn = signIn =>
+                {
+                    // A browser that comes from the provider's site would not send a strict cookie with the page that it returns to.
+                    if (AccessUsers.IsOfProvider(signIn.Principal!))
+                    {
+                        signIn.CookieOptions.SameSite = SameSiteMode.Lax;
+                    }
 
-        var mayOperate = new AuthorizationPolicyBuilder(AccessScheme.Name).RequireAuthenticatedUser().Build();
+                    return Task.CompletedTask;
+                };
+            });
+        if (configuration.GetSection(OidcOptions.Section).Get<OidcOptions>() is { } oidc)
+        {
+            authentication.AddOidc(oidc);
+        }
+
+        var mayOperate = new AuthorizationPolicyBuilder(AccessScheme.Name).RequireRole(AccessRoles.Viewer).Build();
         services.AddAuthorizationBuilder().AddPolicy(AccessScheme.Policy, mayOperate).SetFallbackPolicy(mayOperate);
 
         var keys = services.AddDataProtection().SetApplicationName("Cluster.Dashboard");

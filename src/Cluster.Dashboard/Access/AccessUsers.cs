@@ -20,8 +20,30 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
     /// <summary>Has a digest of the shared token that was shown, so that a cookie ends with that token.</summary>
     private const string SharedTokenClaim = "cluster-shared-token";
 
+    /// <summary>
+    /// Marks a user of the provider, and has a digest of the settings that gave the roles, so that a cookie ends with them.
+    /// </summary>
+    private const string ProviderClaim = "cluster-provider";
+
     /// <summary>Whether requests of this machine need no token.</summary>
-    public bool IsOpen => options.Value is { Token: null, Users.Count: 0 };
+    public bool IsOpen => options.Value is { Token: null, Users.Count: 0, Oidc: null };
+
+    public bool HasTokens => options.Value is not { Token: null, Users.Count: 0 };
+
+    public bool HasProviderSignIn => options.Value.Oidc is { ClientId.Length: > 0 };
+
+    public bool TakesProviderTokens => options.Value.Oidc is { Audience.Length: > 0 };
+
+    public static bool IsOfProvider(ClaimsPrincipal user) => user.HasClaim(claim => claim.Type == ProviderClaim);
+
+    /// <summary>The user of a token that the provider has signed. A user whose claims give no role is not even a viewer.</summary>
+    public ClaimsPrincipal OfProvider(ClaimsPrincipal claims, string scheme)
+    {
+        var oidc = options.Value.Oidc!;
+        var roles = AccessRoles.All.Where(role => oidc.ValuesFor(role).Any(value => claims.HasClaim(oidc.RoleClaim, value))).ToList();
+        var name = claims.FindFirstValue(oidc.NameClaim) ?? claims.FindFirstValue("sub") ?? "unnamed";
+        return Principal(name, roles.Count == 0 ? [] : [AccessRoles.Viewer, .. roles], new Claim(ProviderClaim, Digest(oidc)), scheme);
+    }
 
     public static ClaimsPrincipal OfThisMachine(string scheme) => Principal(Local, AccessRoles.All, null, scheme);
 
@@ -43,14 +65,15 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
 
     /// <summary>The user whom a cookie names, with the roles of now; null when the user or the token is gone.</summary>
     public ClaimsPrincipal? Find(ClaimsPrincipal cookie, string scheme) =>
-        cookie.FindFirstValue(TokenClaim) is not { } digest
+        IsOfProvider(cookie) ? options.Value.Oidc is { } oidc && cookie.HasClaim(ProviderClaim, Digest(oidc)) ? cookie : null
+        : cookie.FindFirstValue(TokenClaim) is not { } digest
             ? options.Value.Token is { } shared && cookie.HasClaim(SharedTokenClaim, Digest(shared)) ? OfSharedToken(shared, scheme) : null
             : options.Value.Users.TryGetValue(cookie.Identity!.Name!, out var user) && Digest(user.Token!) == digest ? Of(cookie.Identity.Name!, user, scheme)
             : null;
 
     /// <summary>What pages call a user.</summary>
     public static string TitleOf(ClaimsPrincipal user) =>
-        user.HasClaim(claim => claim.Type == TokenClaim) ? user.Identity!.Name!
+        IsNamed(user) ? user.Identity!.Name!
         : user.HasClaim(claim => claim.Type == SharedTokenClaim) ? "Shared token"
         : "This machine";
 
@@ -60,11 +83,13 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
     /// <param name="otherwise">Who it was when neither is known.</param>
     public static string NameOf(ClaimsPrincipal user, string? claimed, string otherwise)
     {
-        var name = user.HasClaim(claim => claim.Type == TokenClaim) ? user.Identity!.Name : null;
+        var name = IsNamed(user) ? user.Identity!.Name : null;
         return string.IsNullOrWhiteSpace(claimed) ? name ?? otherwise
             : name is null || name == claimed ? claimed
             : $"{name}, for {claimed}";
     }
+
+    private static bool IsNamed(ClaimsPrincipal user) => user.HasClaim(claim => claim.Type is TokenClaim or ProviderClaim);
 
     private static ClaimsPrincipal Of(string name, AccessUser user, string scheme) =>
         Principal(name, [AccessRoles.Viewer, .. AccessRoles.Split(user.Roles)], new Claim(TokenClaim, Digest(user.Token!)), scheme);
@@ -79,6 +104,9 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
             .. token is null ? Array.Empty<Claim>() : [token],
         ],
         scheme));
+
+    private static string Digest(OidcOptions oidc) => Digest(string.Join(
+        '\n', [oidc.Authority, oidc.ClientId, oidc.RoleClaim, .. AccessRoles.All.Select(role => string.Join(',', oidc.ValuesFor(role)))]));
 
     private static string Digest(string token) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)))[..16];
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Microsoft.OpenApi;
 
 namespace Cluster.Dashboard.Api;
 
@@ -17,6 +18,14 @@ internal static class ApiServiceCollectionExtensions
             description.Info.Version = typeof(ApiServiceCollectionExtensions).Assembly.GetName().Version?.ToString(3);
             description.Info.Description =
                 "Everything that the dashboard does, for programs. Errors are problem details (RFC 9457) whose detail says what was wrong and what would be right.";
+            description.AddComponent<IOpenApiSecurityScheme>("bearer", new OpenApiSecurityScheme
+            {
+                Type = SecuritySchemeType.Http,
+                Scheme = "bearer",
+                Description = "A token of Cluster:Dashboard, or an access token of its provider of OpenID Connect. "
+                    + "A dashboard with neither needs none, and answers its own machine only.",
+            });
+            description.Security = [new OpenApiSecurityRequirement { [new OpenApiSecuritySchemeReference("bearer", description)] = [] }];
             return Task.CompletedTask;
         }));
         return services;

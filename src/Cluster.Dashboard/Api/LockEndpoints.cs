@@ -26,6 +26,58 @@ internal static class LockEndpoints
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status404NotFound);
         locks.MapPost("/{name}/break", BreakAsync).WithName("BreakLock").WithSummary("Force a lock open, after this was written to the audit trail")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
+
+        var held = locks.MapGroup("/{name}")
+            .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status504GatewayTimeout);
+        held.MapPost("/acquire", AcquireAsync).WithName("AcquireLock").WithSummary("Acquire an exclusive lock, with its fencing token")
+            .ProducesProblem(StatusCodes.Status409Conflict);
+        held.MapPost("/renew", RenewAsync).WithName("RenewLock").WithSummary("Renew the lease of a lock; 409 means that it is lost")
+            .ProducesProblem(StatusCodes.Status409Conflict);
+        held.MapPost("/release", ReleaseAsync).WithName("ReleaseLock").WithSummary("Release a lock");
+    }
+
+    private static async Task<Results<Ok<LockHeld>, ProblemHttpResult>> AcquireAsync(
+        [Description(NameIs)] string name,
+        AcquireLock? request,
+        HttpContext context,
+        ClusterConnection cluster,
+        CancellationToken cancellationToken)
+    {
+        (name, request) = (NameOf(context, name), request ?? new AcquireLock());
+        var wait = request.Wait();
+        var owner = AccessUsers.NameOf(context.User, request.Owner, $"HTTP API, {context.Connection.RemoteIpAddress}");
+        return await cluster.Client.Locks.TryAcquireLeaseAsync(name, wait, request.RequestId, owner, cancellationToken) is { } lease
+            ? TypedResults.Ok(LockHeld.From(name, lease))
+            : TypedResults.Problem(
+                $"The lock {name} was not granted within {request.WaitSeconds} s. Ask again, or raise waitSeconds.",
+                statusCode: StatusCodes.Status409Conflict);
+    }
+
+    private static async Task<Results<Ok<LockHeld>, ProblemHttpResult>> RenewAsync(
+        [Description(NameIs)] string name,
+        HeldLease request,
+        HttpContext context,
+        ClusterConnection cluster,
+        CancellationToken cancellationToken)
+    {
+        name = NameOf(context, name);
+        return await cluster.Client.Locks.RenewLeaseAsync(name, request.Lease, cancellationToken) is { } lease
+            ? TypedResults.Ok(LockHeld.From(name, lease))
+            : TypedResults.Problem(
+                $"The lock {name} is not held under this lease: it expired, was released or broken, or the silo that kept it has ended. "
+                + "Stop the work that it guards, and acquire it again.",
+                statusCode: StatusCodes.Status409Conflict);
+    }
+
+    private static async Task<Ok<LockReleased>> ReleaseAsync(
+        [Description(NameIs)] string name,
+        HeldLease request,
+        HttpContext context,
+        ClusterConnection cluster,
+        CancellationToken cancellationToken)
+    {
+        var released = await cluster.Client.Locks.ReleaseLeaseAsync(NameOf(context, name), request.Lease, cancellationToken);
+        return TypedResults.Ok(new LockReleased(released));
     }
 
     private static async Task<Ok<IReadOnlyList<LockInUse>>> ListAsync(

@@ -82,13 +82,20 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
     [GeneratedRegex("missing required properties[^']*('.*')")]
     private static partial Regex Missing();
 
+    private static string FieldsOf(Type body) =>
+        string.Join(", ", body.GetProperties().Select(field => JsonNamingPolicy.CamelCase.ConvertName(field.Name)));
+
     private static string DescribeJson(Endpoint? endpoint, JsonException json)
     {
         var body = endpoint?.Metadata.GetMetadata<IAcceptsMetadata>()?.RequestType;
         if (Missing().Match(json.Message) is { Success: true } missing && body is not null)
         {
-            var fields = body.GetProperties().Select(field => JsonNamingPolicy.CamelCase.ConvertName(field.Name));
-            return $"The body lacks {missing.Groups[1].Value}. This call takes the fields {string.Join(", ", fields)}.";
+            return $"The body lacks {missing.Groups[1].Value}. This call takes the fields {FieldsOf(body)}.";
+        }
+
+        if (json.Message.Contains("could not be mapped to any .NET member", StringComparison.Ordinal) && body is not null)
+        {
+            return $"The body has the unknown field '{json.Path?.TrimStart('$', '.')}'. This call takes the fields {FieldsOf(body)}.";
         }
 
         var name = json.Path?.TrimStart('$', '.') ?? "";

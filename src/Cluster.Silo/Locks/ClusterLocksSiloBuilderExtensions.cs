@@ -41,6 +41,7 @@ public static class ClusterLocksSiloBuilderExtensions
         // The silo's own session, for grains that take locks or have to know who lives.
         services.TryAddSingleton(provider => LockSession.WithDefaults(provider.GetRequiredService<IGrainFactory>(), provider.GetRequiredService<Links>()));
         services.AddSingleton<LifeWatch>();
+        services.AddSingleton<LockKeeper>();
         return builder;
     }
 }

@@ -99,7 +99,7 @@ public sealed class LockOwner : IDisposable
         }
     }
 
-    private static string? Checked(string? name) => name is { Length: > LongestName }
+    internal static string? Checked(string? name) => name is { Length: > LongestName }
         ? throw new ArgumentException($"The name of an owner or candidate may have at most {LongestName} characters; this one has {name.Length}.", nameof(name))
         : name;
 }

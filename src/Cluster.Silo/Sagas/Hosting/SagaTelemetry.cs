@@ -16,9 +16,9 @@ internal sealed class SagaTelemetry : IDisposable
     private readonly Counter<long> _attempts;
     private readonly Counter<long> _takeovers;
     private readonly Counter<long> _messages;
-    private readonly UpDownCounter<long> _driven;
     private readonly Histogram<double> _duration;
     private readonly Histogram<double> _attemptDuration;
+    private long _driven;
 
     public SagaTelemetry(IMeterFactory meters)
     {
@@ -28,7 +28,8 @@ internal sealed class SagaTelemetry : IDisposable
         _attempts = _meter.CreateCounter<long>("cluster.sagas.attempts", "{attempt}", "Attempts of steps, by kind, step, operation and outcome.");
         _takeovers = _meter.CreateCounter<long>("cluster.sagas.takeovers", "{saga}", "Sagas that this silo took over from another, or from its own past.");
         _messages = _meter.CreateCounter<long>("cluster.sagas.messages", "{message}", "Messages of sagas that were handed over, by outcome.");
-        _driven = _meter.CreateUpDownCounter<long>("cluster.sagas.driven", "{saga}", "Sagas that this silo drives now.");
+        _meter.CreateObservableUpDownCounter(
+            "cluster.sagas.driven", () => Volatile.Read(ref _driven), "{saga}", "Sagas that this silo drives now.");
         _duration = _meter.CreateHistogram<double>("cluster.sagas.duration", "s", "How long sagas took, from acceptance to the end, by kind and outcome.");
         _attemptDuration = _meter.CreateHistogram<double>("cluster.sagas.attempt.duration", "s", "How long attempts of steps took, by kind, step and outcome.");
     }
@@ -56,7 +57,7 @@ internal sealed class SagaTelemetry : IDisposable
 
     public void TakenOver() => _takeovers.Add(1);
 
-    public void Driving(int change) => _driven.Add(change);
+    public void Driving(int change) => Interlocked.Add(ref _driven, change);
 
     public void Ended(string kind, SagaState outcome, TimeSpan elapsed)
     {

@@ -1,0 +1,71 @@
+using System.Diagnostics.Metrics;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using OpenTelemetry;
+using OpenTelemetry.Metrics;
+
+namespace Cluster.ServiceDefaults;
+
+/// <summary>Answers Prometheus. It measures from the first scrape on, so a process that nobody scrapes pays nothing.</summary>
+internal sealed class MetricsEndpoint(IServiceProvider services, HealthCheckService checks) : IDisposable
+{
+    public const string Path = "/metrics";
+
+    /// <summary>The library's own boundaries are meant for milliseconds.</summary>
+    private static readonly double[] Seconds = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 60, 600];
+
+    private readonly Lock _gate = new();
+    private readonly Meter _meter = new("Cluster.Health");
+    private MeterProvider? _provider;
+    private RequestDelegate? _exporter;
+    private Measurement<int>[] _health = [];
+
+    public async Task AnswerAsync(HttpContext context)
+    {
+        var report = await checks.CheckHealthAsync(context.RequestAborted);
+        Volatile.Write(ref _health, [.. report.Entries.Select(check => Measure(check.Key, check.Value.Status))]);
+
+        await Exporter()(context);
+    }
+
+    public void Dispose()
+    {
+        _provider?.Dispose();
+        _meter.Dispose();
+    }
+
+    private static Measurement<int> Measure(string check, HealthStatus status) => new((int)status, [new("check", check)]);
+
+    private static MetricStreamConfiguration? View(Instrument instrument) => instrument switch
+    {
+        { Name: TelemetrySources.DirectoryCacheSize } => MetricStreamConfiguration.Drop,
+        Histogram<double> { Unit: "s", Advice: null } => new ExplicitBucketHistogramConfiguration { Boundaries = Seconds },
+        { Description: null or "" } => new MetricStreamConfiguration { Description = $"{instrument.Name} of {instrument.Meter.Name}." },
+        _ => null,
+    };
+
+    private RequestDelegate Exporter()
+    {
+        lock (_gate)
+        {
+            if (_exporter is null)
+            {
+                _meter.CreateObservableGauge(
+                    "cluster.health.status",
+                    () => Volatile.Read(ref _health),
+                    description: "The checks of /health: 2 is healthy, 1 degraded, 0 unhealthy.");
+                _provider = Sdk.CreateMeterProviderBuilder()
+                    .AddMeter([.. TelemetrySources.Meters, "System.Runtime", "Microsoft.AspNetCore.Hosting"])
+                    .AddView(View)
+                    .AddPrometheusExporter(exporter => exporter.ScopeInfoEnabled = exporter.TargetInfoEnabled = false)
+                    .Build();
+                _exporter = new ApplicationBuilder(services)
+                    .UseOpenTelemetryPrometheusScrapingEndpoint(_provider, _ => true, null, null, null)
+                    .Build();
+            }
+
+            return _exporter;
+        }
+    }
+}

@@ -1,0 +1,131 @@
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Authentication.OpenIdConnect;
+using Microsoft.IdentityModel.Protocols.OpenIdConnect;
+using Microsoft.IdentityModel.Tokens;
+
+namespace Cluster.Dashboard.Access;
+
+/// <summary>Sign-in and bearer tokens by OpenID Connect. ASP.NET Core checks the tokens.</summary>
+internal static partial class Oidc
+{
+    /// <summary>The provider's sign-in, which leaves the dashboard's own cookie.</summary>
+    public const string SignIn = "Cluster.Oidc";
+
+    /// <summary>The provider's access tokens.</summary>
+    public const string Bearer = "Cluster.Jwt";
+
+    /// <summary>The value of the sign-in page's parameter <c>failed</c> for a user without a role.</summary>
+    public const string NoRole = "role";
+
+    /// <summary>The provider is not asked again, so this is how long a role that it took away can last.</summary>
+    private static readonly TimeSpan SignInLasts = TimeSpan.FromHours(8);
+
+    private static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(1);
+
+    public static void AddOidc(this AuthenticationBuilder authentication, OidcOptions settings)
+    {
+        // OidcOptions.Problems allows http on loopback only.
+        if (!string.IsNullOrEmpty(settings.Audience))
+        {
+            authentication.AddJwtBearer(Bearer, jwt =>
+            {
+                (jwt.Authority, jwt.Audience, jwt.MapInboundClaims) = (settings.Authority, settings.Audience, false);
+                jwt.RequireHttpsMetadata = IsHttps(settings);
+                jwt.TokenValidationParameters.ClockSkew = ClockSkew;
+            });
+        }
+
+        if (!string.IsNullOrEmpty(settings.ClientId))
+        {
+            authentication.AddOpenIdConnect(SignIn, oidc => Configure(oidc, settings));
+        }
+    }
+
+    /// <summary>Sends the browser to the provider. It is a GET, because the pages' policy lets no form lead to another site.</summary>
+    public static void MapOidcSignIn(this IEndpointRouteBuilder app) => app
+        .MapGet(Urls.ProviderSignIn, async (HttpContext context, AccessUsers users, string? returnUrl) =>
+        {
+            if (!users.HasProviderSignIn)
+            {
+                context.Response.Redirect($"{context.Request.PathBase}{Urls.SignIn}");
+                return;
+            }
+
+            try
+            {
+                var back = $"{context.Request.PathBase}{Urls.Local(returnUrl)}";
+                await context.ChallengeAsync(SignIn, new AuthenticationProperties { RedirectUri = back });
+            }
+            catch (Exception e) when (e is InvalidOperationException or OpenIdConnectProtocolException or HttpRequestException)
+            {
+                // The provider's configuration could not be read, or it refused a pushed authorization request.
+                Fail(context, e);
+            }
+        })
+        .AllowAnonymous()
+        .ExcludeFromDescription();
+
+    /// <summary>Why a bearer token was refused, for its sender.</summary>
+    public static string Explain(Exception? failure) => failure switch
+    {
+        SecurityTokenExpiredException => "The bearer token has expired. Get a new one from the provider.",
+        SecurityTokenInvalidAudienceException => $"The bearer token is for another audience than {OidcOptions.Section}:Audience.",
+        SecurityTokenInvalidIssuerException => $"The bearer token is from another issuer than {OidcOptions.Section}:Authority.",
+        _ => $"The bearer token is not a user's, nor a JWT that {OidcOptions.Section}:Authority has signed, "
+            + "or the dashboard cannot reach that provider. The dashboard's log has details.",
+    };
+
+    private static bool IsHttps(OidcOptions settings) =>
+        settings.Authority?.StartsWith("https:", StringComparison.OrdinalIgnoreCase) == true;
+
+    private static void Configure(OpenIdConnectOptions oidc, OidcOptions settings)
+    {
+        (oidc.Authority, oidc.ClientId, oidc.ClientSecret) = (settings.Authority, settings.ClientId, settings.ClientSecret);
+        (oidc.SignInScheme, oidc.MapInboundClaims, oidc.RequireHttpsMetadata) = (AccessScheme.Cookie, false, IsHttps(settings));
+        oidc.TokenValidationParameters.ClockSkew = ClockSkew;
+        oidc.Scope.Clear();
+        foreach (var scope in $"openid {settings.Scopes}".Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        {
+            oidc.Scope.Add(scope);
+        }
+
+        // The browser comes back with a GET: SameOriginMiddleware refuses a POST from another site.
+        (oidc.ResponseType, oidc.ResponseMode) = (OpenIdConnectResponseType.Code, OpenIdConnectResponseMode.Query);
+        foreach (var cookie in new[] { oidc.CorrelationCookie, oidc.NonceCookie })
+        {
+            (cookie.SameSite, cookie.SecurePolicy) = (SameSiteMode.Lax, CookieSecurePolicy.SameAsRequest);
+        }
+
+        // The dashboard signs nobody out at the provider, and no other site signs a user out here.
+        oidc.RemoteSignOutPath = oidc.SignedOutCallbackPath = PathString.Empty;
+        oidc.Events.OnTicketReceived = ticket =>
+        {
+            var services = ticket.HttpContext.RequestServices;
+            ticket.Principal = services.GetRequiredService<AccessUsers>().OfProvider(ticket.Principal!, AccessScheme.Cookie);
+            ticket.Properties!.ExpiresUtc = services.GetRequiredService<TimeProvider>().GetUtcNow() + SignInLasts;
+            (ticket.Properties.IsPersistent, ticket.Properties.AllowRefresh) = (true, false);
+            if (!ticket.Principal.IsInRole(AccessRoles.Viewer))
+            {
+                ticket.Response.Redirect($"{ticket.Request.PathBase}{Urls.SignIn}?failed={NoRole}");
+                ticket.HandleResponse();
+            }
+
+            return Task.CompletedTask;
+        };
+        oidc.Events.OnRemoteFailure = remote =>
+        {
+            Fail(remote.HttpContext, remote.Failure);
+            remote.HandleResponse();
+            return Task.CompletedTask;
+        };
+    }
+
+    private static void Fail(HttpContext context, Exception? failure)
+    {
+        LogFailed(context.RequestServices.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(Oidc)), failure);
+        context.Response.Redirect($"{context.Request.PathBase}{Urls.SignIn}?failed=provider");
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "A sign-in by OpenID Connect failed.")]
+    private static partial void LogFailed(ILogger logger, Exception? failure);
+}

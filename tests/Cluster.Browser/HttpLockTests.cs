@@ -1,0 +1,156 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using Cluster.LocalHosting.Control;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cluster.Browser;
+
+[Collection(ClusterCollection.Name)]
+public sealed class HttpLockTests(RunningCluster cluster)
+{
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("http/orders/42")]
+    [InlineData("http%2F ?#&+\\ 订单/../release")]
+    public async Task Lock_ExcludesOthers_AndEveryCallCanBeRepeated(string name)
+    {
+        var request = new { requestId = Guid.NewGuid(), waitSeconds = 60, owner = "report" };
+        var held = await HoldAsync(cluster.Http, name, request);
+        var again = await HoldAsync(cluster.Http, name, request);
+        var shown = await cluster.Http.GetFromJsonAsync<JsonElement>($"api/locks/{Uri.EscapeDataString(name)}", Cancel);
+
+        Assert.Equal((name, held.FencingToken, held.Lease), (again.Name, again.FencingToken, again.Lease));
+        Assert.Equal(held.FencingToken, shown.GetProperty("holders")[0].GetProperty("fencingToken").GetString());
+        Assert.Equal("report", shown.GetProperty("holders")[0].GetProperty("owner").GetString());
+        Assert.Equal(HttpStatusCode.Conflict, (await PostAsync(cluster.Http, name, "acquire", null)).StatusCode);
+        Assert.Equal(HttpStatusCode.Conflict, (await PostAsync(cluster.Http, name, "acquire", new { waitSeconds = 0.2 })).StatusCode);
+        Assert.True(await ReleaseAsync(cluster.Http, held));
+
+        // Calls about the first grant that arrive late do not touch the second, even under the same request id.
+        var next = await HoldAsync(cluster.Http, name, request);
+        Assert.True(next.Token > held.Token);
+        Assert.False(await ReleaseAsync(cluster.Http, held));
+        Assert.Equal(HttpStatusCode.Conflict, await RenewAsync(cluster.Http, held));
+        Assert.Equal(HttpStatusCode.OK, await RenewAsync(cluster.Http, next));
+
+        (await PostAsync(cluster.Http, name, "break", new { reason = "a test" })).EnsureSuccessStatusCode();
+        await Patience.UntilAsync(() => RenewAsync(cluster.Http, next), status => status == HttpStatusCode.Conflict, "the break");
+    }
+
+    [Theory]
+    [InlineData("acquire", """{"seconds":60}""", "unknown field 'seconds'. This call takes the fields requestId, waitSeconds, owner.")]
+    [InlineData("acquire", """{"waitSeconds":-1}""", "it must be from 0 to 300")]
+    [InlineData("acquire", """{"requestId":"1"}""", "it needs 16 to 128")]
+    [InlineData("renew", """{"lease":"1099511627777"}""", "is not the id of a lease")]
+    public async Task WrongRequest_IsRefusedWithItsCause(string call, string body, string cause)
+    {
+        using var answer = await PostAsync(cluster.Http, "http/wrong", call, JsonSerializer.Deserialize<JsonElement>(body));
+
+        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+        var problem = await answer.Content.ReadFromJsonAsync<JsonElement>(Cancel);
+        Assert.Contains(cause, problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+    }
+
+    [LongestFact]
+    public async Task Lock_WhoseDashboardIsKilled_IsRenewedAtAnother_AndEndsOnlyWithItsLease()
+    {
+        using var host = await cluster.ConnectAsync();
+        Held held;
+        await using (var first = await cluster.AnotherDashboardAsync([]))
+        {
+            using var http = first.Client(null);
+            held = await HoldAsync(http, "http/killed", new { waitSeconds = 60 });
+        }
+
+        var rival = GrantedAtAsync(host.Services.GetRequiredService<ClusterClient>(), held.Name);
+        var until = 0L;
+        for (var second = 0; second < 12; second++)
+        {
+            until = await RenewedUntilAsync(held);
+            await Task.Delay(TimeSpan.FromSeconds(1), Cancel);
+        }
+
+        Assert.True(await rival >= until, "The lock was granted to another while its lease lasted.");
+        Assert.Equal(HttpStatusCode.Conflict, await RenewAsync(cluster.Http, held));
+    }
+
+    [LongestFact]
+    public async Task Lock_WhoseSiloStops_IsGrantedToNobodyWhileItsLeaseLasts()
+    {
+        await cluster.HealthyAsync();
+        using var host = await cluster.ConnectAsync();
+        var client = host.Services.GetRequiredService<ClusterClient>();
+        var held = await HoldAsync(cluster.Http, "http/stopped", new { waitSeconds = 60 });
+        var keeper = (await client.Locks.DescribeAsync(held.Name, cancellationToken: Cancel))!.Holders[0].Client;
+        var silo = (await cluster.Control.GetResourcesAsync(Cancel))
+            .Single(resource => keeper.EndsWith($"/{resource.ProcessId}", StringComparison.Ordinal)).Name;
+        var rival = GrantedAtAsync(client, held.Name);
+        var until = await RenewedUntilAsync(held);
+
+        (await cluster.Http.PostAsync($"api/resources/{silo}/stop", null, Cancel)).EnsureSuccessStatusCode();
+        try
+        {
+            Assert.True(await rival >= until, "The lock was granted to another while its lease lasted.");
+            Assert.Equal(HttpStatusCode.Conflict, await RenewAsync(cluster.Http, held));
+        }
+        finally
+        {
+            await Patience.UntilAsync(() => cluster.ResourceAsync(silo), found => found.State == ResourceState.Exited, "the silo to stop");
+            (await cluster.Http.PostAsync($"api/resources/{silo}/start", null, Cancel)).EnsureSuccessStatusCode();
+            await cluster.HealthyAsync();
+        }
+    }
+
+    [Fact]
+    public async Task PythonSample_TakesALockAndRunsAQuery()
+    {
+        var sample = Repository.File("samples", "Python", "locked_query.py");
+        await using var python = ProgramRun.StartInstalled("python3", cluster.Folder, sample, cluster.Url, "SELECT 6 * 7 AS answer");
+
+        Assert.Matches("""^Holding reports/daily with the fencing token \d+\s+{"answer": 42}\s*$""", await python.SucceedAsync());
+    }
+
+    /// <summary>When a .NET program gets the lock, as a timestamp.</summary>
+    private static async Task<long> GrantedAtAsync(ClusterClient client, string name)
+    {
+        await using var held = await client.Locks.Lock(name).AcquireAsync(Patience.Limit, Cancel);
+        return Stopwatch.GetTimestamp();
+    }
+
+    private static Task<HttpResponseMessage> PostAsync(HttpClient http, string name, string call, object? body) =>
+        http.PostAsync($"api/locks/{Uri.EscapeDataString(name)}/{call}", body is null ? null : JsonContent.Create(body), Cancel);
+
+    private static async Task<T> ReadAsync<T>(HttpResponseMessage answer)
+    {
+        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync(Cancel));
+        return (await answer.Content.ReadFromJsonAsync<T>(Cancel))!;
+    }
+
+    private static async Task<Held> HoldAsync(HttpClient http, string name, object request) =>
+        await ReadAsync<Held>(await PostAsync(http, name, "acquire", request));
+
+    private static async Task<HttpStatusCode> RenewAsync(HttpClient http, Held held) =>
+        (await PostAsync(http, held.Name, "renew", new { held.Lease })).StatusCode;
+
+    private static async Task<bool> ReleaseAsync(HttpClient http, Held held) =>
+        (await ReadAsync<JsonElement>(await PostAsync(http, held.Name, "release", new { held.Lease })))
+            .GetProperty("released").GetBoolean();
+
+    /// <summary>Renews, and gives the timestamp until which the answer promises the lock.</summary>
+    private async Task<long> RenewedUntilAsync(Held held)
+    {
+        var sent = Stopwatch.GetTimestamp();
+        var renewed = await ReadAsync<Held>(await PostAsync(cluster.Http, held.Name, "renew", new { held.Lease }));
+        Assert.Equal(held.FencingToken, renewed.FencingToken);
+        return sent + (long)(renewed.Seconds * Stopwatch.Frequency);
+    }
+
+    private sealed record Held(string Name, string FencingToken, string Lease, double Seconds)
+    {
+        public long Token => long.Parse(FencingToken, CultureInfo.InvariantCulture);
+    }
+}

@@ -1,0 +1,82 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Net.Http.Json;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Microsoft.Playwright;
+
+namespace Cluster.Browser;
+
+/// <summary>There is no cluster: a call that the roles allow gets 503.</summary>
+public sealed class OidcTests(IdentityProvider provider, Chromium chromium) : IClassFixture<IdentityProvider>
+{
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("ada", "GET", "/api/health", HttpStatusCode.OK)]
+    [InlineData("ada", "POST", "/api/locks/x/acquire", HttpStatusCode.ServiceUnavailable)]
+    [InlineData("ada", "POST", "/api/locks/x/break", HttpStatusCode.Forbidden)]
+    [InlineData("vic", "GET", "/metrics", HttpStatusCode.OK)]
+    [InlineData("vic", "POST", "/api/locks/x/acquire", HttpStatusCode.Forbidden)]
+    [InlineData("eve", "GET", "/api/health", HttpStatusCode.Forbidden)]
+    [InlineData("eve", "GET", "/metrics", HttpStatusCode.Forbidden)]
+    [InlineData("eve", "GET", "/registers", HttpStatusCode.Forbidden)]
+    [InlineData("eve", "GET", "/orleans", HttpStatusCode.Forbidden)]
+    [InlineData("eve", "POST", "/api/locks/x/acquire", HttpStatusCode.Forbidden)]
+    public async Task BearerToken_MayDoWhatItsGroupsAllow(string user, string method, string path, HttpStatusCode status)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Parse(method), path) { Content = JsonContent.Create(new { }) };
+        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", await provider.TokenAsync(user));
+
+        Assert.Equal(status, (await provider.Dashboard.Http.SendAsync(request, Cancel)).StatusCode);
+    }
+
+    [Fact]
+    public async Task BearerToken_ThatIsNotValid_IsRefusedWithItsCause()
+    {
+        await RefusedAsync(await provider.TokenAsync("ada", audience: "billing"), "another audience");
+        await RefusedAsync(await provider.TokenAsync("ada", host: "127.0.0.1"), "another issuer");
+        await RefusedAsync(await provider.TokenAsync("ada", hoursAgo: 2), "has expired");
+        var (ada, vic) = ((await provider.TokenAsync("ada")).Split('.'), (await provider.TokenAsync("vic")).Split('.'));
+        await RefusedAsync($"{ada[0]}.{ada[1]}.{vic[2]}", "has signed");
+        await RefusedAsync("no-token-of-anybody", "is not a user's");
+        (await provider.Dashboard.GetAsync("/api/health", LoneDashboard.ViewersToken)).EnsureSuccessStatusCode();
+
+        async Task RefusedAsync(string token, string cause)
+        {
+            using var answer = await provider.Dashboard.GetAsync("/api/health", token);
+            Assert.Equal(HttpStatusCode.Unauthorized, answer.StatusCode);
+            var problem = await answer.Content.ReadFromJsonAsync<JsonElement>(Cancel);
+            Assert.Contains(cause, problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        }
+    }
+
+    [LongFact]
+    public async Task SignIn_RefusesAUserWithoutARole_AndLeadsOneWithARoleToThePageAskedFor()
+    {
+        await using var tab = await chromium.OpenAsync(provider.Dashboard.Url);
+        await tab.Page.GotoAsync("/registers");
+        await tab.ShootAsync("sign-in-oidc-1280");
+
+        await SignInAsync("eve");
+        await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("has no role");
+        await tab.Page.GotoAsync("/registers");
+        await SignInAsync("ada");
+        await Expect(tab.Page).ToHaveURLAsync("/registers");
+        await Expect(tab.Page.GetByLabel("Signed in").First).ToContainTextAsync(new Regex(@"ada\s*developer"));
+
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign out" }).ClickAsync();
+        await Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = "single sign-on" })).ToBeVisibleAsync();
+
+        await using var phone = await chromium.OpenAsync(provider.Dashboard.Url, 390, 844, ColorScheme.Dark);
+        await phone.Page.GotoAsync("/signin-oidc?code=old&state=of-another-dashboard");
+        await Expect(phone.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("failed");
+        await phone.ShootAsync("sign-in-oidc-390");
+
+        async Task SignInAsync(string user)
+        {
+            await tab.Page.GetByRole(AriaRole.Link, new() { Name = "single sign-on" }).ClickAsync();
+            await tab.Page.GetByRole(AriaRole.Link, new() { Name = user, Exact = true }).ClickAsync();
+        }
+    }
+}

@@ -1,0 +1,91 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+
+namespace Cluster.Browser;
+
+/// <summary><c>/metrics</c> and deploy/prometheus, as Prometheus and promtool read them.</summary>
+[Collection(ClusterCollection.Name)]
+public sealed partial class PrometheusTests(RunningCluster cluster)
+{
+    private static readonly string Folder = Repository.File("deploy", "prometheus");
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Alerts_AreValid_AndFireWhenTheyShould()
+    {
+        await PromtoolAsync(null, "check", "rules", "alerts.yaml");
+        await PromtoolAsync(null, "test", "rules", "alerts.test.yaml");
+    }
+
+    [Fact]
+    public async Task Metrics_OfSilosAndDashboard_PassPromtool()
+    {
+        foreach (var target in (string[])[.. await SilosAsync(), cluster.Http.BaseAddress!.Authority])
+        {
+            var metrics = await cluster.Http.GetStringAsync($"http://{target}/metrics", Cancel);
+
+            Assert.Contains("""cluster_health_status{check="process"} 2""", metrics, StringComparison.Ordinal);
+            await PromtoolAsync(metrics, "check", "metrics");
+        }
+    }
+
+    [LongFact]
+    public async Task Prometheus_WithOurSettings_FindsEverySeriesThatAnAlertNames()
+    {
+        const string Token = "the-token-of-prometheus";
+        await cluster.HealthyAsync();
+        await using var dashboard = await cluster.AnotherDashboardAsync(
+            new() { ["Cluster__Dashboard__Users__prometheus__Token"] = Token }, Token);
+        string[] targets = [string.Join("\", \"", await SilosAsync()), new Uri(dashboard.Url).Authority];
+        var folder = Directory.CreateDirectory(Path.Combine(cluster.Folder, "prometheus")).FullName;
+        var alerts = await File.ReadAllTextAsync(Path.Combine(Folder, "alerts.yaml"), Cancel);
+        var settings = await File.ReadAllTextAsync(Path.Combine(Folder, "prometheus.yaml"), Cancel);
+        var job = 0;
+        settings = Targets().Replace(settings, _ => $"targets: [\"{targets[job++]}\"]").Replace("15s", "2s", StringComparison.Ordinal);
+        Assert.Equal(targets.Length, Regex.Count(settings, "job_name"));
+        Assert.DoesNotContain("10.0.0.", settings, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(Path.Combine(folder, "prometheus.yml"), settings, Cancel);
+        await File.WriteAllTextAsync(Path.Combine(folder, "alerts.yaml"), alerts, Cancel);
+        await File.WriteAllTextAsync(Path.Combine(folder, "dashboard-token"), Token, Cancel);
+        var address = $"127.0.0.1:{AnotherDashboard.FreePort()}";
+        await using var prometheus = ProgramRun.StartInstalled(
+            "prometheus", folder, "--config.file=prometheus.yml", "--storage.tsdb.path=data", $"--web.listen-address={address}");
+
+        var selectors = Selector().Matches(alerts).Select(found => found.Value).ToList();
+        Assert.True(selectors.Count >= Regex.Count(alerts, "- alert:"));
+        foreach (var query in (string[])["sum(up) == 4", "count(cluster_locks_held) == 3", .. selectors])
+        {
+            await Patience.UntilAsync(
+                () =>
+                {
+                    prometheus.ThrowIfEnded();
+                    var url = $"http://{address}/api/v1/query?query={Uri.EscapeDataString(query)}";
+                    return cluster.Http.GetFromJsonAsync<JsonElement>(url, Cancel);
+                },
+                answer => answer.GetProperty("data").GetProperty("result").GetArrayLength() > 0,
+                query);
+        }
+    }
+
+    [GeneratedRegex(@"targets: \[.*\]")]
+    private static partial Regex Targets();
+
+    /// <summary>A metric with its labels in an expression: a name with an underscore that is not a function's.</summary>
+    [GeneratedRegex(@"(?<=expr: .*)\b[a-z]+_\w+\b(?!\()(\{[^}]*\})?")]
+    private static partial Regex Selector();
+
+    private static async Task PromtoolAsync(string? input, params string[] arguments)
+    {
+        await using var promtool = ProgramRun.StartInstalled("promtool", Folder, arguments);
+        await promtool.SucceedAsync(input);
+    }
+
+    private async Task<List<string>> SilosAsync() =>
+    [
+        .. (await cluster.Control.GetResourcesAsync(Cancel))
+            .Where(resource => resource.Name.StartsWith("silo", StringComparison.Ordinal) && resource.ProcessId is not null)
+            .Select(silo => new Uri(silo.Endpoints.First(url => url.StartsWith("http", StringComparison.Ordinal))).Authority),
+    ];
+}
