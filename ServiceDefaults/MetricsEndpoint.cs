@@ -15,6 +15,16 @@ internal sealed class MetricsEndpoint(IServiceProvider services, HealthCheckServ
     /// <summary>The library's own boundaries are meant for milliseconds.</summary>
     private static readonly double[] Seconds = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 60, 600];
 
+    /// <summary>Orleans' other instruments work for each message, or have units and labels that Prometheus' conventions forbid.</summary>
+    private static readonly Dictionary<string, string> OfOrleans = new(StringComparer.Ordinal)
+    {
+        ["orleans-catalog-activations"] = "Grains that are active on this silo, by type.",
+        ["orleans-catalog-activation-created"] = "Grains that were activated.",
+        ["orleans-catalog-activation-destroyed"] = "Grains that were deactivated.",
+        ["orleans-messaging-pings-reply-missed"] = "Probes that another silo did not answer in time.",
+        ["orleans-scheduler-long-running-turns"] = "Turns of grains that kept a thread for too long.",
+    };
+
     private readonly Lock _gate = new();
     private readonly Meter _meter = new("Cluster.Health");
     private MeterProvider? _provider;
@@ -39,9 +49,13 @@ internal sealed class MetricsEndpoint(IServiceProvider services, HealthCheckServ
 
     private static MetricStreamConfiguration? View(Instrument instrument) => instrument switch
     {
-        { Name: TelemetrySources.DirectoryCacheSize } => MetricStreamConfiguration.Drop,
+        { Meter.Name: "Microsoft.Orleans" } => OfOrleans.TryGetValue(instrument.Name, out var description)
+            ? new MetricStreamConfiguration { Description = description }
+            : MetricStreamConfiguration.Drop,
+
+        // Prometheus keeps the suffix _count for histograms.
+        { Name: "dotnet.assembly.count" or "dotnet.process.cpu.count" or "dotnet.timer.count" } => MetricStreamConfiguration.Drop,
         Histogram<double> { Unit: "s", Advice: null } => new ExplicitBucketHistogramConfiguration { Boundaries = Seconds },
-        { Description: null or "" } => new MetricStreamConfiguration { Description = $"{instrument.Name} of {instrument.Meter.Name}." },
         _ => null,
     };
 

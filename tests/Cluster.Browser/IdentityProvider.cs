@@ -29,6 +29,9 @@ public sealed class IdentityProvider : IAsyncLifetime
     private readonly LaggingClock _clock = new();
     private WebApplication _app = null!;
 
+    /// <summary>For a browser, localhost is another site than the dashboard's 127.0.0.1.</summary>
+    public string Authority => $"http://localhost:{_port}";
+
     public LoneDashboard Dashboard { get; } = new();
 
     public async ValueTask InitializeAsync()
@@ -68,8 +71,7 @@ public sealed class IdentityProvider : IAsyncLifetime
                 authenticationScheme: OpenIddictServerAspNetCoreDefaults.AuthenticationScheme));
         await _app.StartAsync();
 
-        // For a browser, localhost is another site than the dashboard's 127.0.0.1.
-        Set("Authority", $"http://localhost:{_port}");
+        Set("Authority", Authority);
         Set("ClientId", "dashboard");
         Set("ClientSecret", Secret);
         Set("Audience", Audience);

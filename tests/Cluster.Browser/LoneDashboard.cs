@@ -29,15 +29,15 @@ public sealed class LoneDashboard : IAsyncLifetime
 
     public ValueTask InitializeAsync() => StartAsync(Token);
 
-    /// <summary>Starts it, or starts it again at the same address and with the same keys for cookies.</summary>
-    public async ValueTask StartAsync(string token)
+    /// <summary>Starts it, or starts it again at the same address and with the same keys for cookies. With null it has no tokens.</summary>
+    public async ValueTask StartAsync(string? token)
     {
         if (_dashboard is not null)
         {
             await _dashboard.DisposeAsync();
         }
 
-        _dashboard = ProgramRun.Start(Repository.Dashboard, _folder.FullName, [], new Dictionary<string, string>(Variables)
+        var variables = new Dictionary<string, string>(Variables)
         {
             ["ASPNETCORE_URLS"] = Url,
             ["ASPNETCORE_ENVIRONMENT"] = "Anything",
@@ -48,10 +48,15 @@ public sealed class LoneDashboard : IAsyncLifetime
             ["Orleans__Clustering__ProviderType"] = "Sqlite",
             ["Orleans__Clustering__ServiceKey"] = "members",
             ["ConnectionStrings__members"] = $"Data Source={Path.Combine(_folder.FullName, "members.db")}",
-            ["Cluster__Dashboard__Token"] = token,
-            ["Cluster__Dashboard__Users__vera__Token"] = ViewersToken,
             ["CLUSTER_ASPIRE_DASHBOARD"] = Aspire,
-        });
+        };
+        if (token is not null)
+        {
+            variables["Cluster__Dashboard__Token"] = token;
+            variables["Cluster__Dashboard__Users__vera__Token"] = ViewersToken;
+        }
+
+        _dashboard = ProgramRun.Start(Repository.Dashboard, _folder.FullName, [], variables);
         await Patience.UntilAsync(
             () =>
             {

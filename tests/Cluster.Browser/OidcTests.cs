@@ -51,6 +51,36 @@ public sealed class OidcTests(IdentityProvider provider, Chromium chromium) : IC
         }
     }
 
+    [LongestFact]
+    public async Task Dashboard_WithOnlyAProviderThatCannotBeRead_LetsNobodyIn()
+    {
+        await using var own = new LoneDashboard();
+        own.Variables["Cluster__Dashboard__Oidc__Authority"] = $"{provider.Authority}/nowhere";
+        own.Variables["Cluster__Dashboard__Oidc__ClientId"] = "dashboard";
+        own.Variables["Cluster__Dashboard__Oidc__Audience"] = IdentityProvider.Audience;
+        await own.StartAsync(null);
+
+        Assert.Equal(HttpStatusCode.Unauthorized, (await own.Http.GetAsync("/api/health", Cancel)).StatusCode);
+        Assert.Equal(HttpStatusCode.Unauthorized, (await own.GetAsync("/api/health", await provider.TokenAsync("ada"))).StatusCode);
+        var page = await own.Http.GetStringAsync("/sign-in/oidc", Cancel);
+        Assert.Contains("The sign-in at your provider failed", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("type=\"password\"", page, StringComparison.Ordinal);
+    }
+
+    [LongestFact]
+    public async Task Dashboard_WithWrongSettings_NamesEachAndDoesNotStart()
+    {
+        await using var own = new LoneDashboard();
+        own.Variables["Cluster__Dashboard__Oidc__Authority"] = "ftp://127.0.0.1";
+        own.Variables["Cluster__Dashboard__Oidc__Roles__admin"] = "staff";
+
+        var ended = await Assert.ThrowsAsync<InvalidOperationException>(async () => await own.StartAsync(null));
+
+        Assert.All(
+            ["Oidc:Authority is 'ftp://127.0.0.1'", "needs ClientId", "Oidc:Roles has 'admin'"],
+            problem => Assert.Contains(problem, ended.Message, StringComparison.Ordinal));
+    }
+
     [LongFact]
     public async Task SignIn_RefusesAUserWithoutARole_AndLeadsOneWithARoleToThePageAskedFor()
     {

@@ -24,7 +24,11 @@ public sealed partial class PrometheusTests(RunningCluster cluster)
     {
         foreach (var target in (string[])[.. await SilosAsync(), cluster.Http.BaseAddress!.Authority])
         {
-            var metrics = await cluster.Http.GetStringAsync($"http://{target}/metrics", Cancel);
+            // The first scrape has only what is observed; counters and histograms follow.
+            var metrics = await Patience.UntilAsync(
+                () => cluster.Http.GetStringAsync($"http://{target}/metrics", Cancel),
+                text => text.Contains("http_server_request_duration_seconds_bucket", StringComparison.Ordinal),
+                "a second scrape");
 
             Assert.Contains("""cluster_health_status{check="process"} 2""", metrics, StringComparison.Ordinal);
             await PromtoolAsync(metrics, "check", "metrics");
@@ -55,7 +59,8 @@ public sealed partial class PrometheusTests(RunningCluster cluster)
 
         var selectors = Selector().Matches(alerts).Select(found => found.Value).ToList();
         Assert.True(selectors.Count >= Regex.Count(alerts, "- alert:"));
-        foreach (var query in (string[])["sum(up) == 4", "count(cluster_locks_held) == 3", .. selectors])
+        string[] queries = ["sum(up) == 4", "count(cluster_locks_held) == 3", "orleans_catalog_activations", .. selectors];
+        foreach (var query in queries)
         {
             await Patience.UntilAsync(
                 () =>

@@ -50,10 +50,14 @@ public sealed partial class SignInTests(LoneDashboard dashboard, Chromium chromi
     }
 
     [Fact]
-    public async Task Metrics_TakeAViewersToken()
+    public async Task Metrics_TakeAViewersToken_AndAreNotMeasuredBeforeTheFirstScrape()
     {
         Assert.Equal(HttpStatusCode.Unauthorized, (await dashboard.Http.GetAsync("/metrics", Cancel)).StatusCode);
-        Assert.Contains("cluster_health_status", await PageAsync("/metrics", LoneDashboard.ViewersToken), StringComparison.Ordinal);
+
+        var first = await PageAsync("/metrics", LoneDashboard.ViewersToken);
+
+        Assert.Contains("cluster_health_status", first, StringComparison.Ordinal);
+        Assert.DoesNotContain("http_route=\"/alive\"", first, StringComparison.Ordinal);
     }
 
     [Fact]
