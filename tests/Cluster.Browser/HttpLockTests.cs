@@ -91,14 +91,25 @@ public sealed class HttpLockTests(RunningCluster cluster)
         var rival = GrantedAtAsync(client, held.Name);
         var until = await RenewedUntilAsync(held);
 
-        (await cluster.Http.PostAsync($"api/resources/{silo}/stop", null, Cancel)).EnsureSuccessStatusCode();
+        var stop = cluster.Http.PostAsync($"api/resources/{silo}/stop", null, Cancel);
         try
         {
+            // The holder renews to the last moment, however long the silo takes to stop.
+            await Patience.UntilAsync(
+                async () =>
+                {
+                    var sent = Stopwatch.GetTimestamp();
+                    using var answer = await PostAsync(cluster.Http, held.Name, "renew", new { held.Lease });
+                    until = answer.IsSuccessStatusCode ? (await ReadAsync<Held>(answer)).Until(sent) : until;
+                    return answer.StatusCode;
+                },
+                status => status == HttpStatusCode.Conflict,
+                "the renewal to be refused");
             Assert.True(await rival >= until, "The lock was granted to another while its lease lasted.");
-            Assert.Equal(HttpStatusCode.Conflict, await RenewAsync(cluster.Http, held));
         }
         finally
         {
+            (await stop).EnsureSuccessStatusCode();
             await Patience.UntilAsync(() => cluster.ResourceAsync(silo), found => found.State == ResourceState.Exited, "the silo to stop");
             (await cluster.Http.PostAsync($"api/resources/{silo}/start", null, Cancel)).EnsureSuccessStatusCode();
             await cluster.HealthyAsync();
@@ -146,11 +157,13 @@ public sealed class HttpLockTests(RunningCluster cluster)
         var sent = Stopwatch.GetTimestamp();
         var renewed = await ReadAsync<Held>(await PostAsync(cluster.Http, held.Name, "renew", new { held.Lease }));
         Assert.Equal(held.FencingToken, renewed.FencingToken);
-        return sent + (long)(renewed.Seconds * Stopwatch.Frequency);
+        return renewed.Until(sent);
     }
 
     private sealed record Held(string Name, string FencingToken, string Lease, double Seconds)
     {
         public long Token => long.Parse(FencingToken, CultureInfo.InvariantCulture);
+
+        public long Until(long sent) => sent + (long)(Seconds * Stopwatch.Frequency);
     }
 }
