@@ -1,46 +1,26 @@
-using Cluster.AppHost;
 using Microsoft.Extensions.Configuration;
 
-// Aspire's builder, with the options that --help lists.
-var builder = LocalRun.CreateBuilder(args);
+// Aspire's builder, with the options that --help lists. They also choose the storage: SQLite, or Redis and PostgreSQL.
+var builder = ClusterApplication.CreateBuilder(args);
+var options = builder.Configuration;
 
-// Redis and PostgreSQL; on this machine a SQLite file takes their place unless --storage says otherwise.
-var (membership, grains) = await builder.AddStorageAsync();
+var cluster = builder.AddCluster("cluster")
+    .WithSilos<Projects.Cluster_Node>(options.GetValue("silos", 3), healthPath: "/health")
+    .WithDashboardProject<Projects.Cluster_Dashboard>(options.GetValue<int?>("port"));
 
-// In each run a cluster of its own, whose silos need not wait for dead ones of an earlier run; what grains keep belongs to the service.
-var orleans = builder.AddOrleans("cluster")
-    .WithClusterId(builder.ExecutionContext.IsRunMode ? $"cluster-{Guid.NewGuid():N}" : "cluster")
-    .WithServiceId("cluster-platform")
-    .WithClustering(membership)
-    .WithGrainStorage("Default", grains)
-    .WithReminders(membership);
-
-// The cluster's programs trace their calls; Orleans would trace each of them once more.
-orleans.EnableDistributedTracing = false;
-
-var silos = builder.AddSilos<Projects.Cluster_Node>("silo", silo => silo
-    .WithReference(orleans)
-    .WaitFor(membership)
-    .WaitFor(grains));
-
-var dashboard = builder.AddProject<Projects.Cluster_Dashboard>("dashboard")
-    .WithReference(orleans.AsClient())
-    .WaitForAll(silos)
-    .WithHttpEndpoint(port: builder.Configuration.GetValue<int?>("port"), isProxied: false)
-    .WithExternalHttpEndpoints()
-    .WithHttpHealthCheck("/health")
-    .RunLocally()
-    .WithScaling()
-    .WithLinkToAspire();
-
-if (builder.ExecutionContext.IsRunMode && !builder.Configuration.GetValue("no-tour", false))
+if (builder.ExecutionContext.IsRunMode)
 {
-    builder.AddProject<Projects.Tour>("tour")
-        .WithReference(orleans.AsClient())
-        .WithReference(dashboard)
-        .WaitForAll(silos)
-        .WaitFor(dashboard)
-        .RunLocally();
+    cluster.WithGrains<Projects.Trips>();
+    if (options.GetValue("drills", false))
+    {
+        cluster.WithEnvironment("Cluster__Registers__AllowDrills", "true");
+    }
+
+    if (!options.GetValue("no-tour", false))
+    {
+        var dashboard = builder.CreateResourceBuilder<ProjectResource>("dashboard");
+        builder.AddProject<Projects.Tour>("tour").WithReference(cluster).WithReference(dashboard).WaitFor(dashboard);
+    }
 }
 
 builder.Build().Run();

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Aspire.Hosting.ApplicationModel;
-using Cluster.AppHost;
+using Cluster.AspireHosting;
 using Cluster.LocalHosting.Control;
 using Cluster.LocalHosting.Logs;
 

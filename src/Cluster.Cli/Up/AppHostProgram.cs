@@ -11,8 +11,8 @@ internal sealed record AppHostProgram(string Path, string WorkingDirectory)
     public bool IsProject => !Path.EndsWith(".dll", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
-    /// The one that <paramref name="project"/> names; else the nearest one above the working directory, which runs in the folder it was found
-    /// in; else the one that the tool brings along.
+    /// The one that <paramref name="project"/> names; else the nearest one of Cluster above the working directory, which runs where it was
+    /// found; else the one that the tool brings along.
     /// </summary>
     /// <exception cref="CommandFailedException">There is none, or more than one (exit code 2).</exception>
     public static AppHostProgram Find(string? project, string workingDirectory, string toolFolder)
@@ -33,7 +33,7 @@ internal sealed record AppHostProgram(string Path, string WorkingDirectory)
         // The engine is a part of each build of the command; the programs that it starts, of the packed tool only.
         return File.Exists(ClusterPrograms.In(toolFolder).Silo)
             ? new AppHostProgram(System.IO.Path.Combine(toolFolder, "Cluster.LocalHosting.dll"), workingDirectory)
-            : throw Refused($"No AppHost project in {workingDirectory} or above (AppHost/AppHost.csproj or *.AppHost.csproj). Name one with --project PATH.");
+            : throw Refused($"No AppHost of Cluster in {workingDirectory} or above. Name one with --project PATH.");
     }
 
     private static string Named(string path)
@@ -59,17 +59,24 @@ internal sealed record AppHostProgram(string Path, string WorkingDirectory)
     private static string? InFolder(string folder)
     {
         var usual = System.IO.Path.Combine(folder, "AppHost", "AppHost.csproj");
-        if (File.Exists(usual))
+        if (File.Exists(usual) && TakesOurOptions(usual))
         {
             return usual;
         }
 
         var named = Directory.EnumerateFiles(folder, "*.AppHost.csproj")
             .Concat(Directory.EnumerateDirectories(folder, "*.AppHost").SelectMany(inner => Directory.EnumerateFiles(inner, "*.AppHost.csproj")))
+            .Where(TakesOurOptions)
             .Order(StringComparer.Ordinal)
             .ToList();
         return named.Count > 1 ? throw Ambiguous(named) : named.SingleOrDefault();
     }
+
+    /// <summary>Any other AppHost would start a team's whole application, and ignore the options of the command.</summary>
+    private static bool TakesOurOptions(string project) =>
+        File.ReadAllText(project).Contains("Cluster.LocalHosting", StringComparison.Ordinal) // A checkout of an earlier release.
+        || Directory.EnumerateFiles(System.IO.Path.GetDirectoryName(project)!, "*.cs")
+            .Any(source => File.ReadAllText(source).Contains("ClusterApplication.CreateBuilder", StringComparison.Ordinal));
 
     private static CommandFailedException Ambiguous(IEnumerable<string> projects) =>
         Refused($"There is more than one project: {string.Join(", ", projects)}. Name the one meant with --project PATH.");

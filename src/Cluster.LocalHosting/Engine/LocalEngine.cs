@@ -122,7 +122,8 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
 
         _control = new ControlServer(this);
         Control = await _control.StartAsync(cancellationToken);
-        _topology = new Topology(Control, redis, grains, Path.Combine(Path.GetDirectoryName(_programs.Tour)!, "Trips.dll"), _configuration.GetValue("drills", false));
+        var sagas = SagaAssemblies.Variables(_configuration, [Path.Combine(Path.GetDirectoryName(_programs.Tour)!, "Trips.dll")]);
+        _topology = new Topology(Control, redis, grains, sagas, _configuration.GetValue("drills", false));
 
         Add(Stage.Servers, ServerSelection.Redis, redis);
         Add(Stage.Servers, ServerSelection.Postgres, postgres);

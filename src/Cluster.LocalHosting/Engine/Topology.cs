@@ -19,9 +19,10 @@ internal sealed record ClusterPrograms(string Silo, string Dashboard, string Tou
 /// <param name="control">How to reach the engine.</param>
 /// <param name="membership">Serves the resource <c>redis</c>: membership and reminders.</param>
 /// <param name="grains">Serves the resource <c>grains</c>: the states of grains.</param>
-/// <param name="sagas">The assembly with the saga of the tour.</param>
+/// <param name="sagas">The variables that name the assemblies with sagas.</param>
 /// <param name="allowDrills">Whether silos may be cut off from each other on request.</param>
-internal sealed class Topology(ControlInfo control, StorageDriver membership, StorageDriver grains, string sagas, bool allowDrills)
+internal sealed class Topology(
+    ControlInfo control, StorageDriver membership, StorageDriver grains, Dictionary<string, string> sagas, bool allowDrills)
 {
     private const string ServiceId = "cluster-platform";
 
@@ -109,7 +110,7 @@ internal sealed class Topology(ControlInfo control, StorageDriver membership, St
     };
 
     /// <summary>What makes a program a silo of the cluster, whoever hosts it: also storage, and the code that each silo must have. Its name and ports are its own.</summary>
-    private Dictionary<string, string> MemberVariables() => new(ClientVariables())
+    private Dictionary<string, string> MemberVariables() => new(ClientVariables().Concat(sagas))
     {
         ["Orleans__Endpoints__AdvertisedIPAddress"] = "127.0.0.1",
         ["Orleans__Reminders__ProviderType"] = membership.ProviderType,
@@ -118,7 +119,6 @@ internal sealed class Topology(ControlInfo control, StorageDriver membership, St
         ["Orleans__GrainStorage__Default__ServiceKey"] = "grains",
         ["ConnectionStrings__grains"] = grains.ConnectionString,
         ["Cluster__Data__JobAssemblies"] = Path.Combine(control.DataFolder, "jobs"),
-        ["Cluster__Sagas__Assemblies__0"] = sagas,
         ["CLUSTER_DATA"] = control.DataFolder,
     };
 }

@@ -49,26 +49,34 @@ internal sealed class PackedLibraries(string folder)
     /// <returns>The program.</returns>
     public async Task<string> BuildAsync(string name, string package, string code)
     {
+        await WriteAsync(name, code, [package]);
+        await DotnetAsync(Path.Combine(folder, name), [], "build", "-warnaserror", "--output", "out");
+        return Path.Combine(folder, name, "out", $"{name}.dll");
+    }
+
+    /// <summary>Writes a project with one source file, which uses our packages and projects beside it.</summary>
+    public async Task WriteAsync(
+        string name, string code, string[] packages, string sdk = "Microsoft.NET.Sdk", bool isProgram = true, string[]? references = null)
+    {
         var project = Directory.CreateDirectory(Path.Combine(folder, name)).FullName;
         await File.WriteAllTextAsync(Path.Combine(project, "Program.cs"), code, TestContext.Current.CancellationToken);
         await File.WriteAllTextAsync(
             Path.Combine(project, $"{name}.csproj"),
             $"""
-            <Project Sdk="Microsoft.NET.Sdk">
+            <Project Sdk="{sdk}">
               <PropertyGroup>
-                <OutputType>Exe</OutputType>
+                <OutputType>{(isProgram ? "Exe" : "Library")}</OutputType>
                 <TargetFramework>net10.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
               </PropertyGroup>
               <ItemGroup>
-                <PackageReference Include="{package}" Version="{Version}" />
+                {string.Concat(packages.Select(package => $"<PackageReference Include='{package}' Version='{Version}' />"))}
+                {string.Concat((references ?? []).Select(other => $"<ProjectReference Include='../{other}/{other}.csproj' />"))}
               </ItemGroup>
             </Project>
             """,
             TestContext.Current.CancellationToken);
-        await DotnetAsync(project, [], "build", "-warnaserror", "--output", "out");
-        return Path.Combine(project, "out", $"{name}.dll");
     }
 
     /// <summary>Runs <c>dotnet</c> to its end, which must be a good one.</summary>

@@ -35,8 +35,8 @@ public sealed partial class ReadmeProgramTests : IAsyncLifetime
     public async Task ProgramsOfTheReadme_OverPackagesInEmptyFolders_CompileAndSayWhatTheyDid()
     {
         var programs = CSharp().Matches(await File.ReadAllTextAsync(Path.Combine(ClusterCommand.Repository, "README.md"), TestContext.Current.CancellationToken));
-        Assert.Equal(2, programs.Count);
-        var (ofClient, ofSilo) = (programs[0].Groups[1].Value, programs[1].Groups[1].Value);
+        Assert.Equal(3, programs.Count); // The first is an AppHost, which AspireSolutionTests runs.
+        var (ofClient, ofSilo) = (programs[1].Groups[1].Value, programs[2].Groups[1].Value);
         Assert.Contains(Storage, ofSilo);
         await _libraries.PackAsync("Cluster", "Cluster.Formats", "Cluster.Silo");
         var client = await _libraries.BuildAsync("Client", "Cluster.Client", ofClient);

@@ -19,6 +19,8 @@ public sealed class ProjectReferenceTests
         ["Cluster.Query"] = ["Cluster.Formats"],
         ["Cluster.Node"] = ["Cluster.Silo", "Cluster.Learning.Onnx", "Cluster.Query", "Cluster", "ServiceDefaults"],
         ["Cluster.LocalHosting"] = [],
+        ["Cluster.Aspire.Hosting"] = ["Cluster.LocalHosting"],
+        ["Cluster.Aspire.Client"] = ["Cluster"],
         ["Cluster.Dashboard"] = ["Cluster", "Cluster.LocalHosting", "ServiceDefaults"],
         ["Cluster.Cli"] = ["Cluster", "Cluster.LocalHosting"],
         ["ServiceDefaults"] = [],
@@ -57,7 +59,7 @@ public sealed class ProjectReferenceTests
             .OfType<string>()
             .Select(Path.GetFileNameWithoutExtension);
 
-        Assert.Equal(["Cluster.LocalHosting"], loaded);
+        Assert.Equal(["Cluster.Aspire.Hosting"], loaded);
     }
 
     [Fact]

@@ -140,6 +140,7 @@ public sealed class ArgumentTests : IDisposable
     public void AppHost_Nearest_IsFoundAndRunsWhereItWasFound(string project, string from, string runsIn)
     {
         var path = _folder.File(project);
+        _folder.File(Path.ChangeExtension(project, ".cs"), "var builder = ClusterApplication.CreateBuilder(args);");
         var working = Directory.CreateDirectory(Path.Combine(_folder.Path, from)).FullName;
 
         var program = AppHostProgram.Find(null, working, "/no-tool");
@@ -149,9 +150,12 @@ public sealed class ArgumentTests : IDisposable
     }
 
     [Fact]
-    public void AppHost_Absent_IsTheOneOfTheTool()
+    public void AppHost_NoneOfCluster_IsTheOneOfTheTool()
     {
         _folder.File("tool/Cluster.Node.dll");
+        _folder.File("Shop.AppHost/Shop.AppHost.csproj");
+        _folder.File("AppHost/AppHost.csproj");
+        _folder.File("AppHost/AppHost.cs", "var builder = DistributedApplication.CreateBuilder(args);");
 
         Assert.Equal(Path.Combine(_folder.Path, "tool", "Cluster.LocalHosting.dll"), AppHostProgram.Find(null, _folder.Path, Path.Combine(_folder.Path, "tool")).Path);
         Assert.Contains("--project", Assert.Throws<CommandFailedException>(() => AppHostProgram.Find(null, _folder.Path, _folder.Path)).Message);
@@ -160,8 +164,8 @@ public sealed class ArgumentTests : IDisposable
     [Fact]
     public void AppHost_Ambiguous_IsRefusedWithAllNames()
     {
-        _folder.File("A.AppHost.csproj");
-        _folder.File("B.AppHost.csproj");
+        _folder.File("A.AppHost.csproj", "Cluster.LocalHosting");
+        _folder.File("B.AppHost.csproj", "Cluster.LocalHosting");
 
         var refused = Assert.Throws<CommandFailedException>(() => AppHostProgram.Find(null, _folder.Path, "/no-tool"));
 
@@ -173,7 +177,7 @@ public sealed class ArgumentTests : IDisposable
     public async Task Up_WhileItRuns_IsRefused()
     {
         await using var appHost = await FakeAppHost.StartAsync();
-        File.WriteAllText(Path.Combine(appHost.Folder, "My.AppHost.csproj"), "");
+        File.WriteAllText(Path.Combine(appHost.Folder, "My.AppHost.csproj"), "Cluster.LocalHosting");
 
         var run = await CliRun.RunAsync(appHost.Folder, ["up"]);
 

@@ -140,7 +140,7 @@ public sealed class CommandLineTests : IDisposable
     public async Task Data_NamesAFile_IsToldWithExitCode2(string command)
     {
         _folder.File("notes.txt");
-        _folder.File("My.AppHost.csproj");
+        _folder.File("My.AppHost.csproj", "Cluster.LocalHosting");
 
         var run = await CliRun.RunAsync(_folder.Path, [command, "--data", "notes.txt"]);
 

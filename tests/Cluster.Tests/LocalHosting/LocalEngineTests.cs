@@ -77,6 +77,18 @@ public sealed class LocalEngineTests
     }
 
     [Fact]
+    public async Task SagaAssemblies_ThatTheUserNames_StayBesideThatOfTheTour()
+    {
+        await using var running = await RunningEngine.PrepareAsync("--Cluster:Sagas:Assemblies:0", "Mine.dll");
+
+        var file = await File.ReadAllTextAsync(Path.Combine(running.Engine.DataFolderPath, "silo.json"), Cancelled);
+
+        var keys = JsonSerializer.Deserialize<Dictionary<string, string>>(file)!;
+        Assert.Equal(Path.GetFullPath("Mine.dll"), keys["Cluster:Sagas:Assemblies:0"]);
+        Assert.EndsWith("Trips.dll", keys["Cluster:Sagas:Assemblies:1"], StringComparison.Ordinal);
+    }
+
+    [Fact]
     [UnsupportedOSPlatform("windows")]
     public async Task Files_OfARun_AreForTheOwnerOnlyAndGoneAfterIt()
     {

@@ -36,7 +36,8 @@ internal sealed class QueryWorker : IDisposable
         if (!File.Exists(program))
         {
             throw new WorkerFailedException(
-                $"This silo has no query worker: there is no {program}. Nodes bring it along; a silo of your own names it in {ClusterSqlOptions.SectionName}:{nameof(ClusterSqlOptions.Worker)}, see docs/sql.md.");
+                $"This silo has no query worker: there is no {program}. Add the package Cluster.Silo.Sql to the silo's project, "
+                + $"or name the worker in {ClusterSqlOptions.SectionName}:{nameof(ClusterSqlOptions.Worker)}.");
         }
 
         var folder = Directory.CreateTempSubdirectory(FolderPrefix).FullName;

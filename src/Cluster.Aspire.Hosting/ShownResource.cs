@@ -4,7 +4,7 @@ using Cluster.LocalHosting.Logs;
 using Cluster.LocalHosting.Supervision;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Cluster.AppHost;
+namespace Cluster.AspireHosting;
 
 /// <summary>Marks a resource that the control API and the console show, with what they say about it.</summary>
 /// <param name="Type">As in the control API: <c>project</c>, <c>redis</c>, <c>postgres</c> or <c>database</c>.</param>
@@ -106,7 +106,8 @@ internal sealed class ShownResource
 
     private TimeSpan? Die(CustomResourceSnapshot snapshot)
     {
-        var lived = (snapshot.StopTimeStamp ?? DateTime.UtcNow) - (snapshot.StartTimeStamp ?? DateTime.UtcNow);
+        var now = TimeProvider.System.GetUtcNow().UtcDateTime;
+        var lived = (snapshot.StopTimeStamp ?? now) - (snapshot.StartTimeStamp ?? now);
         _deaths = _wasHealthy && lived > Supervisor.StableAfter ? 1 : _deaths + 1;
         _wasHealthy = false;
         var reason = DescribeEnd(snapshot);

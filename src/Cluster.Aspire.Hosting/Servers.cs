@@ -4,7 +4,7 @@ using Cluster.LocalHosting.Servers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Cluster.AppHost;
+namespace Cluster.AspireHosting;
 
 /// <summary>A server of this machine that Aspire runs as a process.</summary>
 internal sealed class ServerProcess(string name, ProcessSpec program, string connectionString)
@@ -38,7 +38,6 @@ internal static class ServerExtensions
         IResourceBuilder<IResourceWithConnectionString> Configure<T>(IResourceBuilder<T> resource)
             where T : IResourceWithConnectionString =>
             (IResourceBuilder<IResourceWithConnectionString>)resource
-                .WithOrleansProviderType(driver.ProviderType)
                 .WithHealthCheck(name)
                 .WithAnnotation(new ShownAnnotation(driver.Type, name, driver.Source));
     }

@@ -1,12 +1,24 @@
 using System.Security.Cryptography;
 using System.Text;
+using Cluster.LocalHosting.Arguments;
 using Cluster.LocalHosting.Processes;
 using Cluster.LocalHosting.Servers;
 
-namespace Cluster.AppHost;
+namespace Cluster.AspireHosting;
 
-/// <summary>What holds the membership of the cluster, and what holds the states of grains.</summary>
-internal sealed record Storage(IResourceBuilder<IResourceWithConnectionString> Membership, IResourceBuilder<IResourceWithConnectionString> Grains);
+/// <summary>A store as Orleans' configuration names it.</summary>
+internal sealed record Store(string Name, string ProviderType, ReferenceExpression ConnectionString)
+{
+    public static Store InFolder(string name, string folder) =>
+        new(name, "Sqlite", ReferenceExpression.Create($"Data Source={Path.Combine(folder, "cluster.db")}"));
+
+    public void AddVariables(Dictionary<string, object> variables, string section)
+    {
+        variables[$"Orleans__{section}__ProviderType"] = ProviderType;
+        variables[$"Orleans__{section}__ServiceKey"] = Name;
+        variables[$"ConnectionStrings__{Name}"] = ConnectionString;
+    }
+}
 
 /// <summary>Chooses the storage: by connection strings, by <c>--storage</c>, and by what the data folder began with.</summary>
 internal static class StorageExtensions
@@ -16,49 +28,63 @@ internal static class StorageExtensions
     private const string Grains = ServerSelection.Grains;
     private const string Sqlite = "sqlite";
 
-    /// <summary>Adds the storage. What cannot be had ends the process with the reason.</summary>
-    public static async Task<Storage> AddStorageAsync(this IDistributedApplicationBuilder builder)
+    /// <summary>Has the silos wait for a resource, and returns it as a store.</summary>
+    public static Store Use(
+        this IResourceBuilder<ClusterResource> cluster, IResourceBuilder<IResourceWithConnectionString> store, string providerType)
     {
+        cluster.WaitFor(store);
+        return new Store(
+            store.Resource.Name, providerType, ReferenceExpression.Create($"{new ConnectionStringReference(store.Resource, false)}"));
+    }
+
+    /// <summary>Adds the storage that the options ask for. What cannot be had ends the process with the reason.</summary>
+    public static async Task AddStorageAsync(this IResourceBuilder<ClusterResource> cluster, AppHostOptions options)
+    {
+        var builder = cluster.ApplicationBuilder;
         if (LocalRun.Of(builder) is not { } run)
         {
-            return new Storage(
-                builder.AddRedis(Redis).WithDataVolume("redis-data"),
+            cluster.WithRedis(builder.AddRedis(Redis).WithDataVolume("redis-data")).WithPostgres(
                 builder.AddPostgres(Postgres).WithDataVolume("pg-data").WithArgs([.. LocalPostgresDriver.Settings]).AddDatabase(Grains));
+            return;
         }
 
         try
         {
             var programs = new ProcessLauncher();
-            var selection = new ServerSelection(builder.Configuration, run.Options, programs, new Cluster.LocalHosting.Processes.PortAllocator());
-            var storage = selection.SelectContainers()
-                ? await builder.AddContainersAsync(run.Folder.FolderPath, programs)
-                : await builder.AddSelectedAsync(selection);
+            var selection = new ServerSelection(builder.Configuration, options, programs, run.Ports);
+            await (selection.SelectContainers()
+                ? cluster.AddContainersAsync(run.Folder.FolderPath, programs)
+                : cluster.AddSelectedAsync(selection));
             await selection.SaveAsync(CancellationToken.None);
-            return storage;
         }
         catch (CannotStartException e)
         {
-            throw LocalRun.Exit(1, e.Message);
+            throw ClusterApplication.Exit(1, e.Message);
         }
     }
 
-    private static async Task<Storage> AddSelectedAsync(this IDistributedApplicationBuilder builder, ServerSelection selection)
+    private static async Task AddSelectedAsync(this IResourceBuilder<ClusterResource> cluster, ServerSelection selection)
     {
         var redis = await selection.SelectRedisAsync(CancellationToken.None);
         var postgres = await selection.SelectPostgresAsync(CancellationToken.None);
-        var membership = await builder.AddServerAsync(redis is EmbeddedDriver ? Sqlite : Redis, redis);
+        var membership = cluster.Resource.Membership = await UseAsync(redis is EmbeddedDriver ? Sqlite : Redis, redis);
         if (postgres is EmbeddedDriver)
         {
-            return new Storage(membership, redis is EmbeddedDriver ? membership : await builder.AddServerAsync(Sqlite, postgres));
+            cluster.Resource.Grains = redis is EmbeddedDriver ? membership : await UseAsync(Sqlite, postgres);
+            return;
         }
 
-        await builder.AddServerAsync(Postgres, postgres);
-        return new Storage(membership, await builder.AddServerAsync(Grains, selection.SelectGrains(postgres)));
+        await cluster.ApplicationBuilder.AddServerAsync(Postgres, postgres);
+        cluster.Resource.Grains = await UseAsync(Grains, selection.SelectGrains(postgres));
+
+        async Task<Store> UseAsync(string name, StorageDriver driver) =>
+            cluster.Use(await cluster.ApplicationBuilder.AddServerAsync(name, driver), driver.ProviderType);
     }
 
     /// <summary>Containers with volumes and a password of the data folder's own, so that each folder finds its data again.</summary>
-    private static async Task<Storage> AddContainersAsync(this IDistributedApplicationBuilder builder, string folder, ProcessLauncher programs)
+    private static async Task AddContainersAsync(this IResourceBuilder<ClusterResource> cluster, string folder, ProcessLauncher programs)
     {
+        var builder = cluster.ApplicationBuilder;
         await ThrowUnlessEngineRunsAsync(programs);
         var secret = Path.Combine(folder, "containers.password");
         if (!File.Exists(secret))
@@ -74,7 +100,8 @@ internal static class StorageExtensions
             .WithAnnotation(new ShownAnnotation("redis", Redis, "a container"));
         var postgres = builder.AddPostgres(Postgres, password: password).WithDataVolume($"{volume}-pg").WithArgs([.. LocalPostgresDriver.Settings])
             .WithAnnotation(new ShownAnnotation("postgres", Postgres, "a container"));
-        return new Storage(redis, postgres.AddDatabase(Grains).WithAnnotation(new ShownAnnotation("database", Grains, $"database {Grains} of {Postgres}")));
+        cluster.WithRedis(redis).WithPostgres(
+            postgres.AddDatabase(Grains).WithAnnotation(new ShownAnnotation("database", Grains, $"database {Grains} of {Postgres}")));
     }
 
     /// <summary>Without a container engine Aspire would wait for the containers for ever.</summary>

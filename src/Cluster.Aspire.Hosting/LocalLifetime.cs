@@ -1,16 +1,22 @@
+using Cluster.LocalHosting.Arguments;
 using Cluster.LocalHosting.Control;
 using Cluster.LocalHosting.Engine;
 using Cluster.LocalHosting.Terminal;
 using Microsoft.Extensions.Hosting;
 
-namespace Cluster.AppHost;
+namespace Cluster.AspireHosting;
 
 /// <summary>
-/// What happens around Aspire's start and stop: the control API and the console open before the first resource starts, and at the end the programs stop before their
-/// storage does, silos after they have drained.
+/// Opens the control API before the first resource starts. At the end it stops clients, then drains silos, before Aspire stops their
+/// storage. It handles the console and Ctrl+C only with the options of <see cref="ClusterApplication"/>.
 /// </summary>
 internal sealed class LocalLifetime(
-    LocalRun run, LocalApplication application, DistributedApplicationModel model, DistributedApplicationExecutionContext execution, IHostApplicationLifetime lifetime)
+    LocalRun run,
+    LocalApplication application,
+    DistributedApplicationModel model,
+    DistributedApplicationExecutionContext execution,
+    IHostApplicationLifetime lifetime,
+    AppHostOptions? options = null)
     : IHostedLifecycleService, IDisposable
 {
     /// <summary>A silo drains within half a minute; Aspire's own cleaning follows.</summary>
@@ -30,17 +36,11 @@ internal sealed class LocalLifetime(
     {
         _control = new ControlServer(application);
         run.Control = await _control.StartAsync(cancellationToken);
-        _console = AppHostConsole.Create(run.Options.Plain, () => application.Statuses);
-        try
+        if (options is not null)
         {
-            _feed = new ConsoleFeed(application, _console, run.Options.Logs, TimeProvider.System);
-        }
-        catch (RequestRefusedException e)
-        {
-            throw LocalRun.Exit(2, $"--logs: {e.Message}");
+            OpenConsole(options);
         }
 
-        _signals = new StopSignals(application.RequestShutdown, () => _ = EndAtOnceAsync());
         _ = StopWhenAskedAsync();
         _watch = application.WatchAsync(_stop.Token);
         await run.Folder.PublishAsync(run.Control, null, null, cancellationToken);
@@ -76,26 +76,46 @@ internal sealed class LocalLifetime(
         _stop.Dispose();
     }
 
+    private void OpenConsole(AppHostOptions given)
+    {
+        _console = AppHostConsole.Create(given.Plain, () => application.Statuses);
+        try
+        {
+            _feed = new ConsoleFeed(application, _console, given.Logs, TimeProvider.System);
+        }
+        catch (RequestRefusedException e)
+        {
+            throw ClusterApplication.Exit(2, $"--logs: {e.Message}");
+        }
+
+        _signals = new StopSignals(application.RequestShutdown, () => _ = EndAtOnceAsync());
+    }
+
     private async Task DrainAsync(CancellationToken cancellationToken)
     {
-        await _feed!.ExpectNothingAsync();
-        _console!.WriteLine("Stopping; silos drain first. Once more Ctrl+C stops at once.");
+        if (_feed is not null)
+        {
+            await _feed.ExpectNothingAsync();
+            _console!.WriteLine("Stopping; silos drain first. Once more Ctrl+C stops at once.");
+        }
 
-        // Whoever uses others stops before them.
-        var silos = Silos.ToList();
-        var clients = model.Resources.OfType<ProjectResource>().Where(program => program.HasAnnotationOfType<ShownAnnotation>()).Except(silos);
-        await Task.WhenAll(clients.Select(client => application.StopAsync(client, cancellationToken)));
-        await Task.WhenAll(silos.Select(silo => application.StopAsync(silo, cancellationToken)));
+        var clients = model.Resources.OfType<ClusterResource>().SelectMany(cluster => cluster.Clients).Distinct();
+        await Task.WhenAll(clients.Select(client => application.StopClientAsync(client, cancellationToken)));
+        await Task.WhenAll(Silos.Select(silo => application.StopAsync(silo, cancellationToken)));
     }
 
     private async Task CloseAsync()
     {
         await _stop.CancelAsync();
         await _watch.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _feed!.DisposeAsync();
-        _console!.WriteLine("Stopped.");
-        await _console.DisposeAsync();
-        await _control!.DisposeAsync();
+        if (_feed is not null)
+        {
+            await _feed.DisposeAsync();
+            _console!.WriteLine("Stopped.");
+            await _console.DisposeAsync();
+        }
+
+        await (_control?.DisposeAsync() ?? default);
         run.Logs.Dispose();
         run.Folder.Dispose();
     }
@@ -127,7 +147,7 @@ internal sealed class LocalLifetime(
         }
     }
 
-    private IEnumerable<ProjectResource> Silos => model.Resources.OfType<SiloGroup>().SelectMany(group => group.Silos);
+    private IEnumerable<IResource> Silos => model.Resources.OfType<SiloGroup>().SelectMany(group => group.Silos);
 
     /// <summary>Tells programs that others start how to join. The address of a container is known only when it runs.</summary>
     private async Task PublishClusterAsync(ControlInfo control)

@@ -4,7 +4,7 @@ using Cluster.LocalHosting.Supervision;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Cluster.AppHost;
+namespace Cluster.AspireHosting;
 
 /// <summary>The running application as the control API, the <c>cluster</c> command and the console see and change it, over Aspire's services.</summary>
 internal sealed partial class LocalApplication : IControlledApplication
@@ -145,6 +145,20 @@ internal sealed partial class LocalApplication : IControlledApplication
         else if (shown.CancelRestart())
         {
             _board.Publish(shown.Status);
+        }
+    }
+
+    /// <summary>Stops a client of the cluster, which the control API need not show. Returns when its process has ended.</summary>
+    public async Task StopClientAsync(IResource client, CancellationToken cancellationToken)
+    {
+        if (client.HasAnnotationOfType<ShownAnnotation>())
+        {
+            await StopAsync(client, cancellationToken);
+        }
+        else if (_notifications.TryGetCurrentState(client.Name, out var now) && now.Snapshot.State?.Text == KnownResourceStates.Running
+            && (await _commands.ExecuteCommandAsync(client, KnownResourceCommands.StopCommand, cancellationToken)).Success)
+        {
+            await _notifications.WaitForResourceAsync(client.Name, KnownResourceStates.TerminalStates, cancellationToken);
         }
     }
 

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Cluster.AppHost;
+namespace Cluster.AspireHosting;
 
 /// <summary>
 /// Repeats a check that fails, for a while. Aspire pauses for a second longer after each failed check, and so would find a silo that needs eleven seconds to start after
@@ -30,13 +30,17 @@ internal sealed class PatientHealthCheck(IHealthCheck check) : IHealthCheck
 
 internal static class PatientHealthCheckExtensions
 {
-    /// <summary>Makes every health check patient, those too that are added later.</summary>
-    public static IServiceCollection AddPatientHealthChecks(this IServiceCollection services) => services.PostConfigure<HealthCheckServiceOptions>(options =>
-    {
-        foreach (var registration in options.Registrations)
+    /// <summary>Makes the health checks of the cluster's resources patient, those too that are added later.</summary>
+    public static IServiceCollection AddPatientHealthChecks(this IServiceCollection services, IEnumerable<IResource> resources) =>
+        services.PostConfigure<HealthCheckServiceOptions>(options =>
         {
-            var create = registration.Factory;
-            registration.Factory = provider => new PatientHealthCheck(create(provider));
-        }
-    });
+            var own = resources.Where(resource => resource is ClusterResource || resource.HasAnnotationOfType<ShownAnnotation>())
+                .SelectMany(resource => resource.Annotations.OfType<HealthCheckAnnotation>(), (_, check) => check.Key)
+                .ToHashSet(StringComparer.Ordinal);
+            foreach (var registration in options.Registrations.Where(registration => own.Contains(registration.Name)))
+            {
+                var create = registration.Factory;
+                registration.Factory = provider => new PatientHealthCheck(create(provider));
+            }
+        });
 }

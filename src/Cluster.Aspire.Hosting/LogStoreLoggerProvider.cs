@@ -1,7 +1,7 @@
 using Cluster.LocalHosting.Logs;
 using Microsoft.Extensions.Logging;
 
-namespace Cluster.AppHost;
+namespace Cluster.AspireHosting;
 
 /// <summary>Keeps what Aspire logs beside the logs of its resources, under the name <c>apphost</c>.</summary>
 internal sealed class LogStoreLoggerProvider(LogStore store) : ILoggerProvider

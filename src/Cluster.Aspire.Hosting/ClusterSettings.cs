@@ -1,4 +1,4 @@
-namespace Cluster.AppHost;
+namespace Cluster.AspireHosting;
 
 /// <summary>What programs that others start need to join the cluster, taken from what a silo of it is given.</summary>
 /// <param name="ForClients">Configuration without the password of the grains' storage.</param>
@@ -12,21 +12,8 @@ internal sealed record ClusterSettings(object ForClients, IReadOnlyDictionary<st
 
     public static async Task<ClusterSettings> OfAsync(IResource silo, DistributedApplicationExecutionContext execution, CancellationToken cancellationToken)
     {
-        var context = new EnvironmentCallbackContext(execution, silo, cancellationToken: cancellationToken);
-        foreach (var annotation in silo.Annotations.OfType<EnvironmentCallbackAnnotation>())
-        {
-            await annotation.Callback(context);
-        }
-
-        var settings = new Dictionary<string, string?>(StringComparer.Ordinal);
-        foreach (var (name, value) in context.EnvironmentVariables)
-        {
-            if (Shared.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)) && !Own.Contains(name))
-            {
-                settings[name.Replace("__", ":", StringComparison.Ordinal)] = value is IValueProvider provider ? await provider.GetValueAsync(cancellationToken) : value.ToString();
-            }
-        }
-
+        var variables = await VariablesOfAsync(silo, execution, IsShared, cancellationToken);
+        var settings = variables.ToDictionary(one => one.Key.Replace("__", ":", StringComparison.Ordinal), one => one.Value);
         var membership = settings["Orleans:Clustering:ServiceKey"]!;
         var client = new
         {
@@ -40,4 +27,26 @@ internal sealed record ClusterSettings(object ForClients, IReadOnlyDictionary<st
         };
         return new ClusterSettings(client, settings);
     }
+
+    /// <summary>Some variables of a resource. Others may have no value until the resource starts.</summary>
+    public static async Task<Dictionary<string, string?>> VariablesOfAsync(
+        IResource resource, DistributedApplicationExecutionContext execution, Func<string, bool> isWanted, CancellationToken token)
+    {
+        var context = new EnvironmentCallbackContext(execution, resource, cancellationToken: token);
+        foreach (var annotation in resource.Annotations.OfType<EnvironmentCallbackAnnotation>())
+        {
+            await annotation.Callback(context);
+        }
+
+        var variables = new Dictionary<string, string?>(StringComparer.Ordinal);
+        foreach (var (name, value) in context.EnvironmentVariables.Where(variable => isWanted(variable.Key)))
+        {
+            variables[name] = value is IValueProvider provider ? await provider.GetValueAsync(token) : value.ToString();
+        }
+
+        return variables;
+    }
+
+    private static bool IsShared(string name) =>
+        Shared.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)) && !Own.Contains(name);
 }

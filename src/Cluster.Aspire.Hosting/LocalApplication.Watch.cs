@@ -1,7 +1,7 @@
 using Cluster.LocalHosting.Control;
 using Microsoft.Extensions.Logging;
 
-namespace Cluster.AppHost;
+namespace Cluster.AspireHosting;
 
 /// <summary>Follows the resources and their output, and starts again what died.</summary>
 internal sealed partial class LocalApplication

@@ -1,0 +1,51 @@
+using Cluster;
+using Cluster.AspireClient;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Microsoft.Extensions.Hosting;
+
+/// <summary>Makes a service of an Aspire application a client of a cluster.</summary>
+public static class ClusterClientBuilderExtensions
+{
+    /// <summary>
+    /// Adds <see cref="Cluster.ClusterClient"/> as a singleton, with a health check, traces and metrics. The host connects when it starts.
+    /// The section <c>Cluster:Client</c> has the time-outs.
+    /// </summary>
+    /// <param name="builder">The host's builder.</param>
+    /// <param name="connectionName">The cluster's name in the AppHost, and so the name of its connection string.</param>
+    /// <param name="configureSettings">Changes the settings after they are read from the configuration.</param>
+    /// <exception cref="ClusterException">The configuration has no cluster of this name.</exception>
+    public static void AddClusterClient(
+        this IHostApplicationBuilder builder, string connectionName, Action<ClusterClientSettings>? configureSettings = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrEmpty(connectionName);
+        string[] needed = [$"ConnectionStrings:{connectionName}", "Orleans:ClusterId", "Orleans:Clustering:ProviderType"];
+        if (Array.FindAll(needed, key => string.IsNullOrEmpty(builder.Configuration[key])) is [_, ..] missing)
+        {
+            throw new ClusterException(
+                $"The cluster '{connectionName}' is not configured. In the AppHost, give this project WithReference(cluster), where "
+                + $"cluster is AddCluster(\"{connectionName}\"). Without an AppHost, set {string.Join(", ", missing)}.");
+        }
+
+        var settings = builder.Configuration.GetSection("Aspire:Cluster").Get<ClusterClientSettings>() ?? new();
+        configureSettings?.Invoke(settings);
+        builder.Configuration["Orleans:Clustering:ServiceKey"] = connectionName;
+        builder.Services.AddCluster(builder.Configuration);
+        if (!settings.DisableHealthChecks)
+        {
+            builder.Services.AddHealthChecks().AddCheck<ClusterHealthCheck>("cluster");
+        }
+
+        if (!settings.DisableTracing)
+        {
+            builder.Services.AddOpenTelemetry().WithTracing(tracing => tracing.AddSource("Cluster.*"));
+        }
+
+        if (!settings.DisableMetrics)
+        {
+            builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics.AddMeter("Cluster.*"));
+        }
+    }
+}

@@ -1,0 +1,103 @@
+using System.Globalization;
+using Cluster.AspireHosting;
+using Cluster.LocalHosting.Arguments;
+using Cluster.LocalHosting.Control;
+using Cluster.LocalHosting.Processes;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Console;
+
+namespace Aspire.Hosting;
+
+/// <summary>An AppHost that is about a cluster alone, and that <c>cluster up</c> can start.</summary>
+public static class ClusterApplication
+{
+    /// <summary>
+    /// Creates Aspire's builder with the options of <c>--help</c> and a console that shows the resources. <c>AddCluster</c> then takes its
+    /// storage from these options. <c>--help</c> and an option that is wrong end the process here.
+    /// </summary>
+    public static IDistributedApplicationBuilder CreateBuilder(string[] args)
+    {
+        ArgumentNullException.ThrowIfNull(args);
+        if (args.Any(argument => argument.Split('=')[0] is "--operation" or "--publisher"))
+        {
+            var publishing = DistributedApplication.CreateBuilder(args);
+            publishing.Services.AddSingleton(new AppHostOptions());
+            return publishing;
+        }
+
+        var arguments = ParseOrExit(args);
+        var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions { AllowUnsecuredTransport = true });
+
+        // Aspire's dashboard needs no certificate on loopback.
+        builder.Configuration["ASPIRE_ALLOW_UNSECURED_TRANSPORT"] ??= "true";
+        builder.Configuration["ASPIRE_VERSION_CHECK_DISABLED"] ??= "true";
+        builder.Configuration
+            .AddInMemoryCollection(AppHostArguments.OfAnotherCluster(builder.Configuration))
+            .AddInMemoryCollection(arguments.Configuration);
+        var run = OpenOrExit(builder, arguments);
+        builder.Services.AddSingleton(arguments.Options).AddSingleton<IHostLifetime, SilentLifetime>();
+
+        // What Aspire does is in logs/apphost.log; the console is for people.
+        builder.Services.AddLogging(logging => logging
+            .AddProvider(new LogStoreLoggerProvider(run.Logs))
+            .AddFilter<ConsoleLoggerProvider>(null, LogLevel.Error)
+            .AddFilter<ConsoleLoggerProvider>("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None)
+            .AddFilter<ConsoleLoggerProvider>("Aspire.Hosting.Dcp", LogLevel.None)); // The state of the resource says it in a line.
+        return builder;
+    }
+
+    /// <summary>The options of a builder that <see cref="CreateBuilder"/> made; null in any other AppHost.</summary>
+    internal static AppHostOptions? OptionsOf(IDistributedApplicationBuilder builder) => builder.Instance<AppHostOptions>();
+
+    /// <summary>Ends the process, with the reason on standard error.</summary>
+    internal static InvalidOperationException Exit(int code, string? reason)
+    {
+        if (reason is not null)
+        {
+            Console.Error.WriteLine(reason);
+        }
+
+        Environment.Exit(code);
+        return new InvalidOperationException(reason);
+    }
+
+    private static AppHostArguments ParseOrExit(string[] args)
+    {
+        try
+        {
+            var arguments = AppHostArguments.Parse(args);
+            if (!arguments.IsHelp)
+            {
+                return arguments;
+            }
+
+            Console.Out.Write(HelpText.Create());
+            throw Exit(0, null);
+        }
+        catch (AppHostArgumentException e)
+        {
+            throw Exit(2, e.Message);
+        }
+    }
+
+    private static LocalRun OpenOrExit(IDistributedApplicationBuilder builder, AppHostArguments arguments)
+    {
+        try
+        {
+            var run = LocalRun.Open(builder, arguments.Options.DataFolder);
+            if (arguments.Configuration.TryGetValue("port", out var port))
+            {
+                Cluster.LocalHosting.Processes.PortAllocator.ThrowIfTaken(int.Parse(port!, CultureInfo.InvariantCulture));
+            }
+
+            return run;
+        }
+        catch (CannotStartException e)
+        {
+            throw Exit(1, e.Message);
+        }
+    }
+}

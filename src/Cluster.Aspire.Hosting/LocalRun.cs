@@ -1,0 +1,49 @@
+using Cluster.LocalHosting.Control;
+using Cluster.LocalHosting.Engine;
+using Cluster.LocalHosting.Logs;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using PortAllocator = Cluster.LocalHosting.Processes.PortAllocator;
+
+namespace Cluster.AspireHosting;
+
+/// <summary>One run of a cluster on this machine, and the data folder that it holds.</summary>
+internal sealed class LocalRun
+{
+    private LocalRun(string folder)
+    {
+        Folder = DataFolder.Open(folder);
+        Logs = new LogStore(Folder.Logs, TimeProvider.System);
+    }
+
+    public DataFolder Folder { get; }
+
+    public LogStore Logs { get; }
+
+    public PortAllocator Ports { get; } = new();
+
+    public DateTimeOffset StartedAt { get; } = TimeProvider.System.GetUtcNow();
+
+    /// <summary>How to reach the control API. It is known before the first resource starts.</summary>
+    public ControlInfo? Control { get; set; }
+
+    /// <summary>Takes the data folder, and adds the control API and the services that restart and drain silos.</summary>
+    /// <exception cref="LocalHosting.Processes.CannotStartException">Another AppHost holds the folder, or it cannot be written.</exception>
+    public static LocalRun Open(IDistributedApplicationBuilder builder, string folder)
+    {
+        var run = new LocalRun(folder);
+
+        // Above it are the ports of silos and servers, which Aspire does not know.
+        builder.Configuration["DcpPublisher:ProxylessEndpointPortRangeEnd"] ??= "19999";
+        builder.Services
+            .AddSingleton(run)
+            .AddSingleton<LocalApplication>()
+            .AddHostedService<LocalLifetime>()
+            .AddPatientHealthChecks(builder.Resources)
+            .Configure<HostOptions>(host => host.ShutdownTimeout = LocalLifetime.LongestStop);
+        return run;
+    }
+
+    /// <summary>The run that <paramref name="builder"/> describes; null when the application is only published.</summary>
+    public static LocalRun? Of(IDistributedApplicationBuilder builder) => builder.Instance<LocalRun>();
+}

@@ -1,0 +1,177 @@
+using System.Globalization;
+using System.Net.NetworkInformation;
+using Cluster.LocalHosting.Engine;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Cluster.AspireHosting;
+
+/// <summary>
+/// The silos as one line of Aspire's dashboard. Each is a resource of its own, because registers are stored by a silo's name and replicas
+/// of one resource have none
+/// that stays; and Aspire cannot add resources while it runs, so the silos that scaling may want are there from the beginning, hidden until
+/// they start.
+/// </summary>
+internal sealed class SiloGroup(List<IResource> silos, int count) : Resource(GroupName)
+{
+    public const string GroupName = "silo";
+    public const int Most = 32;
+
+    private readonly Lock _lock = new();
+    private Task _scaling = Task.CompletedTask;
+
+    /// <summary>By number.</summary>
+    public List<IResource> Silos => silos;
+
+    /// <summary>How many of them are wanted.</summary>
+    public int Count { get; private set; } = count;
+
+    public bool IsWanted(string silo) => Silos.FindIndex(known => known.Name == silo) < Count;
+
+    /// <summary>Why there cannot be as many, or null when there can.</summary>
+    public string? Refuse(int count) =>
+        count is < 1 or > Most
+            ? string.Create(CultureInfo.InvariantCulture, $"'{Name}' cannot have {count} replicas. Use 1 to {Most}.")
+            : null;
+
+    /// <summary>
+    /// Starts the next silos, or stops the last ones, which drain first. Returns when that, and what was asked before it, is done.
+    /// </summary>
+    public Task ScaleAsync(int count, LocalApplication application, CancellationToken cancellationToken)
+    {
+        lock (_lock)
+        {
+            return _scaling = ScaleAfterAsync(_scaling, count, application, cancellationToken);
+        }
+    }
+
+    private async Task ScaleAfterAsync(Task earlier, int count, LocalApplication application, CancellationToken cancellationToken)
+    {
+        await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        var before = Count;
+        Count = count;
+        await Task.WhenAll(count > before
+            ? Silos[before..count].Select(silo => application.StartAsync(silo, cancellationToken))
+            : Silos[count..before].Select(silo => application.StopAsync(silo, cancellationToken)));
+        application.NotifyChanged();
+    }
+}
+
+internal static class SiloExtensions
+{
+    /// <summary>Adds the silos that start with the application, and on this machine spare ones for scaling.</summary>
+    public static IResourceBuilder<ClusterResource> AddSilos<T>(
+        this IResourceBuilder<ClusterResource> cluster, int count, Func<string, IResourceBuilder<T>> add)
+        where T : IResourceWithEnvironment, IResourceWithArgs, IResourceWithEndpoints
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, SiloGroup.Most);
+        var (builder, silos) = (cluster.ApplicationBuilder, cluster.Resource.Silos);
+        if (silos.Count > 0)
+        {
+            throw new DistributedApplicationException($"The cluster '{cluster.Resource.Name}' has its silos already. Call WithSilos once.");
+        }
+
+        var run = LocalRun.Of(builder);
+        var group = run is null ? null : AddGroup(cluster, count);
+        for (var number = 1; number <= (run is null ? count : SiloGroup.Most); number++)
+        {
+            var name = string.Create(CultureInfo.InvariantCulture, $"{SiloGroup.GroupName}-{number}");
+            var silo = add(name).WithEnvironment("Orleans__Name", name);
+            silos.Add(silo.Resource);
+            if (run is null)
+            {
+                silo.WithEndpoint(scheme: "tcp", name: "orleans-silo", env: "Orleans__Endpoints__SiloPort")
+                    .WithEndpoint(scheme: "tcp", name: "orleans-gateway", env: "Orleans__Endpoints__GatewayPort");
+            }
+            else
+            {
+                RunLocally(silo.WithParentRelationship(group!), run, cluster.Resource);
+            }
+
+            // Last, so that the user's variables win.
+            silo.WithEnvironment(cluster.Resource.AddSiloVariablesAsync);
+            if (number > count)
+            {
+                silo.WithExplicitStart();
+            }
+        }
+
+        return cluster;
+    }
+
+    /// <summary>Silos wait for what the cluster waits for, in whatever order the AppHost said so.</summary>
+    public static void PassWaitsToSilos(this ClusterResource cluster)
+    {
+        if (cluster.Silos.Count == 0)
+        {
+            throw new DistributedApplicationException($"The cluster '{cluster.Name}' has no silos. Call WithSilos(3) on it.");
+        }
+
+        foreach (var wait in cluster.Annotations.OfType<WaitAnnotation>())
+        {
+            cluster.Silos.ForEach(silo => silo.Annotations.Add(wait));
+        }
+    }
+
+    private static void RunLocally<T>(IResourceBuilder<T> silo, LocalRun run, ClusterResource cluster)
+        where T : IResourceWithEnvironment, IResourceWithArgs
+    {
+        // Not endpoints of Aspire: with so many, its orchestrator waits two minutes at the end for word that each is gone.
+        var (builder, siloPort, gatewayPort) = (silo.ApplicationBuilder, run.Ports.Take(), run.Ports.Take());
+        silo.RunLocally(SiloGroup.GroupName).WithEnvironment(context =>
+        {
+            var variables = context.EnvironmentVariables;
+            variables["Orleans__Endpoints__AdvertisedIPAddress"] = "127.0.0.1";
+            variables["Orleans__Endpoints__SiloPort"] = siloPort.ToString(CultureInfo.InvariantCulture);
+            variables["Orleans__Endpoints__GatewayPort"] = gatewayPort.ToString(CultureInfo.InvariantCulture);
+            foreach (var (key, path) in SagaAssemblies.Variables(builder.Configuration, cluster.Assemblies))
+            {
+                variables[key] = path;
+            }
+        });
+        if (!silo.Resource.HasAnnotationOfType<HealthCheckAnnotation>())
+        {
+            // Does not connect: Orleans logs a connection that says nothing.
+            var check = $"{silo.Resource.Name}_gateway_check";
+            builder.Services.AddHealthChecks().AddCheck(check, () =>
+                Array.Exists(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners(), listener => listener.Port == gatewayPort)
+                    ? HealthCheckResult.Healthy()
+                    : HealthCheckResult.Unhealthy("It does not listen for clients. Does it call UseOrleans(silo => silo.AddCluster())?"));
+            silo.WithHealthCheck(check);
+        }
+    }
+
+    private static SiloGroup AddGroup(IResourceBuilder<ClusterResource> cluster, int count)
+    {
+        var group = new SiloGroup(cluster.Resource.Silos, count);
+        cluster.ApplicationBuilder.AddResource(group)
+            .WithInitialState(new CustomResourceSnapshot { ResourceType = "Silos", State = KnownResourceStates.Running, Properties = [] })
+            .WithIconName("Server")
+            .WithParentRelationship(cluster.Resource)
+            .WithCommand(
+                "scale",
+                "Scale",
+                context => ScaleAsync(group, context),
+                new CommandOptions
+                {
+                    Description = "Starts silos, or stops the last ones, until this many run.",
+                    IconName = "ArrowAutofitHeight",
+                    IsHighlighted = true,
+                    Arguments = [new InteractionInput { Name = "silos", Label = "Silos", InputType = InputType.Number, Required = true }],
+                });
+        return group;
+    }
+
+    private static async Task<ExecuteCommandResult> ScaleAsync(SiloGroup silos, ExecuteCommandContext context)
+    {
+        var count = context.Arguments.GetInt32("silos");
+        if (silos.Refuse(count) is { } reason)
+        {
+            return CommandResults.Failure(reason);
+        }
+
+        await silos.ScaleAsync(count, context.Services.GetRequiredService<LocalApplication>(), context.CancellationToken);
+        return CommandResults.Success();
+    }
+}
