@@ -8,7 +8,7 @@ ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0
 
 FROM ${SDK_IMAGE} AS build
 WORKDIR /source
-COPY .editorconfig global.json NuGet.config Directory.*.props ./
+COPY .editorconfig global.json NuGet.config Directory.*.props Directory.Build.targets ./
 COPY ServiceDefaults ServiceDefaults
 COPY samples/data samples/data
 COPY src src
@@ -21,6 +21,7 @@ RUN --mount=type=cache,id=nuget,target=/root/.nuget/packages \
 
 FROM ${RUNTIME_IMAGE} AS runtime
 WORKDIR /app
+COPY LICENSE THIRD-PARTY-NOTICES.md ./
 # The program's user may write to /data and /files only. A volume takes the owner of the folder that it is mounted on.
 RUN install -d -o $APP_UID -g $APP_UID -m 0750 /data /tls /tls/silo /tls/dashboard /files /files/out
 ENV CLUSTER_DATA=/data
