@@ -1,4 +1,5 @@
 using Cluster;
+using Cluster.Client;
 using Cluster.Locks.Session;
 using Cluster.Messaging.Hosting;
 using Cluster.Registers;
@@ -38,7 +39,7 @@ public static class ClusterSiloBuilderExtensions
     /// Clustering, reminders and grain storage are taken from the section <c>Orleans</c> as Aspire writes it, with the provider types
     /// <c>Redis</c> and <c>Sqlite</c> (clustering, reminders), <c>PostgresDatabase</c> and <c>Sqlite</c> (grain storage).
     /// Clustering and a grain storage named <c>Default</c> are needed; the silo refuses to start without them. <see cref="SqliteSiloBuilderExtensions.UseSqlite"/>
-    /// gives both in one line.
+    /// gives both in one line. Orleans options that the program sets, before or after this call, are kept.
     /// </summary>
     public static ISiloBuilder AddCluster(this ISiloBuilder builder, Action<ClusterSiloOptions>? configure = null)
     {
@@ -46,7 +47,7 @@ public static class ClusterSiloBuilderExtensions
 
         var services = builder.Services;
         var options = services.AddOptions<ClusterSiloOptions>()
-            .Bind(builder.Configuration.GetSection(ClusterSiloOptions.SectionName))
+            .Configure(own => own.Read(builder.Configuration))
             .ValidateAnnotationsOnStart();
         if (configure is not null)
         {
@@ -62,9 +63,8 @@ public static class ClusterSiloBuilderExtensions
         services.TryAddSingleton(TimeProvider.System);
         OutageLog.AddTo(services);
 
-        // A default: what the program or its configuration says, at whatever time, comes after it.
-        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ClusterDataOptions>>(new ConfigureOptions<ClusterDataOptions>(
-            data => data.MemoryBytes = ContainerDefaults.DataMemory(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes))));
+        services.AddDefaults<ClusterDataOptions, IServiceProvider>(
+            (data, _) => data.MemoryBytes = ContainerDefaults.DataMemory(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
         services.AddRedisConnections(builder.Configuration);
         var hasTls = services.AddTls(builder.Configuration, isSilo: true);
         builder.AddAccessRules(hasTls);
@@ -116,11 +116,9 @@ public static class ClusterSiloBuilderExtensions
 
     private static void AddMembership(this ISiloBuilder builder)
     {
-        builder.Services.AddOptions<ClusterMembershipOptions>().Configure<IOptions<ClusterSiloOptions>>((membership, own) =>
+        builder.Services.AddDefaults<ClusterMembershipOptions, IOptions<ClusterSiloOptions>>((membership, own) =>
         {
             membership.ProbeTimeout = own.Value.ProbeTimeout;
-            membership.MinProbeTimeout = own.Value.ProbeTimeout * 2 / 3;
-            membership.MaxProbeTimeout = own.Value.ProbeTimeout * 2;
             membership.NumMissedProbesLimit = own.Value.MissedProbes;
             membership.NumVotesForDeathDeclaration = own.Value.Votes;
 
@@ -130,8 +128,18 @@ public static class ClusterSiloBuilderExtensions
             // When all silos have died together, those that start again wait for the dead ones until three of these are missed.
             membership.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(10);
         });
-        builder.Services.AddOptions<SiloMessagingOptions>().Configure<IOptions<ClusterSiloOptions>>(
-            (messaging, own) => messaging.ResponseTimeout = own.Value.CallTimeout);
+        builder.Services.Complete<ClusterMembershipOptions>((membership, provider) =>
+            BoundProbes(membership, provider.GetRequiredService<IOptions<ClusterSiloOptions>>().Value.ProbeTimeout));
+        builder.Services.AddDefaults<SiloMessagingOptions, IOptions<ClusterSiloOptions>>((messaging, own) =>
+        {
+            if (own.Value.HasCallTimeout)
+            {
+                messaging.ResponseTimeout = own.Value.CallTimeout;
+            }
+        });
+        builder.Services.AddSingleton<IOutgoingGrainCallFilter>(provider => new OwnCalls(
+            provider.GetRequiredService<IOptions<ClusterSiloOptions>>().Value.CallTimeout,
+            provider.GetRequiredService<IOptions<SiloMessagingOptions>>().Value.ResponseTimeout));
         if (LocalIdentity.IsNeeded(builder.Configuration))
         {
             builder.AddLocalIdentity();
@@ -146,6 +154,23 @@ public static class ClusterSiloBuilderExtensions
         builder.Services.AddSingleton<ProcessorUse>();
         builder.AddGrainService<SiloFigures>();
         builder.Services.AddSingleton<ISiloFiguresClient, SiloFiguresClient>();
+    }
+
+    /// <summary>Narrows the bounds that the program left unset around our probe time-out. Orleans refuses one outside its bounds.</summary>
+    private static void BoundProbes(ClusterMembershipOptions membership, TimeSpan own)
+    {
+        if (membership.ProbeTimeout != own)
+        {
+            return;
+        }
+
+        // A bound that nobody has set follows the time-out.
+        var (min, max) = (membership.MinProbeTimeout, membership.MaxProbeTimeout);
+        membership.ProbeTimeout = own * 2;
+        var (hasMin, hasMax) = (membership.MinProbeTimeout == min, membership.MaxProbeTimeout == max);
+        membership.ProbeTimeout = hasMin && min > own ? min : hasMax && max < own ? max : own;
+        membership.MinProbeTimeout = hasMin ? min : membership.ProbeTimeout * 2 / 3;
+        membership.MaxProbeTimeout = hasMax ? max : membership.ProbeTimeout * 2;
     }
 
     private static void AddLinks(this ISiloBuilder builder)

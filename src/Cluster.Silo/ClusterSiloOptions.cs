@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Microsoft.Extensions.Configuration;
 
 namespace Cluster.Silo;
 
@@ -30,9 +31,21 @@ public sealed class ClusterSiloOptions
     [Range(1, 10, ErrorMessage = OutOfRange)]
     public int Votes { get; set; } = 2;
 
-    /// <summary>How long a call from grain to grain may take unless its method says otherwise. 100 ms to 1 hour; 10 s by default.</summary>
+    /// <summary>
+    /// How long a call to a grain of Cluster may take unless its method says otherwise. 100 ms to 1 hour; 10 s by default.
+    /// </summary>
+    /// <remarks>
+    /// Calls to your own grains keep Orleans' <c>ResponseTimeout</c> (30 s). Setting this option makes it the default of that one too.
+    /// </remarks>
     [Range(typeof(TimeSpan), "00:00:00.1", "01:00:00", ErrorMessage = OutOfRange)]
-    public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(10);
+    public TimeSpan CallTimeout
+    {
+        get;
+        set => (field, HasCallTimeout) = (value, true);
+    } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Whether the program or its configuration has set <see cref="CallTimeout"/>.</summary>
+    internal bool HasCallTimeout { get; private set; }
 
     /// <summary>How often the silo checks that the membership store answers. 500 ms to 1 minute; 2 s by default.</summary>
     [Range(typeof(TimeSpan), "00:00:00.5", "00:01:00", ErrorMessage = OutOfRange)]
@@ -47,4 +60,13 @@ public sealed class ClusterSiloOptions
     /// <summary>The port on which the silo takes <see cref="Links"/>. 0, the default, takes any free one; where others cannot reach it they use grain calls.</summary>
     [Range(0, 65535, ErrorMessage = OutOfRange)]
     public int LinkPort { get; set; }
+
+    internal void Read(IConfiguration configuration)
+    {
+        // The binder calls every setter, also for keys that are absent.
+        var section = configuration.GetSection(SectionName);
+        var has = HasCallTimeout || !string.IsNullOrEmpty(section[nameof(CallTimeout)]);
+        section.Bind(this);
+        HasCallTimeout = has;
+    }
 }

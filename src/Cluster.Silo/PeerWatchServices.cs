@@ -1,7 +1,6 @@
 using Cluster.Silo.Membership;
 using Cluster.Silo.Registers.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
 namespace Cluster.Silo;
@@ -21,9 +20,9 @@ internal static class PeerWatchServices
             connections.ConfigureSiloOutboundConnection(open.Track);
         });
 
-        // Orleans waits a second between attempts, which would add to every heal. A default: the program's own setting comes after it.
-        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ConnectionOptions>>(
-            new ConfigureOptions<ConnectionOptions>(connections => connections.ConnectionRetryDelay = TimeSpan.FromMilliseconds(250))));
+        // Orleans waits a second between attempts, which would add to every heal.
+        services.AddDefaults<ConnectionOptions, IServiceProvider>(
+            (connections, _) => connections.ConnectionRetryDelay = TimeSpan.FromMilliseconds(250));
         GuardedMembershipTable.AddTo(services);
         services.AddHealthChecks().AddCheck<QuorumHealthCheck>("quorum", tags: ["ready"]);
     }

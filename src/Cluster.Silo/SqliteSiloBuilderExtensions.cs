@@ -1,3 +1,4 @@
+using Cluster;
 using Cluster.Silo;
 using Cluster.Silo.Membership;
 using Cluster.Silo.Registers.Hosting;
@@ -57,6 +58,6 @@ public static class SqliteSiloBuilderExtensions
         builder.Services.AddSingleton(provider => new LocalIdentity(
             provider.GetRequiredService<IHostEnvironment>().ApplicationName,
             RegisterFolder.Of("", provider.GetRequiredService<IOptions<ClusterRegistersOptions>>().Value, builder.Configuration)));
-        builder.Services.AddOptions<EndpointOptions>().Configure<LocalIdentity>((endpoints, identity) => identity.Complete(endpoints));
+        builder.Services.AddDefaults<EndpointOptions, LocalIdentity>((endpoints, identity) => identity.Complete(endpoints));
     }
 }

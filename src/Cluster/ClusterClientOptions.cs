@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Microsoft.Extensions.Configuration;
 
 namespace Cluster;
 
@@ -10,9 +11,21 @@ public sealed class ClusterClientOptions
 
     private const string OutOfRange = SectionName + ":{0} must be between {1} and {2}.";
 
-    /// <summary>How long a call may take, repeats included, unless its method says otherwise. 100 ms to 1 hour; 10 s by default.</summary>
+    /// <summary>
+    /// How long a call of Cluster may take, repeats included, unless its method says otherwise. 100 ms to 1 hour; 10 s by default.
+    /// </summary>
+    /// <remarks>
+    /// Calls to your own grains keep Orleans' <c>ResponseTimeout</c> (30 s). Setting this option makes it the default of that one too.
+    /// </remarks>
     [Range(typeof(TimeSpan), "00:00:00.1", "01:00:00", ErrorMessage = OutOfRange)]
-    public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(10);
+    public TimeSpan CallTimeout
+    {
+        get;
+        set => (field, HasCallTimeout) = (value, true);
+    } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Whether the program or its configuration has set <see cref="CallTimeout"/>.</summary>
+    internal bool HasCallTimeout { get; private set; }
 
     /// <summary>
     /// How long one attempt of a call that is safe to repeat may go without an answer before another is made beside it. 50 ms to 1 minute; 1 s by default.
@@ -37,4 +50,13 @@ public sealed class ClusterClientOptions
     /// <summary>Whether the messages of locks, registers and transactions go over connections of their own to silos that offer them. They cost less than grain calls. True by default.</summary>
     /// <remarks>Guarantees are the same with and without links. Grain call filters do not see messages on links. A client that cannot open a link uses grain calls.</remarks>
     public bool Links { get; set; } = true;
+
+    internal void Read(IConfiguration configuration)
+    {
+        // The binder calls every setter, also for keys that are absent.
+        var section = configuration.GetSection(SectionName);
+        var has = HasCallTimeout || !string.IsNullOrEmpty(section[nameof(CallTimeout)]);
+        section.Bind(this);
+        HasCallTimeout = has;
+    }
 }

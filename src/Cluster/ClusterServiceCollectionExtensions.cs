@@ -11,7 +11,6 @@ using Cluster.Transactions.Running;
 using Cluster.Transactions.Watching;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -28,29 +27,45 @@ public static class ClusterServiceCollectionExtensions
     /// of the local cluster whose <c>.cluster/client.json</c> is nearest above the working directory.
     /// The host connects as it starts and waits up to <see cref="ClusterClientOptions.ConnectTimeout"/> for a first silo.
     /// </summary>
-    /// <exception cref="ClusterException">No cluster is configured and none was found, or what is configured is incomplete; the message says what is missing.</exception>
+    /// <remarks>
+    /// Beside <c>UseOrleansClient</c>, before or after it, this uses that client and the clustering that it sets. Orleans options that the
+    /// program sets are kept. After <c>siloBuilder.AddCluster()</c> it adds nothing: the silo has a <see cref="ClusterClient"/> already.
+    /// </remarks>
+    /// <exception cref="ClusterException">
+    /// What is configured is incomplete; the message says what is missing. When no cluster is configured and none was found, the host
+    /// throws this as it starts.
+    /// </exception>
     public static IServiceCollection AddCluster(
         this IServiceCollection services, IConfiguration configuration, Action<ClusterClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configuration);
 
-        var cluster = ClusterConfiguration.Resolve(configuration, Environment.CurrentDirectory);
+        var options = services.AddOptions<ClusterClientOptions>();
+        var isAdded = Has<ClusterClient>(services) && Has<TransactionRunner>(services);
+        if (!isAdded)
+        {
+            options.Configure(own => own.Read(configuration)).ValidateAnnotationsOnStart();
+        }
 
-        var options = services.AddOptions<ClusterClientOptions>()
-            .Bind(configuration.GetSection(ClusterClientOptions.SectionName))
-            .ValidateAnnotationsOnStart();
         if (configure is not null)
         {
             options.Configure(configure);
         }
+
+        if (isAdded)
+        {
+            return services;
+        }
+
+        var cluster = new ClientClustering(services, configuration, Environment.CurrentDirectory);
 
         // A program's console is for what the program says. The first rule: one of the program's own for the same category wins.
         services.AddOptions<LoggerFilterOptions>().Configure(logging => logging.Rules.Insert(0, new LoggerFilterRule(null, "Orleans", LogLevel.Warning, null)));
 
         services.TryAddSingleton(TimeProvider.System);
         services.AddRedisConnections(cluster.Settings);
-        services.AddOrleansClient(cluster.Settings, client =>
+        cluster.AddClient(client =>
         {
             // Outside of what repeats calls: it has to know when a call ends without an answer.
             client.AddOutgoingGrainCallFilter<TransactionOutgoingFilter>();
@@ -59,31 +74,15 @@ public static class ClusterServiceCollectionExtensions
             client.AddOutgoingGrainCallFilter<FailoverFilter>();
             client.AddActivityPropagation();
             MessageLimit.AddToClient(client.Services);
-            client.Services.AddOptions<ClientMessagingOptions>()
-                .Configure<IOptions<ClusterClientOptions>>((messaging, own) => messaging.ResponseTimeout = own.Value.CallTimeout);
-            client.Services.AddOptions<GatewayOptions>()
-                .Configure<IOptions<ClusterClientOptions>>((gateways, own) => gateways.GatewayListRefreshPeriod = own.Value.GatewayRefreshPeriod);
-
-            // A client that starts asks one gateway of the list for the grain types, and when that one has just died waits for this long (up to
-            // 5 s of Orleans' default of a minute) before it asks another.
-            client.Services.AddOptions<TypeManagementOptions>()
-                .Configure<IOptions<ClusterClientOptions>>((types, own) => types.TypeMapRefreshInterval = own.Value.GatewayRefreshPeriod);
-            client.Services.Configure<ConnectionOptions>(connections =>
-            {
-                // A gateway that does not accept within a second is not the one to wait for while others live.
-                connections.OpenConnectionTimeout = TimeSpan.FromSeconds(1);
-                connections.ConnectionRetryDelay = TimeSpan.FromMilliseconds(250);
-            });
+            AddOrleansDefaults(services);
             if (client.Services.AddTls(cluster.Settings, isSilo: false))
             {
                 client.Services.AddOptions<ClientConnectionOptions>().Configure<TlsConnections>((connections, tls) => connections.ConfigureConnection(tls.Open));
                 client.AddOutgoingGrainCallFilter<TicketFilter>();
             }
 
-            client.Services.AddSingleton(cluster);
             client.Services.AddSingleton<GatewayConnections>();
             client.Services.AddSingleton<IClusterConnectionStatusObserver>(provider => provider.GetRequiredService<GatewayConnections>());
-            client.Services.Replace(ServiceDescriptor.Singleton<IClientConnectionRetryFilter, ConnectWithinTimeout>());
         });
         services.AddSingleton(provider => new Links(
             provider.GetRequiredService<Serializer>(), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<Links>>(), provider.GetService<TlsConnections>())
@@ -102,5 +101,38 @@ public static class ClusterServiceCollectionExtensions
             provider.GetRequiredService<ClusterRegisters>(),
             provider.GetRequiredService<TransactionRunner>()));
         return services;
+    }
+
+    private static bool Has<TService>(IServiceCollection services) => services.Any(service => service.ServiceType == typeof(TService));
+
+    private static void AddOrleansDefaults(IServiceCollection services)
+    {
+        services.AddDefaults<ClientMessagingOptions, IOptions<ClusterClientOptions>>((messaging, own) =>
+        {
+            if (own.Value.HasCallTimeout)
+            {
+                messaging.ResponseTimeout = own.Value.CallTimeout;
+            }
+        });
+        services.AddDefaults<GatewayOptions, IOptions<ClusterClientOptions>>(
+            (gateways, own) => gateways.GatewayListRefreshPeriod = own.Value.GatewayRefreshPeriod);
+
+        // A client that starts asks one gateway of the list for the grain types, and when that one has just died waits for this long (up to
+        // 5 s of Orleans' default of a minute) before it asks another.
+        services.AddDefaults<TypeManagementOptions, IOptions<ClusterClientOptions>>(
+            (types, own) => types.TypeMapRefreshInterval = own.Value.GatewayRefreshPeriod);
+        services.AddDefaults<ConnectionOptions, IServiceProvider>((connections, _) =>
+        {
+            // A gateway that does not accept within a second is not the one to wait for while others live.
+            connections.OpenConnectionTimeout = TimeSpan.FromSeconds(1);
+            connections.ConnectionRetryDelay = TimeSpan.FromMilliseconds(250);
+        });
+
+        // Only Orleans' own filter is replaced, not one that the program gave.
+        var retries = services.Last(service => service.ServiceType == typeof(IClientConnectionRetryFilter));
+        if (retries.ImplementationType?.Assembly == typeof(IClientConnectionRetryFilter).Assembly)
+        {
+            services.Replace(ServiceDescriptor.Singleton<IClientConnectionRetryFilter, ConnectWithinTimeout>());
+        }
     }
 }

@@ -12,8 +12,9 @@ namespace Cluster;
 /// when nothing could be sent.
 /// </para>
 /// <para>
-/// Any other call is sent once. It is never repeated, and ends at its deadline with <see cref="OutcomeUnknownException"/>.
-/// The deadline of either kind is the method's <see cref="ResponseTimeoutAttribute"/>, or else <see cref="ClusterClientOptions.CallTimeout"/>.
+/// Any other call is sent once. It is never repeated, and ends at its deadline with <see cref="OutcomeUnknownException"/>, or with Orleans'
+/// own exception in a program that sets clustering in code. The deadline of either kind is the method's
+/// <see cref="ResponseTimeoutAttribute"/>, or else as <see cref="ClusterClientOptions.CallTimeout"/> describes.
 /// Calls from one grain to another inside the silos are not repeated.
 /// </para>
 /// </summary>

@@ -1,6 +1,7 @@
 using Cluster.Silo.Health;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Runtime;
 
 namespace Cluster.Silo.Membership;
@@ -14,7 +15,7 @@ internal sealed partial class EvictionGuard(
     MembershipStoreWatch store,
     IClusterMembershipService membership,
     ILocalSiloDetails local,
-    IOptions<ClusterSiloOptions> options,
+    IOptions<ClusterMembershipOptions> options,
     ILogger<EvictionGuard> logger)
 {
     private string? _logged;

@@ -41,12 +41,14 @@ internal sealed class LocalIdentity : IDisposable
         && IPAddress.TryParse(configuration["Orleans:Endpoints:AdvertisedIPAddress"], out var address)
         && IPAddress.IsLoopback(address);
 
-    /// <summary>Sets what is not set. Silos of one machine need no address on its network, and have nobody there to protect them from.</summary>
+    /// <summary>
+    /// Sets the defaults. Silos of one machine need no address on its network, and have nobody there to protect them from.
+    /// </summary>
     public void Complete(EndpointOptions endpoints)
     {
-        endpoints.AdvertisedIPAddress ??= IPAddress.Loopback;
-        endpoints.SiloPort = _siloPort ??= Choose(endpoints.SiloPort, EndpointOptions.DEFAULT_SILO_PORT);
-        endpoints.GatewayPort = _gatewayPort ??= Choose(endpoints.GatewayPort, EndpointOptions.DEFAULT_GATEWAY_PORT);
+        endpoints.AdvertisedIPAddress = IPAddress.Loopback;
+        endpoints.SiloPort = _siloPort ??= Choose(EndpointOptions.DEFAULT_SILO_PORT);
+        endpoints.GatewayPort = _gatewayPort ??= Choose(EndpointOptions.DEFAULT_GATEWAY_PORT);
     }
 
     public void Dispose() => _held.Dispose();
@@ -64,17 +66,12 @@ internal sealed class LocalIdentity : IDisposable
         }
     }
 
-    private int Choose(int port, int unset)
+    private int Choose(int first)
     {
-        if (port != unset)
-        {
-            return port;
-        }
-
         using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            probe.Bind(new IPEndPoint(IPAddress.Loopback, unset + _number - 1));
+            probe.Bind(new IPEndPoint(IPAddress.Loopback, first + _number - 1));
         }
         catch (SocketException e) when (e.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied)
         {

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Runtime;
 
 namespace Cluster.Silo.Membership;
@@ -16,7 +17,7 @@ internal sealed partial class PeerWatch(
     ILocalSiloDetails local,
     ISiloPing ping,
     SiloConnections connections,
-    IOptions<ClusterSiloOptions> options,
+    IOptions<ClusterMembershipOptions> options,
     IFatalErrorHandler fatal,
     TimeProvider time,
     ILogger<PeerWatch> logger) : ILifecycleParticipant<ISiloLifecycle>, IDisposable

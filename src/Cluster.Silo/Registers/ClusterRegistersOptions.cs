@@ -13,6 +13,7 @@ public sealed class ClusterRegistersOptions
     /// <summary>
     /// The folder in which each silo has a folder of its own, by its name, for its log. By default <c>registers</c> below the folder that
     /// CLUSTER_DATA names, or beside the embedded database, or else below <c>.cluster</c> in the working directory.
+    /// Orleans' test clusters get a temporary folder instead of <c>.cluster</c>.
     /// </summary>
     public string? Folder { get; set; }
 

@@ -8,6 +8,8 @@ using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Watching;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 
 namespace Orleans.Hosting;
 
@@ -28,6 +30,11 @@ public static class ClusterRegistersSiloBuilderExtensions
             return builder;
 
         services.AddOptions<ClusterRegistersOptions>().Bind(builder.Configuration.GetSection(ClusterRegistersOptions.SectionName)).ValidateAnnotationsOnStart();
+        services.AddOptions<ClusterRegistersOptions>().PostConfigure<IOptions<ClusterOptions>>((registers, cluster) =>
+        {
+            if (registers.Folder is null && RegisterFolder.ConfiguredDataFolder(builder.Configuration) is null)
+                registers.Folder = TestClusterFolders.Find(services, builder.Configuration, cluster.Value);
+        });
         services.AddClusterRegisters(builder.Configuration);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<Links>();

@@ -26,19 +26,27 @@ internal sealed class ClusterConfiguration
     /// <summary>For messages: "the configuration" or the path of a file.</summary>
     public string Source { get; }
 
-    public string ClusterId => Settings[ClusterIdKey]!;
+    public static bool NamesCluster(IConfiguration configuration) => !string.IsNullOrEmpty(configuration[ProviderTypeKey]);
 
-    public static ClusterConfiguration Resolve(IConfiguration configuration, string workingDirectory)
+    public static ClusterException NotFound(string workingDirectory) => new(
+        $"No cluster is configured: {ProviderTypeKey} is not set, and neither {workingDirectory} nor a folder above it holds " +
+        $"{ClientFile}. Start a local cluster (`dotnet run --project AppHost`, or `cluster up`) and run this program " +
+        $"in the same folder or below, or set {ClusterIdKey}, {ProviderTypeKey} (Redis or Sqlite), {ServiceKeyKey} " +
+        "and the connection string that it names.");
+
+    /// <summary>The cluster that the configuration names, or else the nearest local one; null when there is neither.</summary>
+    public static ClusterConfiguration? Find(IConfiguration configuration, string workingDirectory)
     {
-        if (!string.IsNullOrEmpty(configuration[ProviderTypeKey]))
+        if (NamesCluster(configuration))
         {
             return new ClusterConfiguration(configuration, "the configuration");
         }
 
-        var file = FindClientFile(workingDirectory) ?? throw new ClusterException(
-            $"No cluster is configured: {ProviderTypeKey} is not set, and neither {workingDirectory} nor a folder above it holds {ClientFile}. " +
-            "Start a local cluster (`dotnet run --project AppHost`, or `cluster up`) and run this program in the same folder or below, " +
-            $"or set {ClusterIdKey}, {ProviderTypeKey} (Redis or Sqlite), {ServiceKeyKey} and the connection string that it names.");
+        if (FindClientFile(workingDirectory) is not { } file)
+        {
+            return null;
+        }
+
         try
         {
             // The file's values stand below the host's own, so that a single key can be overridden.
@@ -54,9 +62,11 @@ internal sealed class ClusterConfiguration
     /// <summary>
     /// A silo's settings do for a client: what is for silos alone is left out, since Orleans would look for providers of them that a client does not have.
     /// </summary>
-    private static IConfiguration WithoutSiloSections(IConfiguration settings) => new ConfigurationBuilder()
+    public static IConfiguration WithoutSiloSections(IConfiguration settings) => Without(settings, SiloSections);
+
+    public static IConfiguration Without(IConfiguration settings, string[] sections) => new ConfigurationBuilder()
         .AddInMemoryCollection(settings.AsEnumerable().Where(setting => !Array.Exists(
-            SiloSections, section => setting.Key.StartsWith(section, StringComparison.OrdinalIgnoreCase))))
+            sections, section => setting.Key.StartsWith(section, StringComparison.OrdinalIgnoreCase))))
         .Build();
 
     private static string? FindClientFile(string workingDirectory)

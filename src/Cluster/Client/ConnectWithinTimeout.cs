@@ -1,18 +1,21 @@
 using Cluster.Security;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 
 namespace Cluster.Client;
 
 /// <summary>Lets the client go on trying to connect while it starts, since the cluster may be starting too.</summary>
 internal sealed partial class ConnectWithinTimeout(
     IOptions<ClusterClientOptions> options,
-    ClusterConfiguration cluster,
+    IOptions<ClusterOptions> cluster,
+    ClientClustering clustering,
     TimeProvider time,
     ILogger<ConnectWithinTimeout> logger,
     TlsConnections? tls = null) : IClientConnectionRetryFilter
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+    private readonly string _clusterId = cluster.Value.ClusterId;
     private long? _firstFailure;
 
     public async Task<bool> ShouldRetryConnectionAttempt(Exception exception, CancellationToken cancellationToken)
@@ -20,7 +23,7 @@ internal sealed partial class ConnectWithinTimeout(
         if (_firstFailure is not { } first)
         {
             _firstFailure = first = time.GetTimestamp();
-            LogWaiting(logger, cluster.ClusterId, cluster.Source, options.Value.ConnectTimeout, exception.Message);
+            LogWaiting(logger, _clusterId, clustering.Source, options.Value.ConnectTimeout, exception.Message);
         }
 
         if (time.GetElapsedTime(first) >= options.Value.ConnectTimeout)
@@ -28,11 +31,13 @@ internal sealed partial class ConnectWithinTimeout(
             if ((tls?.Refusal ?? tls?.Stall) is { } refusal)
             {
                 // Orleans' own exception knows no more than that no gateway was left.
-                throw new ClusterUnreachableException($"No silo of cluster '{cluster.ClusterId}' accepted an encrypted connection within {options.Value.ConnectTimeout}. {refusal}");
+                throw new ClusterUnreachableException(
+                    $"No silo of cluster '{_clusterId}' accepted an encrypted connection within {options.Value.ConnectTimeout}. {refusal}");
             }
 
             throw new ClusterUnreachableException(
-                $"No silo of cluster '{cluster.ClusterId}' (named by {cluster.Source}) could be reached within {options.Value.ConnectTimeout}. " +
+                $"No silo of cluster '{_clusterId}' (named by {clustering.Source}) could be reached " +
+                $"within {options.Value.ConnectTimeout}. " +
                 $"Is it running? `cluster status` tells. {(tls is null ? $"If its silos require TLS, set {TlsSettings.SectionName}. " : "")}The last attempt failed with: {exception.Message}",
                 exception);
         }

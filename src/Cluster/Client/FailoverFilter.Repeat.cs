@@ -35,13 +35,13 @@ internal sealed partial class FailoverFilter
                 running.Remove(ended);
                 if (ended.Exception?.InnerException is TimeoutException && IsOver(call))
                 {
-                    running.ForEach(Forget);
+                    running.ForEach(OwnCalls.Forget);
                     throw GiveUp(call, lastFailure);
                 }
 
                 if (!IsTransport(ended.Exception?.InnerException))
                 {
-                    running.ForEach(Forget);
+                    running.ForEach(OwnCalls.Forget);
                     call.Context.Response = await ended.ConfigureAwait(false);
                     return;
                 }
@@ -58,7 +58,7 @@ internal sealed partial class FailoverFilter
 
             if (IsOver(call))
             {
-                running.ForEach(Forget);
+                running.ForEach(OwnCalls.Forget);
                 throw GiveUp(call, lastFailure);
             }
 

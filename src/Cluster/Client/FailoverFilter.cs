@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.CodeGeneration;
+using Orleans.Configuration;
 using Orleans.Runtime;
 using Orleans.Runtime.Messaging;
 
@@ -18,11 +19,15 @@ namespace Cluster.Client;
 internal sealed partial class FailoverFilter(
     IServiceProvider services,
     GatewayConnections connections,
+    ClientClustering clustering,
+    IOptions<ClientMessagingOptions> messaging,
     IOptions<ClusterClientOptions> options,
     TimeProvider time,
     ILogger<FailoverFilter> logger) : IOutgoingGrainCallFilter
 {
     private readonly ClusterClientOptions _options = options.Value;
+    private readonly OwnCalls _own = new(options.Value.CallTimeout, messaging.Value.ResponseTimeout);
+    private readonly bool _isGuest = clustering.IsInCode;
 
     public Task Invoke(IOutgoingGrainCallContext context)
     {
@@ -31,14 +36,20 @@ internal sealed partial class FailoverFilter(
             return attempt.SendAsync(context);
         }
 
-        if (context.Request is not RequestBase request || (request.Options & InvokeMethodOptions.OneWay) != 0 || context.TargetId.IsSystemTarget())
+        if (context.Request is not RequestBase request || (request.Options & InvokeMethodOptions.OneWay) != 0)
         {
             return context.Invoke();
         }
 
-        var call = new Call(
-            context, request, request.GetDefaultResponseTimeout() ?? _options.CallTimeout, connections.DisconnectedMark, time.GetTimestamp());
-        return CallSafety.IsIdempotent(request) ? RepeatAsync(call) : SendOnceAsync(call);
+        // An application with an Orleans client of its own catches Orleans' exceptions around its calls.
+        var isIdempotent = CallSafety.IsIdempotent(request);
+        if (context.TargetId.IsSystemTarget() || (_isGuest && !isIdempotent && !OwnCalls.Includes(request)))
+        {
+            return _own.Invoke(context);
+        }
+
+        var call = new Call(context, request, _own.DeadlineOf(request), connections.DisconnectedMark, time.GetTimestamp());
+        return isIdempotent ? RepeatAsync(call) : SendOnceAsync(call);
     }
 
     private async Task SendOnceAsync(Call call)
@@ -55,7 +66,7 @@ internal sealed partial class FailoverFilter(
                 return; // it came in the last moment
             }
 
-            Forget(answer);
+            OwnCalls.Forget(answer);
             throw GiveUp(call, null);
         }
         catch (Exception failure) when (IsTransport(failure))
@@ -82,10 +93,6 @@ internal sealed partial class FailoverFilter(
     /// <summary>Failures of the way to the grain and back, as opposed to what the grain itself answered.</summary>
     private static bool IsTransport(Exception? failure) =>
         failure is OrleansMessageRejectionException or ConnectionFailedException or GatewayTooBusyException;
-
-    private static void Forget(Task attempt) =>
-        _ = attempt.ContinueWith(
-            static ended => _ = ended.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
 
     /// <summary>A call from its start to its deadline, over all attempts.</summary>
     private sealed record Call(IOutgoingGrainCallContext Context, RequestBase Request, TimeSpan Deadline, int? DisconnectedMark, long Start)

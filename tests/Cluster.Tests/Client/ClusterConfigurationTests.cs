@@ -1,6 +1,10 @@
 using Cluster.Client;
 using Cluster.Tests.Hosting;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 
 namespace Cluster.Tests.Client;
 
@@ -16,9 +20,10 @@ public sealed class ClusterConfigurationTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Resolve_WithNeitherKeysNorFile_SaysWhatWouldDo()
+    public void Find_WithNeitherKeysNorFile_SaysWhatWouldDo()
     {
-        var failure = Assert.Throws<ClusterException>(() => ClusterConfiguration.Resolve(Settings([]), _folder.Path));
+        var failure = Assert.Throws<ClusterException>(
+            new ClientClustering(new ServiceCollection(), Settings([]), _folder.Path).ValidateConfiguration);
 
         Assert.Contains("Orleans:Clustering:ProviderType", failure.Message, StringComparison.Ordinal);
         Assert.Contains(_folder.Path, failure.Message, StringComparison.Ordinal);
@@ -26,25 +31,25 @@ public sealed class ClusterConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void Resolve_WithAFileAboveTheWorkingDirectory_ReadsTheNearest()
+    public void Find_WithAFileAboveTheWorkingDirectory_ReadsTheNearest()
     {
         Write("", ClientJson.Replace("from-file", "farther", StringComparison.Ordinal));
         Write("a", ClientJson);
         var deep = Directory.CreateDirectory(Path.Combine(_folder.Path, "a", "b", "c")).FullName;
 
-        var found = ClusterConfiguration.Resolve(Settings([]), deep);
+        var found = ClusterConfiguration.Find(Settings([]), deep);
 
-        Assert.Equal("from-file", found.ClusterId);
+        Assert.Equal("from-file", found!.Settings["Orleans:ClusterId"]);
         Assert.Equal(Path.Combine(_folder.Path, "a", ".cluster", "client.json"), found.Source);
         Assert.Equal("127.0.0.1:1234", found.Settings.GetConnectionString("redis"));
     }
 
     [Fact]
-    public void Resolve_WithKeysAndAFile_TakesTheKeys()
+    public void Find_WithKeysAndAFile_TakesTheKeys()
     {
         Write("", ClientJson);
 
-        var found = ClusterConfiguration.Resolve(
+        var found = ClusterConfiguration.Find(
             Settings(new()
             {
                 ["Orleans:ClusterId"] = "from-keys",
@@ -54,13 +59,13 @@ public sealed class ClusterConfigurationTests : IDisposable
             }),
             _folder.Path);
 
-        Assert.Equal("from-keys", found.ClusterId);
+        Assert.Equal("from-keys", found!.Settings["Orleans:ClusterId"]);
     }
 
     [Theory]
     [InlineData("Orleans:ClusterId", "Orleans:ClusterId")]
     [InlineData("ConnectionStrings:db", "ConnectionStrings:db")]
-    public void Resolve_WithAKeyMissing_NamesIt(string missing, string named)
+    public void Find_WithAKeyMissing_NamesIt(string missing, string named)
     {
         var settings = new Dictionary<string, string?>
         {
@@ -71,15 +76,15 @@ public sealed class ClusterConfigurationTests : IDisposable
         };
         settings.Remove(missing);
 
-        var failure = Assert.Throws<ClusterException>(() => ClusterConfiguration.Resolve(Settings(settings), _folder.Path));
+        var failure = Assert.Throws<ClusterException>(() => ClusterConfiguration.Find(Settings(settings), _folder.Path));
 
         Assert.Contains(named, failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Resolve_WithASilosSettings_LeavesOutWhatIsForSilosAlone()
+    public void Find_WithASilosSettings_LeavesOutWhatIsForSilosAlone()
     {
-        var found = ClusterConfiguration.Resolve(
+        var found = ClusterConfiguration.Find(
             Settings(new()
             {
                 ["Orleans:ClusterId"] = "one",
@@ -91,19 +96,61 @@ public sealed class ClusterConfigurationTests : IDisposable
             }),
             _folder.Path);
 
-        Assert.False(found.Settings.GetSection("Orleans:Reminders").Exists());
+        Assert.False(found!.Settings.GetSection("Orleans:Reminders").Exists());
         Assert.False(found.Settings.GetSection("Orleans:GrainStorage").Exists());
         Assert.Equal("Sqlite", found.Settings["Orleans:Clustering:ProviderType"]);
     }
 
     [Fact]
-    public void Resolve_WithADamagedFile_SaysWhich()
+    public void Find_WithADamagedFile_SaysWhich()
     {
         Write("", "{ \"Orleans\": ");
 
-        var failure = Assert.Throws<ClusterException>(() => ClusterConfiguration.Resolve(Settings([]), _folder.Path));
+        var failure = Assert.Throws<ClusterException>(() => ClusterConfiguration.Find(Settings([]), _folder.Path));
 
         Assert.Contains(Path.Combine(_folder.Path, ".cluster", "client.json"), failure.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false, "local")]
+    [InlineData(true, "default")]
+    public void LocalClustersIdentity_IsTaken_UnlessTheProgramSetsClusteringLater(bool setsClustering, string expected)
+    {
+        var (services, clustering) = AddClientOfLocalCluster("Sqlite");
+        if (setsClustering)
+            services.AddOrleansClient(client => client.UseStaticClustering(new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, 1)));
+
+        clustering.ValidateConfiguration();
+        using var provider = services.BuildServiceProvider();
+        var cluster = provider.GetRequiredService<IOptions<ClusterOptions>>().Value;
+        Assert.Equal((expected, expected), (cluster.ClusterId, cluster.ServiceId));
+    }
+
+    [Fact]
+    public void LocalClustersRedis_BeforeTheProgramsOwn_IsRefused()
+    {
+        var (services, clustering) = AddClientOfLocalCluster("Redis");
+        services.AddOrleansClient(client => client.UseRedisClustering("127.0.0.1:1"));
+
+        var failure = Assert.Throws<ClusterException>(clustering.ValidateConfiguration);
+
+        Assert.Contains("before AddCluster", failure.Message, StringComparison.Ordinal);
+    }
+
+    private (ServiceCollection Services, ClientClustering Clustering) AddClientOfLocalCluster(string provider)
+    {
+        Write("", $$"""
+            {
+              "Orleans": {
+                "ClusterId": "local", "ServiceId": "local", "Clustering": { "ProviderType": "{{provider}}", "ServiceKey": "db" }
+              },
+              "ConnectionStrings": { "db": "Data Source=unused.db" }
+            }
+            """);
+        var services = new ServiceCollection();
+        var clustering = new ClientClustering(services, Settings([]), _folder.Path);
+        clustering.AddClient(_ => { });
+        return (services, clustering);
     }
 
     private static IConfiguration Settings(Dictionary<string, string?> values) => new ConfigurationBuilder().AddInMemoryCollection(values).Build();

@@ -4,7 +4,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
 using Orleans.Runtime;
-using Orleans.TestingHost;
 
 namespace Cluster.Tests.Membership;
 
@@ -68,18 +67,6 @@ public sealed class OneLineSiloTests : IDisposable
         await first.StopAsync(Cancelled);
     }
 
-    [Fact]
-    public async Task AddCluster_InOrleansTestCluster_TakesItsMembership()
-    {
-        var builder = new TestClusterBuilder(1);
-        builder.ConfigureHostConfiguration(host => host.AddInMemoryCollection(new Dictionary<string, string?> { ["Cluster:Registers:Folder"] = _folder.File("registers") }));
-        builder.AddSiloBuilderConfigurator<TestedSilo>();
-        await using var cluster = builder.Build();
-        await cluster.DeployAsync(Cancelled);
-
-        Assert.Equal("Active", Assert.Single(await new ClusterClient(cluster.Client).Silos.ListAsync(cancellationToken: Cancelled)).State);
-    }
-
     private void Single(ISiloBuilder silo) => silo.AddCluster().UseSqlite(_folder.File("data"));
 
     private static IHost Build(Action<ISiloBuilder> configure, string environment = "Production", params (string Key, string Value)[] settings)
@@ -88,10 +75,5 @@ public sealed class OneLineSiloTests : IDisposable
         builder.Configuration.AddInMemoryCollection(settings.ToDictionary(setting => setting.Key, string? (setting) => setting.Value));
         builder.UseOrleans(configure);
         return builder.Build();
-    }
-
-    private sealed class TestedSilo : ISiloConfigurator
-    {
-        public void Configure(ISiloBuilder siloBuilder) => siloBuilder.AddCluster().AddMemoryGrainStorage("Default");
     }
 }

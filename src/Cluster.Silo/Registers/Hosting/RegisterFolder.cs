@@ -27,7 +27,10 @@ internal static class RegisterFolder
     private static bool HasRecords(string folder) => new DirectoryInfo(folder).EnumerateFiles("*", new EnumerationOptions())
         .Any(file => LogFileNames.SnapshotThrough(file.Name) is not null || (LogFileNames.SegmentFirst(file.Name) is not null && file.Length > LogHeader.Bytes));
 
-    private static string DataFolder(IConfiguration configuration)
+    private static string DataFolder(IConfiguration configuration) => ConfiguredDataFolder(configuration) ?? ".cluster";
+
+    /// <summary>The data folder that the configuration names, or that of its embedded database.</summary>
+    public static string? ConfiguredDataFolder(IConfiguration configuration)
     {
         if (configuration["CLUSTER_DATA"] is { Length: > 0 } data)
             return data;
@@ -36,6 +39,6 @@ internal static class RegisterFolder
             && new SqliteConnectionStringBuilder(configuration.RequireConnectionString(storage)).DataSource is { Length: > 0 } database
             && Path.GetDirectoryName(Path.GetFullPath(database)) is { } folder
             ? folder
-            : ".cluster";
+            : null;
     }
 }

@@ -37,7 +37,7 @@ internal sealed class MessageLimit
     {
         if (services.Any(service => service.ServiceType == typeof(MessageLimit))) return null;
         var limit = new MessageLimit();
-        services.PostConfigure<TOptions>(options => (limit.Bytes, options.MaxMessageBodySize) = (options.MaxMessageBodySize, int.MaxValue));
+        services.Complete<TOptions>((options, _) => (limit.Bytes, options.MaxMessageBodySize) = (options.MaxMessageBodySize, int.MaxValue));
         services.AddSingleton(provider =>
         {
             _ = provider.GetRequiredService<IOptions<TOptions>>().Value;

@@ -1,16 +1,23 @@
+using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
+using Cluster.Transactions.Calling;
+using Microsoft.Extensions.Logging;
 using Orleans.Runtime;
 
 namespace Cluster.Transactions.Running;
 
 /// <summary>Lets calls join the transaction that they are made in, and takes from their answers where it took part.</summary>
-internal sealed class TransactionOutgoingFilter : IOutgoingGrainCallFilter
+internal sealed class TransactionOutgoingFilter(ILogger<TransactionRunner> logger) : IOutgoingGrainCallFilter
 {
+    private readonly ConcurrentDictionary<Type, bool> _warnedOf = new();
+
     public Task Invoke(IOutgoingGrainCallContext context) =>
         TransactionScope.Current is { } scope && TransactionalCalls.Includes(context.Request) ? InvokeWithin(scope, context) : context.Invoke();
 
-    private static async Task InvokeWithin(TransactionScope scope, IOutgoingGrainCallContext context)
+    private async Task InvokeWithin(TransactionScope scope, IOutgoingGrainCallContext context)
     {
+        if (OrleansTransactions.Includes(context.Request) && _warnedOf.TryAdd(context.Request.GetType(), true))
+            logger.OrleansTransactionInside(context.InterfaceName, context.MethodName);
         scope.BeginCall();
         Enlistments? enlistments = null;
         var isLost = true;
@@ -23,8 +30,8 @@ internal sealed class TransactionOutgoingFilter : IOutgoingGrainCallFilter
             if (context.Response is not EnlistedResponse enlisted)
                 return;
             enlistments = enlisted.TakeEnlistments();
-            context.Response = enlisted.Inner;
-            if (enlisted.Inner.Exception is not { } failure)
+            context.Response = OrleansTransactions.Unwrap(context.Request, enlisted.Inner);
+            if (context.Response.Exception is not { } failure)
                 return;
             if (enlistments is { HasWritten: true })
                 scope.Refuse(enlistments.FailedCall ?? FailedCall.Describe($"{context.InterfaceName}.{context.MethodName} of {context.TargetId}", failure), failure);

@@ -27,6 +27,7 @@ internal sealed class TransactionRunner : IDisposable
     private readonly Guid _lockSession;
     private long _numbers;
     private int _isTicking;
+    private int _hasWarnedOfOrleans;
 
     public TransactionRunner(
         IGrainFactory grains, ClusterRegisters registers, ILocalParticipants? local, TimeProvider time, ILogger logger, Guid lockSession, TransactionJournal? journal = null, Links? links = null)
@@ -80,6 +81,8 @@ internal sealed class TransactionRunner : IDisposable
 
     public TransactionAttempt Begin(TransactionContext context)
     {
+        if (OrleansTransactions.IsActive && Interlocked.Exchange(ref _hasWarnedOfOrleans, 1) == 0)
+            Logger.OrleansTransactionOutside();
         if (WatchesCalls)
             Messenger.FindWays();
         var attempt = new TransactionAttempt(this, context, Now);

@@ -1,0 +1,79 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.Configuration;
+using Orleans.Messaging;
+
+namespace Cluster.Client;
+
+/// <summary>
+/// Decides how a client finds its cluster: by the program's code, or else its configuration, or else a local cluster's file. The code may
+/// follow <c>AddCluster</c>, so the answers are final only when the host is built.
+/// </summary>
+internal sealed class ClientClustering : IConfigurationValidator
+{
+    private const string Remedy = "Call UseOrleansClient with its clustering before AddCluster.";
+
+    private readonly IServiceCollection _services;
+    private readonly IConfiguration _configuration;
+    private readonly ClusterConfiguration? _named;
+    private readonly string _workingDirectory;
+    private readonly bool _isConfigured;
+    private ServiceDescriptor? _gatewaysOfFile;
+
+    public ClientClustering(IServiceCollection services, IConfiguration configuration, string workingDirectory)
+    {
+        (_services, _configuration, _workingDirectory) = (services, configuration, workingDirectory);
+        _isConfigured = ClusterConfiguration.NamesCluster(configuration);
+        _named = Gateways is null ? ClusterConfiguration.Find(configuration, workingDirectory) : null;
+        Settings = _named?.Settings ?? ClusterConfiguration.WithoutSiloSections(configuration);
+    }
+
+    public IConfiguration Settings { get; }
+
+    /// <summary>Whether the program sets clustering in code.</summary>
+    public bool IsInCode => !_isConfigured && Gateways != _gatewaysOfFile;
+
+    /// <summary>For messages: what names the cluster.</summary>
+    public string Source => IsInCode ? "the program" : _named?.Source ?? "the configuration";
+
+    private bool HasFile => _named is not null && !_isConfigured;
+
+    private ServiceDescriptor? Gateways => _services.LastOrDefault(service => service.ServiceType == typeof(IGatewayListProvider));
+
+    /// <summary>Adds an Orleans client, or configures the one that the program has added.</summary>
+    public void AddClient(Action<IClientBuilder> configure)
+    {
+        _services.AddSingleton(this);
+        _services.Insert(0, ServiceDescriptor.Singleton<IConfigurationValidator>(this));
+        if (!HasFile)
+        {
+            _services.AddOrleansClient(Settings, configure);
+            return;
+        }
+
+        // The file's identities are defaults, and not even that for a program that turns out to name another cluster.
+        _services.AddOrleansClient(ClusterConfiguration.Without(Settings, ["Orleans:ClusterId", "Orleans:ServiceId"]), configure);
+        _gatewaysOfFile = Gateways;
+        _services.AddDefaults<ClusterOptions, ClientClustering>(
+            (cluster, _) => (IsInCode ? _configuration : Settings).GetSection("Orleans").Bind(cluster));
+    }
+
+    public void ValidateConfiguration()
+    {
+        if (Gateways is not { } gateways)
+        {
+            throw _named is null ? ClusterConfiguration.NotFound(_workingDirectory) : new ClusterException(
+                $"The Orleans client was added before AddCluster and without clustering, so it does not use the cluster that {Source} "
+                + "names. Call AddCluster first, or set clustering in UseOrleansClient.");
+        }
+
+        // Certificates and the connection to Redis cannot be taken back.
+        if (IsInCode && _gatewaysOfFile is not null
+            && (gateways.ImplementationType == _gatewaysOfFile.ImplementationType
+                || (Settings.GetSection("Cluster:Tls").Exists() && !_configuration.GetSection("Cluster:Tls").Exists())))
+        {
+            throw new ClusterException($"AddCluster took the settings of {_named!.Source}, and then the program set clustering. {Remedy}");
+        }
+    }
+}

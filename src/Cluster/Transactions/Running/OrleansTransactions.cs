@@ -1,0 +1,35 @@
+using Orleans.Serialization.Invocation;
+
+namespace Cluster.Transactions.Running;
+
+/// <summary>Recognises Microsoft.Orleans.Transactions in programs that use it. By reflection: Cluster does not depend on it.</summary>
+internal static class OrleansTransactions
+{
+    private static readonly Func<object?>? CurrentInfo = Type.GetType("Orleans.Transactions.TransactionContext, Orleans.Transactions")
+        ?.GetMethod("GetTransactionInfo")?.CreateDelegate<Func<object?>>();
+
+    /// <summary>Whether the caller runs in a transaction of Orleans.</summary>
+    public static bool IsActive => CurrentInfo?.Invoke() is not null;
+
+    /// <summary>Whether the called method may run in a transaction of Orleans.</summary>
+    public static bool Includes(IInvokable request) =>
+        request is IOutgoingGrainCallFilter && OptionOf(request) is not (null or "Suppress" or "NotAllowed");
+
+    /// <summary>
+    /// Does what Orleans does with the answer of a <c>[Transaction]</c> method, which it does not recognise inside an
+    /// <see cref="EnlistedResponse"/>. Otherwise its transaction would not learn what the callee wrote, and an exception would be lost.
+    /// </summary>
+    public static Response Unwrap(IInvokable request, Response response)
+    {
+        if (request is not IOutgoingGrainCallFilter || response.GetType().FullName != "Orleans.TransactionResponse")
+            return response;
+        var isJoined = OptionOf(request) is not ("Create" or "Suppress");
+        if (isJoined && Read(response, "TransactionInfo") is { } callee && CurrentInfo!() is { } caller)
+            caller.GetType().GetMethod("Join")!.Invoke(caller, [callee]);
+        return (Response)Read(response, "InnerResponse")!;
+    }
+
+    private static string? OptionOf(IInvokable request) => Read(request, "TransactionOption")?.ToString();
+
+    private static object? Read(object from, string property) => from.GetType().GetProperty(property)?.GetValue(from);
+}
