@@ -14,6 +14,7 @@ public sealed class ProjectReferenceTests
         ["Cluster.Formats"] = [],
         ["Cluster.Silo"] = ["Cluster", "Cluster.Formats"],
         ["Cluster.Data.Kafka"] = ["Cluster.Silo"],
+        ["Cluster.Testing"] = ["Cluster.Silo"],
         ["Cluster.Learning.Onnx"] = ["Cluster.Silo"],
         ["Cluster.Learning.Torch"] = ["Cluster.Silo"],
         ["Cluster.Query"] = ["Cluster.Formats"],

@@ -1,0 +1,203 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+
+namespace Cluster.Testing;
+
+/// <summary>
+/// A real, empty cluster in this process, for tests. It has its own temporary folder and loopback ports, so several can run at once.
+/// Disposing it stops its silos and clients and deletes its data.
+/// </summary>
+public sealed class LocalCluster : IAsyncDisposable
+{
+    private static readonly TimeSpan SettleWithin = TimeSpan.FromMinutes(2);
+
+    private readonly LocalClusterOptions _options;
+    private readonly string _folder = Directory.CreateTempSubdirectory("cluster-local-").FullName;
+
+    // A silo that is down stays here, with null.
+    private readonly ConcurrentDictionary<string, TestHost?> _silos = new();
+    private readonly ConcurrentQueue<TestHost> _clients = new();
+    private readonly ConcurrentQueue<ClusterException> _failures = new();
+    private int _isDisposed;
+
+    private LocalCluster(LocalClusterOptions options)
+    {
+        _options = options;
+        var database = new SqliteConnectionStringBuilder { DataSource = Path.Combine(_folder, ".cluster", "cluster.db") };
+        ClientSettings = new Dictionary<string, string?>
+        {
+            ["Orleans:ClusterId"] = $"local-{Guid.NewGuid():N}",
+            ["Orleans:ServiceId"] = "local",
+            ["Orleans:Clustering:ProviderType"] = "Sqlite",
+            ["Orleans:Clustering:ServiceKey"] = "local-cluster",
+            ["ConnectionStrings:local-cluster"] = database.ConnectionString,
+        };
+    }
+
+    /// <summary>A connected client.</summary>
+    public ClusterClient Client { get; private set; } = null!;
+
+    /// <summary>The configuration with which <c>services.AddCluster(configuration)</c> connects a host of your own.</summary>
+    public IReadOnlyDictionary<string, string?> ClientSettings { get; }
+
+    /// <summary>The names of the silos that run, in order.</summary>
+    public IReadOnlyList<string> Silos =>
+        [.. _silos.Where(silo => silo.Value is not null).Select(silo => silo.Key).Order(StringComparer.Ordinal)];
+
+    /// <summary>Starts a cluster. It returns when registers have all their replicas, so the test may kill a silo at once.</summary>
+    /// <param name="configure">Sets the number of silos and configures them.</param>
+    /// <param name="cancellationToken">Gives up starting.</param>
+    public static async Task<LocalCluster> StartAsync(
+        Action<LocalClusterOptions>? configure = null, CancellationToken cancellationToken = default)
+    {
+        var options = new LocalClusterOptions();
+        configure?.Invoke(options);
+        ArgumentOutOfRangeException.ThrowIfLessThan(options.Silos, 1);
+
+        var cluster = new LocalCluster(options);
+        try
+        {
+            var names = Enumerable.Range(1, options.Silos).Select(number => $"silo-{number}");
+            await Task.WhenAll(names.Select(name => cluster.AddSiloAsync(name, cancellationToken))).ConfigureAwait(false);
+            cluster.Client = await cluster.ConnectAsync(cancellationToken).ConfigureAwait(false);
+            await cluster.SettleAsync(cancellationToken).ConfigureAwait(false);
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>Connects one more client, which holds and waits for locks as another process would. It ends with the cluster.</summary>
+    public async Task<ClusterClient> ConnectAsync(CancellationToken cancellationToken = default)
+    {
+        var client = await StartHostAsync("A client", ClientSettings, ConfigureClient, cancellationToken).ConfigureAwait(false);
+        _clients.Enqueue(client);
+        return client.Services.GetRequiredService<ClusterClient>();
+    }
+
+    /// <summary>
+    /// Ends a silo abruptly: it hands nothing over, and keeps only what it has stored. Unlike after a real crash, the other silos learn
+    /// of its end at once, and code that ignores cancellation runs on in this process.
+    /// </summary>
+    /// <exception cref="ArgumentException">No silo of this name runs.</exception>
+    public Task KillSiloAsync(string name) => _silos.GetValueOrDefault(name) is { } silo && _silos.TryUpdate(name, null, silo)
+        ? silo.KillAsync()
+        : throw new ArgumentException($"No silo named '{name}' runs. These do: {string.Join(", ", Silos)}.", nameof(name));
+
+    /// <summary>
+    /// Starts a killed silo again with its data, or adds a silo of a new name. When no other silo is down, it returns once registers have
+    /// all their replicas.
+    /// </summary>
+    /// <exception cref="ArgumentException">A silo of this name runs.</exception>
+    public async Task StartSiloAsync(string name, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        if (_silos.GetValueOrDefault(name) is not null)
+            throw new ArgumentException($"The silo '{name}' runs. Kill it first, or give the new silo another name.", nameof(name));
+        await AddSiloAsync(name, cancellationToken).ConfigureAwait(false);
+        await SettleAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Stops all clients and silos and deletes the data.</summary>
+    /// <exception cref="ClusterException">A silo had a fatal error, which would have ended its process.</exception>
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref _isDisposed, 1) == 1)
+            return;
+        try
+        {
+            await Task.WhenAll(_clients.Concat(_silos.Values).OfType<TestHost>().Select(host => host.KillAsync())).ConfigureAwait(false);
+        }
+        finally
+        {
+            SqliteConnection.ClearAllPools();
+            Directory.Delete(_folder, recursive: true);
+        }
+
+        if (_failures.TryPeek(out var failure))
+            throw failure;
+    }
+
+    private async Task AddSiloAsync(string name, CancellationToken cancellationToken)
+    {
+        var settings = new Dictionary<string, string?>(ClientSettings)
+        {
+            ["Orleans:Name"] = name,
+            ["Orleans:Reminders:ProviderType"] = "Sqlite",
+            ["Orleans:Reminders:ServiceKey"] = "local-cluster",
+            ["Orleans:GrainStorage:Default:ProviderType"] = "Sqlite",
+            ["Orleans:GrainStorage:Default:ServiceKey"] = "local-cluster",
+            ["Orleans:Endpoints:AdvertisedIPAddress"] = "127.0.0.1",
+            ["Orleans:Endpoints:SiloPort"] = Ports.Take().ToString(CultureInfo.InvariantCulture),
+            ["Orleans:Endpoints:GatewayPort"] = Ports.Take().ToString(CultureInfo.InvariantCulture),
+            ["Cluster:Data:WorkFolder"] = Path.Combine(_folder, ".cluster", "work"),
+
+            // The lambdas of pipelines are in the test's own assemblies.
+            ["Cluster:Data:JobAssemblies"] = AppContext.BaseDirectory,
+
+            // A killed silo reports its own end. Short probes would only evict living ones on a busy machine.
+            ["Cluster:Silo:ProbeTimeout"] = "00:00:05",
+        };
+        _silos[name] = await StartHostAsync(name, settings, ConfigureSilo, cancellationToken).ConfigureAwait(false);
+    }
+
+    private void ConfigureSilo(HostApplicationBuilder builder) => builder.UseOrleans(silo =>
+    {
+        silo.AddCluster();
+        _options.ConfigureSilo?.Invoke(silo);
+    });
+
+    private void ConfigureClient(HostApplicationBuilder builder)
+    {
+        builder.Services.AddCluster(builder.Configuration);
+        if (_options.ConfigureClient is { } configure)
+            builder.UseOrleansClient(configure);
+    }
+
+    private Task<TestHost> StartHostAsync(
+        string name,
+        IReadOnlyDictionary<string, string?> settings,
+        Action<HostApplicationBuilder> configure,
+        CancellationToken cancellationToken)
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed == 1, this);
+
+        // Off the test framework's synchronization context, which the host's loops would otherwise keep.
+        return Task.Run(
+            async () =>
+            {
+                var host = new TestHost(settings, configure, (context, failure) => _failures.Enqueue(
+                    new ClusterException($"{name} stopped after a fatal error: {context} {failure?.Message}", failure)));
+                await host.StartAsync(cancellationToken).ConfigureAwait(false);
+                return host;
+            },
+            cancellationToken);
+    }
+
+    private async Task SettleAsync(CancellationToken cancellationToken)
+    {
+        var began = Stopwatch.GetTimestamp();
+        var silos = _silos.ToArray();
+        if (Array.Exists(silos, silo => silo.Value is null))
+            return;
+        foreach (var (name, silo) in silos)
+        {
+            var health = silo!.Services.GetRequiredService<HealthCheckService>();
+            while (await health.CheckHealthAsync(check => check.Name == "registers", cancellationToken).ConfigureAwait(false)
+                is { Status: not HealthStatus.Healthy } report)
+            {
+                if (Stopwatch.GetElapsedTime(began) > SettleWithin)
+                    throw new ClusterException($"{name} was not ready within {SettleWithin}: {report.Entries["registers"].Description}");
+                await Task.Delay(TimeSpan.FromMilliseconds(25), cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+}
