@@ -1,16 +1,32 @@
 using System.Security.Cryptography;
+using Cluster.Data;
 
 namespace Cluster.Cli.Jobs;
 
 /// <summary>
-/// Puts a user's assembly where the silos may load it. The folder is named after the content: a silo that has loaded one build of it
-/// gets the next one from elsewhere, and a running job never has its code changed under it.
+/// Puts a user's assembly where the silos may load it: into an upload, or else into the folder of a local cluster. A copy is named after
+/// its
+/// content, so a running job never has its code changed under it.
 /// </summary>
 internal static class JobAssembly
 {
-    /// <summary>Copies the assembly and what stands beside it that it needs, and returns the copy's path.</summary>
+    /// <summary>Returns the name under which the silos find the assembly.</summary>
+    public static async Task<string> ShipAsync(
+        CommandContext context, ClusterData data, string assembly, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await data.UploadAsync(assembly, cancellationToken);
+        }
+        catch (ClusterException e) when (e is not (ClusterUnreachableException or OutcomeUnknownException)
+            && context.Location.AppHost is { } local)
+        {
+            return CopyTo(Path.Combine(local.DataFolder, "jobs"), assembly);
+        }
+    }
+
     /// <exception cref="CommandFailedException">It is not there, or no assembly (exit code 2).</exception>
-    public static string CopyTo(string jobsFolder, string assembly)
+    public static void ThrowIfNone(string assembly)
     {
         if (!File.Exists(assembly))
         {
@@ -21,7 +37,11 @@ internal static class JobAssembly
         {
             throw new CommandFailedException(ExitCode.Usage, $"--assembly {assembly} is no .NET assembly. Give the path of a .dll that 'dotnet build' made.");
         }
+    }
 
+    /// <summary>Copies the assembly and what stands beside it that it needs, and returns the copy's path.</summary>
+    public static string CopyTo(string jobsFolder, string assembly)
+    {
         var files = WithDependencies(assembly);
         var folder = Path.Combine(jobsFolder, $"{Path.GetFileNameWithoutExtension(assembly)}-{Hash(files)}");
         var copy = Path.Combine(folder, Path.GetFileName(assembly));

@@ -10,7 +10,7 @@ internal sealed class JobRunCommand : CliCommand
     private readonly JobRun _run = new();
     private readonly Option<string> _assembly = new("--assembly")
     {
-        Description = "The assembly that holds them; it is copied to the cluster's jobs folder.",
+        Description = "The assembly that holds them; it is uploaded to the silos.",
         HelpName = "X.dll",
         Required = true,
     };
@@ -61,15 +61,18 @@ internal sealed class JobRunCommand : CliCommand
 
     public override TimeSpan? TerminationTimeout => JobRun.TerminationTimeout;
 
-    public override Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
+    public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         var options = _job.MapReduce(context, context.Arguments.GetRequiredValue(_mapper), context.Arguments.GetRequiredValue(_reducer));
         var assembly = context.Terminal.FullPath(context.Arguments.GetRequiredValue(_assembly));
-        return _run.RunAsync(
+        JobAssembly.ThrowIfNone(assembly);
+        await using var connection = await context.ConnectAsync(cancellationToken);
+        return await _run.RunAsync(
             context,
+            connection.Client.Data,
             options with
             {
-                Assembly = JobAssembly.CopyTo(JobsFolder(context), assembly),
+                Assembly = await JobAssembly.ShipAsync(context, connection.Client.Data, assembly, cancellationToken),
                 Settings = context.Arguments.GetRequiredValue(_settings)
                     .Select(setting => setting.Split('=', 2))
                     .GroupBy(pair => pair[0], pair => pair[1])
@@ -77,6 +80,4 @@ internal sealed class JobRunCommand : CliCommand
             },
             cancellationToken);
     }
-
-    private static string JobsFolder(CommandContext context) => Path.Combine(context.Location.RequireAppHost().DataFolder, "jobs");
 }

@@ -41,6 +41,12 @@ public sealed class ClusterDataOptions
     /// </summary>
     public string? JobAssemblies { get; set; }
 
+    /// <summary>
+    /// Whether this silo stores and runs assemblies that clients upload. They run with the silo's rights. Null (the default) allows them
+    /// only if the silo listens on loopback alone.
+    /// </summary>
+    public bool? AllowUploads { get; set; }
+
     /// <summary>How many jobs the cluster remembers, 10 to 10,000; 1,000 by default. Jobs that run are never forgotten.</summary>
     [Range(10, 10_000, ErrorMessage = OutOfRange)]
     public int RememberedJobs { get; set; } = 1000;

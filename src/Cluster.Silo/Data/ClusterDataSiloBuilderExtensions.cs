@@ -4,6 +4,7 @@ using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Jobs;
 using Cluster.Silo.Data.Pairs;
+using Cluster.Silo.Data.Uploads;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -45,6 +46,10 @@ public static class ClusterDataSiloBuilderExtensions
         services.AddSingleton<PartitionHosts>();
         services.AddSingleton<HostServices>();
         services.AddSingleton<JobPlanner>();
+        services.AddSingleton<BuildStore>();
+        services.AddSingleton<SiloUploads>();
+        services.AddSingleton<IBuildUsers, JobBuilds>();
+        services.AddHostedService<BuildSweeper>();
         services.AddHostedService<JobWatch>();
         return builder.AddGrainService<PartitionHost>();
     }

@@ -1,3 +1,4 @@
+using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Streams.Driving;
 using Cluster.Silo.Streams.Hosting;
@@ -15,6 +16,7 @@ internal static class StreamsSiloBuilderExtensions
         builder.Services.AddSingleton<StreamFinder>();
         builder.Services.AddSingleton<ViewReader>();
         builder.Services.AddSingleton<INamedTables>(provider => provider.GetRequiredService<ViewReader>());
+        builder.Services.AddSingleton<IBuildUsers, StreamBuilds>();
         builder.Services.AddHostedService<StreamWatch>();
         return builder.AddGrainService<StreamHost>();
     }

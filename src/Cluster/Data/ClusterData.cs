@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Cluster.Data.Uploads;
 
 namespace Cluster.Data;
 
@@ -14,6 +15,8 @@ public sealed partial class ClusterData
     private readonly IGrainFactory _grains;
 
     internal ClusterData(IGrainFactory grains) => _grains = grains;
+
+    internal Uploader Uploader => new(_grains);
 
     private IJobIndexGrain Index => _grains.GetGrain<IJobIndexGrain>(0);
 
@@ -59,6 +62,22 @@ public sealed partial class ClusterData
         }
 
         return await check.CheckAsync(JobOptionsValidation.Portable(options), cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Uploads an assembly with mappers and reducers, and those beside it that it references and the silos lack. Silos keep the upload
+    /// while a job needs it, and for a day after its last use. Pipelines and streams upload their code by themselves.
+    /// </summary>
+    /// <param name="assemblyFile">The path of a <c>.dll</c> on this machine, such as <c>typeof(MyMapper).Assembly.Location</c>.</param>
+    /// <param name="cancellationToken">Stops the upload.</param>
+    /// <returns>The value for <see cref="MapReduceOptions.Assembly"/>. It names exactly this build.</returns>
+    /// <exception cref="AccessDeniedException">The silos have rules for programs, and this one lacks the role developer.</exception>
+    /// <exception cref="ClusterException">The file is no assembly, or the silos take no uploads
+    /// (<c>Cluster:Data:AllowUploads</c>).</exception>
+    public Task<string> UploadAsync(string assemblyFile, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(assemblyFile);
+        return Uploader.UploadAsync(() => LocalAssembly.WithReferences([Path.GetFullPath(assemblyFile)]), cancellationToken);
     }
 
     /// <summary>Counts words and waits for the result; cancelling stops the waiting and the job.</summary>

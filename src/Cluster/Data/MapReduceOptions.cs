@@ -13,8 +13,8 @@ public sealed record MapReduceOptions : JobOptions
     public required string Reducer { get; init; }
 
     /// <summary>
-    /// The assembly file that holds both, inside a folder that the silos allow (<c>Cluster:Data:JobAssemblies</c>);
-    /// null when the silo's own assemblies hold them.
+    /// The assembly that holds both: the result of <see cref="ClusterData.UploadAsync"/>, or a file in the folder that the silos allow
+    /// (<c>Cluster:Data:JobAssemblies</c>); null when the silo's own assemblies hold them.
     /// </summary>
     [Id(2)]
     public string? Assembly { get; init; }

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Cluster.Backup;
 using Cluster.Data;
+using Cluster.Data.Uploads;
 using Cluster.Learning.Protocol;
 using Cluster.Locks.Protocol;
 using Cluster.Registers.Protocol;
@@ -46,6 +47,10 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
         [Of<IJobGrain>(nameof(IJobGrain.CancelAsync))] = new("cancel jobs", Both, "jobs"),
         [Of<IJobGrain>(nameof(IJobGrain.ForgetAsync))] = new("forget jobs", Both, "jobs"),
         [Of<IJobCheckGrain>(nameof(IJobCheckGrain.CheckAsync))] = new("run jobs", Developers, "jobs"),
+        [Of<IUploadGrain>(nameof(IUploadGrain.OfferAsync))] = new("upload code", Developers),
+        [Of<IUploadGrain>(nameof(IUploadGrain.BeginAsync))] = new("upload code", Developers),
+        [Of<IUploadGrain>(nameof(IUploadGrain.WriteAsync))] = new("upload code", Developers),
+        [Of<IUploadGrain>(nameof(IUploadGrain.VerifyAsync))] = new("upload code", Developers),
         [Of<IStreamGrain>(nameof(IStreamGrain.StartAsync))] = new("start streams", Developers, "streams"),
         [Of<IStreamGrain>(nameof(IStreamGrain.StopAsync))] = new("stop streams", Both, "streams"),
         [Of<IStreamGrain>(nameof(IStreamGrain.SkipAsync))] = new("skip events", Both, "streams"),

@@ -1,5 +1,6 @@
 using System.Reflection;
 using Cluster.Data.Pipelines;
+using Cluster.Data.Uploads;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
 
@@ -59,17 +60,18 @@ public sealed class ClusterStreams
     }
 
     internal async Task<StreamJob> StartAsync(string name, IReadOnlyList<Node> outputs, CancellationToken cancellationToken) =>
-        await StartAsync(PlanOf(name, outputs), [], cancellationToken).ConfigureAwait(false);
+        await StartAsync(PlanOf(name, outputs, out var assemblies), assemblies, [], cancellationToken).ConfigureAwait(false);
 
     internal async Task<StreamUpgrade> PlanUpgradeAsync(string name, IReadOnlyList<Node> outputs, CancellationToken cancellationToken)
     {
-        var plan = PlanOf(name, outputs);
+        var plan = PlanOf(name, outputs, out var assemblies);
         var running = await _grains.GetGrain<IStreamGrain>(name).LocateAsync(cancellationToken).ConfigureAwait(false) ?? throw Get(name).NotFound();
         var change = new PlanChange(running.Plan, plan);
-        return new StreamUpgrade(change, token => StartAsync(plan, [.. change.Dropped], token));
+        return new StreamUpgrade(change, token => StartAsync(plan, assemblies, [.. change.Dropped], token));
     }
 
-    private async Task<StreamJob> StartAsync(StreamPlan plan, StreamPiece[] mayDrop, CancellationToken cancellationToken)
+    private async Task<StreamJob> StartAsync(
+        StreamPlan plan, IReadOnlyList<Assembly> assemblies, StreamPiece[] mayDrop, CancellationToken cancellationToken)
     {
         var views = plan.Of(PieceKind.View).Select(view => view.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
         foreach (var other in views.Count > 0 ? await ListAsync(cancellationToken).ConfigureAwait(false) : [])
@@ -80,19 +82,29 @@ public sealed class ClusterStreams
             }
         }
 
+        var code = await new Uploader(_grains).ShipAsync(assemblies, cancellationToken).ConfigureAwait(false);
+        plan = plan with { Assembly = code.Assembly };
         await Index.AddAsync(plan.Name, cancellationToken).ConfigureAwait(false);
-        await _grains.GetGrain<IStreamGrain>(plan.Name).StartAsync(plan, mayDrop, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await _grains.GetGrain<IStreamGrain>(plan.Name).StartAsync(plan, mayDrop, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ArgumentException e) when (code.Explains(e))
+        {
+            throw new ArgumentException(code.Explain(e), e);
+        }
+
         return new StreamJob(_grains, plan.Name);
     }
 
-    private static StreamPlan PlanOf(string name, IReadOnlyList<Node> outputs)
+    private static StreamPlan PlanOf(string name, IReadOnlyList<Node> outputs, out IReadOnlyList<Assembly> assemblies)
     {
         ThrowIfInvalid(name);
-        var plan = StreamCode.Write(outputs, out var assemblies);
+        var plan = StreamCode.Write(outputs, out assemblies);
         var pieces = StreamPieces.Of(StreamCode.Read(plan, assemblies));
         return pieces.Where(piece => piece.Name is not null).GroupBy(piece => piece.Title, StringComparer.OrdinalIgnoreCase).FirstOrDefault(same => same.Count() > 1) is { } twice
             ? throw new ArgumentException($"The stream {name} has the {twice.Key} twice. Give each a name of its own.")
-            : new StreamPlan(name, plan.Write(), assemblies is [var first, ..] ? FileOf(first) : null) { Pieces = pieces };
+            : new StreamPlan(name, plan.Write(), null) { Pieces = pieces };
     }
 
     private static void ThrowIfInvalid(string name)
@@ -103,7 +115,4 @@ public sealed class ClusterStreams
             throw new ArgumentException($"'{name}' cannot be the name of a stream. Use 1 to {LongestName} letters, digits, '-', '_' or '.'.", nameof(name));
         }
     }
-
-    private static string FileOf(Assembly assembly) =>
-        assembly.Location is { Length: > 0 } location ? Path.GetFileName(location) : $"{assembly.GetName().Name}.dll";
 }

@@ -129,8 +129,8 @@ public sealed class ArgumentTests : IDisposable
     {
         var text = _folder.File("no.dll", "text");
 
-        Assert.Contains("no .NET assembly", Assert.Throws<CommandFailedException>(() => JobAssembly.CopyTo(_folder.Path, text)).Message);
-        Assert.Contains("does not exist", Assert.Throws<CommandFailedException>(() => JobAssembly.CopyTo(_folder.Path, text + "x")).Message);
+        Assert.Contains("no .NET assembly", Assert.Throws<CommandFailedException>(() => JobAssembly.ThrowIfNone(text)).Message);
+        Assert.Contains("does not exist", Assert.Throws<CommandFailedException>(() => JobAssembly.ThrowIfNone(text + "x")).Message);
     }
 
     [Theory]

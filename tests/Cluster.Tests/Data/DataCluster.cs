@@ -18,10 +18,6 @@ public sealed class DataCluster : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        // Functions of pipelines come from here. It is this very build, so the silos, which are of this process, use the one that is loaded.
-        var tests = typeof(DataCluster).Assembly.Location;
-        File.Copy(tests, Path.Combine(JobAssemblies, Path.GetFileName(tests)));
-
         _cluster = await StartAsync(3);
         Data = new ClusterClient(_cluster.Client).Data;
     }

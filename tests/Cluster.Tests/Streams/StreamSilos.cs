@@ -19,7 +19,7 @@ public sealed class StreamSilos : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var settings = new Dictionary<string, string?> { ["Cluster:Data:JobAssemblies"] = AppContext.BaseDirectory, ["Cluster:Sql:Worker"] = QueryFiles.Worker };
+        var settings = new Dictionary<string, string?> { ["Cluster:Sql:Worker"] = QueryFiles.Worker };
         Silos = await Task.WhenAll(Enumerable.Range(1, 2).Select(number => _cluster.StartSiloAsync($"silo-{number}", silo => silo.AddKafkaStreams(), settings)));
         Client = await _cluster.StartClientAsync();
     }

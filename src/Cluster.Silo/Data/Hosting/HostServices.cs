@@ -1,5 +1,6 @@
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Pairs;
+using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Files;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -14,6 +15,7 @@ internal sealed class HostServices(
     PartitionHosts hosts,
     DataTelemetry telemetry,
     FileGuard files,
+    SiloUploads uploads,
     IOptions<ClusterDataOptions> options,
     TimeProvider time,
     ILogger<PartitionHost> logger)
@@ -29,6 +31,8 @@ internal sealed class HostServices(
     public DataTelemetry Telemetry { get; } = telemetry;
 
     public FileGuard Files { get; } = files;
+
+    public SiloUploads Uploads { get; } = uploads;
 
     public ClusterDataOptions Options { get; } = options.Value;
 

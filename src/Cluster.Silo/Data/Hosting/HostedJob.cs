@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Data.Results;
+using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Data.Hosting;
@@ -15,6 +16,7 @@ internal sealed class HostedJob : IDisposable
     private readonly Lazy<JobCode> _code;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _outputsChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task<UploadedBuild?>? _build;
     private long _version;
 
     public HostedJob(JobPlan plan, long epoch, HostServices services)
@@ -28,7 +30,7 @@ internal sealed class HostedJob : IDisposable
             // The job may have been planned by another silo, or before the settings changed. No task runs without its code.
             services.Files.CheckRead(plan.Files.Select(file => file.Path));
             services.Files.CheckWrite(plan.Spec.Output);
-            return JobCode.Load(plan.Spec, services.Options);
+            return JobCode.Load(plan.Spec, _build!.Result, services.Options);
         });
         Stopping = _stopping.Token;
         Touch();
@@ -146,6 +148,9 @@ internal sealed class HostedJob : IDisposable
         var outcome = "done";
         try
         {
+            // Fetched once for all tasks, and again after the storage has failed.
+            await (_build = _build is { IsFaulted: false } ? _build : Services.Uploads.FetchAsync(Plan.Spec.Assembly));
+            task.Stopping.Token.ThrowIfCancellationRequested();
             await (task.Attempt.Task.Stage switch
             {
                 TaskStage.Map => new MapTask(this, task).RunAsync(),

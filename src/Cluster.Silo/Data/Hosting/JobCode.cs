@@ -1,10 +1,12 @@
 using System.Reflection;
+using System.Runtime.Loader;
 using Cluster.Data;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Data.Pipelines;
+using Cluster.Silo.Data.Uploads;
 
 namespace Cluster.Silo.Data.Hosting;
 
@@ -13,11 +15,12 @@ internal sealed class JobCode : IDisposable
 {
     private readonly JobSpec _spec;
     private readonly ClusterDataOptions _options;
-    private readonly JobAssemblyContext? _context;
+    private readonly AssemblyLoadContext? _context;
     private readonly Type? _mapper;
     private readonly Type? _reducer;
 
-    private JobCode(JobSpec spec, ClusterDataOptions options, JobAssemblyContext? context, PipelineCode? pipeline, Type? mapper, Type? reducer)
+    private JobCode(
+        JobSpec spec, ClusterDataOptions options, AssemblyLoadContext? context, PipelineCode? pipeline, Type? mapper, Type? reducer)
     {
         _spec = spec;
         _options = options;
@@ -32,18 +35,18 @@ internal sealed class JobCode : IDisposable
 
     /// <summary>Finds both classes, in the assembly that the job names and then in the silo's own, and tries to make one of each.</summary>
     /// <exception cref="JobCodeException">They cannot be found, made or configured.</exception>
-    public static JobCode Load(JobSpec spec, ClusterDataOptions options)
+    public static JobCode Load(JobSpec spec, UploadedBuild? build, ClusterDataOptions options)
     {
         if (spec.Settings.TryGetValue(PipelinePlan.Setting, out var plan))
         {
-            return LoadPipeline(spec, plan, options);
+            return LoadPipeline(spec, plan, build, options);
         }
 
-        JobAssemblyContext? context = null;
+        AssemblyLoadContext? context = null;
         Assembly? assembly = null;
         if (spec.Assembly is not null)
         {
-            (context, assembly) = LoadAssembly(AllowedPath(spec.Assembly, options));
+            (context, assembly) = build?.Load() ?? LoadAssembly(AllowedPath(spec.Assembly, options));
         }
 
         var code = new JobCode(
@@ -90,13 +93,13 @@ internal sealed class JobCode : IDisposable
     public void Dispose() => _context?.Unload();
 
     /// <summary>A pipeline may have a mapper and a reducer that the silo has already; what else it is made of, its plan says.</summary>
-    private static JobCode LoadPipeline(JobSpec spec, string text, ClusterDataOptions options)
+    private static JobCode LoadPipeline(JobSpec spec, string text, UploadedBuild? build, ClusterDataOptions options)
     {
-        JobAssemblyContext? context = null;
+        AssemblyLoadContext? context = null;
         try
         {
             var plan = PipelinePlan.Read(text);
-            (context, var assemblies) = plan.Assemblies.Count == 0 ? (null, []) : PipelineAssemblies.Load(plan, AllowedPath(spec.Assembly ?? "", options));
+            (context, var assemblies) = PipelineAssemblies.Load(plan, spec.Assembly, build, options);
             var code = new JobCode(
                 spec,
                 options,
@@ -119,7 +122,9 @@ internal sealed class JobCode : IDisposable
     {
         if (options.JobAssemblies is not { Length: > 0 } folder)
         {
-            throw new JobCodeException(nameof(JobSpec.Assembly), $"The assembly {file} is refused: this silo allows none. Set Cluster:Data:JobAssemblies to the folder that holds the assemblies of jobs.");
+            throw new JobCodeException(
+                nameof(JobSpec.Assembly),
+                $"The assembly {file} is refused: this silo has no folder for assemblies. Upload it, or set Cluster:Data:JobAssemblies.");
         }
 
         var allowed = RealPath.Of(Path.GetFullPath(folder));
@@ -131,10 +136,12 @@ internal sealed class JobCode : IDisposable
 
         return File.Exists(path)
             ? path
-            : throw new JobCodeException(nameof(JobSpec.Assembly), $"The assembly {path} does not exist on this silo. Copy it there, with the assemblies of your own that it references.");
+            : throw new JobCodeException(
+                nameof(JobSpec.Assembly),
+                $"The assembly {path} does not exist on this silo. Upload it, or put it there with the assemblies that it references.");
     }
 
-    private static (JobAssemblyContext Context, Assembly Assembly) LoadAssembly(string path)
+    private static (AssemblyLoadContext? Context, Assembly Assembly) LoadAssembly(string path)
     {
         try
         {

@@ -1,3 +1,4 @@
+using Cluster.Data.Uploads;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Results;
 using Microsoft.Extensions.Logging;
@@ -115,6 +116,8 @@ internal sealed class PartitionHost(GrainId id, Orleans.Runtime.Silo silo, ILogg
             }
         }
     }
+
+    public Task<UploadTerms> OfferAsync(PackageAssembly[] packages) => Task.Run(() => services.Uploads.Answer(packages));
 
     private static async Task<FetchedItem> ReadAsync(Blocks.SegmentSet output, FetchItem item, long limit, CancellationToken cancellationToken)
     {

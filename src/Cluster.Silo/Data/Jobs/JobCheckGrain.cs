@@ -19,7 +19,7 @@ internal sealed class JobCheckGrain(JobPlanner planner, TimeProvider time) : Gra
         try
         {
             // Files may answer slowly, and the classes' constructors are the user's: neither may hold a grain's thread.
-            return await Task.Run(() => planner.Check(spec, token), token).WaitAsync(Patience, time, cancellationToken);
+            return await Task.Run(() => planner.CheckAsync(spec, token), token).WaitAsync(Patience, time, cancellationToken);
         }
         catch (TimeoutException)
         {

@@ -128,10 +128,11 @@ internal sealed partial class JobGrain
 
         var job = _job;
         var silos = membership.CurrentSnapshot.Members.Values.Count(member => member.Status == SiloStatus.Active);
+        var build = await uploads.FetchAsync(job.Spec.Assembly).WaitAsync(cancellationToken);
         JobRecord planned;
         try
         {
-            planned = await workers.RunAsync(() => planner.Plan(job, Math.Max(1, silos), cancellationToken), cancellationToken);
+            planned = await workers.RunAsync(() => planner.Plan(job, build, Math.Max(1, silos), cancellationToken), cancellationToken);
         }
         catch (Exception e) when (e is not (OperationCanceledException or InputException or ResultException or JobCodeException))
         {

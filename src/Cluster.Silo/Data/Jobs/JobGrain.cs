@@ -4,6 +4,7 @@ using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Planning;
+using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -23,6 +24,8 @@ internal sealed partial class JobGrain(
     [PersistentState(JobGrain.ProgressName, "Default")] IPersistentState<StoredDocument> progress,
     [FromKeyedServices("Default")] IGrainStorage grainStorage,
     JobPlanner planner,
+    BuildStore builds,
+    SiloUploads uploads,
     PartitionHosts hosts,
     WorkerSet workers,
     IClusterMembershipService membership,
@@ -84,6 +87,7 @@ internal sealed partial class JobGrain(
         {
             if (_job is null)
             {
+                await builds.UseAsync(spec.Assembly);
                 await ForgetProgressAsync(cancellationToken);
                 await SaveAsync(new JobRecord
                 {

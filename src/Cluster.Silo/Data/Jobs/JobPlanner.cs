@@ -3,13 +3,14 @@ using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Results;
+using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Files;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Data.Jobs;
 
 /// <summary>Finds out what a job has to read, and refuses at once what could only fail later.</summary>
-internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard guard)
+internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard guard, SiloUploads uploads)
 {
     private const int PartitionsASilo = 2;
     private const int MostPartitions = 1024;
@@ -17,10 +18,10 @@ internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard
     /// <exception cref="InputException">An input is missing, unreadable, or no text.</exception>
     /// <exception cref="ResultException">The output cannot be written where it is wanted.</exception>
     /// <exception cref="JobCodeException">The mapper or reducer cannot be loaded.</exception>
-    public JobRecord Plan(JobRecord job, int silos, CancellationToken cancellationToken)
+    public JobRecord Plan(JobRecord job, UploadedBuild? build, int silos, CancellationToken cancellationToken)
     {
         var spec = job.Spec;
-        using var code = JobCode.Load(spec, options.Value);
+        using var code = JobCode.Load(spec, build, options.Value);
         CheckOutput(spec.Output);
         guard.CheckInputs(spec.Paths, cancellationToken);
         var pipeline = PipelineInputs.PlanOf(spec);
@@ -41,11 +42,11 @@ internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard
     }
 
     /// <summary>What can be seen of a job at one look that would keep it from being planned; null when there is nothing. Does not read the files, and may miss what takes long to find.</summary>
-    public JobProblem? Check(JobSpec spec, CancellationToken cancellationToken)
+    public async Task<JobProblem?> CheckAsync(JobSpec spec, CancellationToken cancellationToken)
     {
         try
         {
-            JobCode.Load(spec, options.Value).Dispose();
+            JobCode.Load(spec, await uploads.FetchAsync(spec.Assembly), options.Value).Dispose();
             CheckOutput(spec.Output);
             guard.CheckRead(spec.Paths);
             InputListing.Check(spec.Paths, cancellationToken);

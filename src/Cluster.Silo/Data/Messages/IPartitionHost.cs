@@ -1,3 +1,4 @@
+using Cluster.Data.Uploads;
 using Orleans.Concurrency;
 using Orleans.Services;
 
@@ -29,4 +30,8 @@ internal interface IPartitionHost : IGrainService
     /// <summary>Ends the silo's share of a job: stops its tasks, gives up its outputs, deletes temporary result files.</summary>
     [Alias("Close"), ResponseTimeout("00:00:05")]
     Task CloseAsync(string jobId, long epoch);
+
+    /// <summary>Whether this silo takes uploads, and which of these packages it lacks. Silos of 0.2.0 do not have this method.</summary>
+    [Alias("Offer"), ResponseTimeout("00:00:05")]
+    Task<UploadTerms> OfferAsync(PackageAssembly[] packages);
 }

@@ -1,24 +1,41 @@
 using System.Reflection;
-using System.Reflection.Metadata;
-using System.Reflection.PortableExecutable;
 using System.Runtime.Loader;
 using Cluster.Data.Pipelines;
+using Cluster.Data.Uploads;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
+using Cluster.Silo.Data.Uploads;
 
 namespace Cluster.Silo.Data.Pipelines;
 
 /// <summary>
-/// Loads the assemblies of a pipeline from the folder that is allowed. Each must be the very build that the program was compiled into: functions are named by
-/// their numbers, which mean others in another build.
+/// Loads the assemblies of a pipeline from its upload, or from the folder that is allowed. Each must be the very build that the program was
+/// compiled into: functions are named by their numbers, which mean others in another build.
 /// </summary>
 internal static class PipelineAssemblies
 {
+    private const string Remedy = "Let the program upload its code, or put its own build there.";
+
     /// <param name="plan">Names the assemblies.</param>
-    /// <param name="path">The file of the first one; the others lie beside it.</param>
+    /// <param name="file">The file of the first one in the folder; the others lie beside it.</param>
+    /// <param name="build">The upload, which takes the place of the folder; or null.</param>
+    /// <param name="options">Names the folder.</param>
     /// <exception cref="JobCodeException">One is missing, or is another build.</exception>
-    public static (JobAssemblyContext? Context, IReadOnlyList<Assembly> Assemblies) Load(PipelinePlan plan, string path)
+    public static (AssemblyLoadContext? Context, IReadOnlyList<Assembly> Assemblies) Load(
+        PipelinePlan plan, string? file, UploadedBuild? build, ClusterDataOptions options)
     {
+        if (plan.Assemblies.Count == 0)
+        {
+            return (null, []);
+        }
+
+        if (build is not null)
+        {
+            var (uploaded, first) = build.Load();
+            return LoadAll(plan, uploaded, () => first);
+        }
+
+        var path = JobCode.AllowedPath(file ?? "", options);
         var folder = Path.GetDirectoryName(path)!;
         CheckBuild(path, plan.Assemblies[0].Build);
         foreach (var other in plan.Assemblies.Skip(1))
@@ -34,9 +51,16 @@ internal static class PipelineAssemblies
         }
 
         var context = new JobAssemblyContext(path);
+        return LoadAll(plan, context, context.LoadJob);
+    }
+
+    private static (AssemblyLoadContext?, IReadOnlyList<Assembly>) LoadAll(
+        PipelinePlan plan, AssemblyLoadContext? context, Func<Assembly> first)
+    {
         try
         {
-            Assembly[] assemblies = [context.LoadJob(), .. plan.Assemblies.Skip(1).Select(other => context.LoadFromAssemblyName(new AssemblyName(other.Name)))];
+            var others = plan.Assemblies.Skip(1).Select(other => new AssemblyName(other.Name));
+            Assembly[] assemblies = [first(), .. others.Select((context ?? AssemblyLoadContext.Default).LoadFromAssemblyName)];
             for (var i = 0; i < assemblies.Length; i++)
             {
                 if (BuildOf(assemblies[i]) != plan.Assemblies[i].Build)
@@ -50,7 +74,7 @@ internal static class PipelineAssemblies
         }
         catch
         {
-            context.Unload();
+            context?.Unload();
             throw;
         }
     }
@@ -62,19 +86,17 @@ internal static class PipelineAssemblies
         Guid found;
         try
         {
-            using var file = new PEReader(File.OpenRead(path));
-            var metadata = file.GetMetadataReader();
-            found = metadata.GetGuid(metadata.GetModuleDefinition().Mvid);
+            found = new LocalAssembly(path).Module;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or BadImageFormatException or InvalidOperationException)
         {
-            throw new JobCodeException(nameof(JobSpec.Assembly), $"The assembly {path} cannot be loaded: {e.Message} Copy it there from the program's own folder.", e);
+            throw new JobCodeException(nameof(JobSpec.Assembly), $"The assembly {path} cannot be loaded: {e.Message} {Remedy}", e);
         }
 
         if (found != build)
         {
             throw new JobCodeException(
-                nameof(JobSpec.Assembly), $"The assembly {path} is another build than the program that runs the pipeline. Copy the program's own there, and run it again.");
+                nameof(JobSpec.Assembly), $"The assembly {path} is another build than the program that runs the pipeline. {Remedy}");
         }
     }
 }

@@ -60,7 +60,7 @@ internal sealed class StreamCluster(
     public async Task DriveAsync()
     {
         _driver = new StreamDriver(stream.Record, this, StreamRules.Standard);
-        var code = await RepeatAsync(() => Task.FromResult(services.CodeOf(stream.Plan)));
+        var code = await RepeatAsync(() => services.CodeOfAsync(stream.Plan));
         var connections = services.Connections(_plan);
         await using var sinks = new StreamSinks(code, connections);
         _sinks = sinks;

@@ -1,3 +1,4 @@
+using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Inputs.Files;
 using Cluster.Streams;
@@ -12,7 +13,8 @@ namespace Cluster.Silo.Streams.Driving;
 /// </summary>
 [Reentrant]
 [GrainType("stream")]
-internal sealed class StreamGrain(StreamServices services, IClusterMembershipService membership) : Grain, IStreamGrain, IDisposable
+internal sealed class StreamGrain(StreamServices services, BuildStore builds, IClusterMembershipService membership)
+    : Grain, IStreamGrain, IDisposable
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
     private readonly CancellationTokenSource _stopping = new();
@@ -55,15 +57,16 @@ internal sealed class StreamGrain(StreamServices services, IClusterMembershipSer
     public Task StartAsync(StreamPlan plan, StreamPiece[] mayDrop, CancellationToken cancellationToken) => ChangeAsync(
         async () =>
         {
-            if (IsRunning && _stream!.Plan.Pipeline == plan.Pipeline)
+            if (IsRunning && _stream!.Plan.IsSameBuild(plan))
             {
                 return;
             }
 
+            await builds.UseAsync(plan.Assembly);
             await CheckAsync(plan);
             plan = plan with { Life = Guid.NewGuid(), Revision = Guid.NewGuid(), Format = 1 };
             var stream = Current ?? new StoredStream(plan, services.Time.GetUtcNow(), new StreamRecord());
-            stream = stream.Plan.Pipeline == plan.Pipeline ? stream : await UpgradeAsync(plan, mayDrop);
+            stream = stream.Plan.IsSameBuild(plan) ? stream : await UpgradeAsync(plan, mayDrop);
             await _driving;
             await SaveAsync(
                 stream with { Record = stream.Record with { Phase = StreamPhase.Running, Failures = 0, Error = null, Held = null } });
@@ -227,7 +230,7 @@ internal sealed class StreamGrain(StreamServices services, IClusterMembershipSer
     {
         try
         {
-            var (code, connections) = (await Task.Run(() => services.Load(plan)), services.Connections(plan));
+            var (code, connections) = (await Task.Run(() => services.LoadAsync(plan)), services.Connections(plan));
             FileLoops.ThrowIfOutputIsRead(code.Sources.Select(source => source.Source), code.Outputs.Select(output => output.Sink));
             foreach (var source in code.Sources)
             {

@@ -1,3 +1,4 @@
+using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Hosting;
@@ -22,12 +23,13 @@ internal sealed class HostedStream : IAsyncDisposable
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <exception cref="Exception">The pipeline cannot be made on this silo.</exception>
-    public HostedStream(StreamPlan plan, StreamServices services)
+    public HostedStream(StreamPlan plan, StreamCode code, StreamServices services)
     {
         Plan = plan;
         _services = services;
         _member = new StreamMember(
-            services.CodeOf(plan), services.Connections(plan), services.Documents(plan.Name, _stopping.Token), () => services.Time.GetUtcNow().UtcTicks, StreamRules.Standard);
+            code, services.Connections(plan), services.Documents(plan.Name, _stopping.Token),
+            () => services.Time.GetUtcNow().UtcTicks, StreamRules.Standard);
 
         // Not on the host's scheduler: others call it while this silo reads.
         _reading = Task.Run(ReadAsync);

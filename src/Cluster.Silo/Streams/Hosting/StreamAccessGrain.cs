@@ -28,7 +28,8 @@ internal sealed class StreamAccessGrain(StreamServices services, StreamFinder fi
             }
 
             var (number, piece) = Find(plan, input);
-            var source = Checks.GetValue(services.CodeOf(plan).Sources[number], node => new JsonRecord(node.EventType, JsonOrigin.Push));
+            var code = await services.CodeOfAsync(plan);
+            var source = Checks.GetValue(code.Sources[number], node => new JsonRecord(node.EventType, JsonOrigin.Push));
             foreach (var (i, content) in events.Index())
             {
                 try

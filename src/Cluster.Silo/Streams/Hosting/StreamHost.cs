@@ -1,3 +1,4 @@
+using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -18,6 +19,17 @@ internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerF
 
     public async Task<HostAnswer> OpenAsync(StreamPlan plan, StreamShare share)
     {
+        StreamCode code;
+        try
+        {
+            // Before the streams are looked at, since other calls interleave. The driver asks again after an OrleansException.
+            code = await services.CodeOfAsync(plan);
+        }
+        catch (Exception e) when (e is not OrleansException)
+        {
+            return Failed(plan, e);
+        }
+
         if (_streams.GetValueOrDefault(plan.Name) is { } known && known.Plan.Revision != plan.Revision)
         {
             if (known.Plan.Life == plan.Life && known.Run > share.Run)
@@ -34,13 +46,11 @@ internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerF
         {
             try
             {
-                _streams.Add(plan.Name, stream = new HostedStream(plan, services));
+                _streams.Add(plan.Name, stream = new HostedStream(plan, code, services));
             }
             catch (Exception e)
             {
-                // Not hidden: the driver gets it, and the stream shows it.
-                services.Logger.PipelineFailed(e, plan.Name);
-                return new HostAnswer(true, new ShareAnswer(false, e.Message));
+                return Failed(plan, e);
             }
         }
 
@@ -64,6 +74,13 @@ internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerF
             _streams.Remove(stream);
             await hosted.DisposeAsync();
         }
+    }
+
+    /// <summary>Passes a failure to the driver, and the stream shows it.</summary>
+    private HostAnswer Failed(StreamPlan plan, Exception failure)
+    {
+        services.Logger.PipelineFailed(failure, plan.Name);
+        return new HostAnswer(true, new ShareAnswer(false, failure.Message));
     }
 
     /// <summary>A call is not to take longer than callers wait: it is made again, and meets the same work.</summary>

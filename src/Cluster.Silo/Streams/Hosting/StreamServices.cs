@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using System.Runtime.Loader;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Pipelines;
+using Cluster.Silo.Data.Uploads;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
@@ -17,12 +19,13 @@ namespace Cluster.Silo.Streams.Hosting;
 internal sealed class StreamServices(
     IServiceProvider provider,
     StreamHosts hosts,
+    SiloUploads uploads,
     IOptions<ClusterDataOptions> options,
     TimeProvider time,
     ILogger<StreamHost> logger)
 {
     // A load context lives as long as its pipeline is in use, and is unloaded by its finalizer.
-    private readonly ConditionalWeakTable<StreamCode, JobAssemblyContext?> _contexts = [];
+    private readonly ConditionalWeakTable<StreamCode, AssemblyLoadContext?> _contexts = [];
     private readonly ConcurrentDictionary<string, (Guid Revision, StreamCode Code)> _loaded = [];
 
     public StreamHosts Hosts { get; } = hosts;
@@ -39,9 +42,17 @@ internal sealed class StreamServices(
     public IConnections Connections(StreamPlan plan) => new StreamConnections(plan, provider);
 
     /// <summary>A stream's pipeline. The silo keeps it, so the stream goes on after its assembly was replaced by the next build.</summary>
-    /// <inheritdoc cref="Load" path="/exception"/>
-    public StreamCode CodeOf(StreamPlan plan) =>
-        (_loaded.TryGetValue(plan.Name, out var known) && known.Revision == plan.Revision ? known : _loaded[plan.Name] = (plan.Revision, Load(plan))).Code;
+    /// <inheritdoc cref="LoadAsync" path="/exception"/>
+    public async Task<StreamCode> CodeOfAsync(StreamPlan plan)
+    {
+        if (_loaded.TryGetValue(plan.Name, out var known) && known.Revision == plan.Revision)
+        {
+            return known.Code;
+        }
+
+        var loaded = (plan.Revision, Code: await LoadAsync(plan));
+        return _loaded.AddOrUpdate(plan.Name, loaded, (_, other) => other.Revision == plan.Revision ? other : loaded).Code;
+    }
 
     /// <summary>Releases the pipelines of all other streams.</summary>
     public void KeepOnly(IEnumerable<string> streams)
@@ -52,15 +63,17 @@ internal sealed class StreamServices(
         }
     }
 
-    /// <summary>Loads a stream's pipeline, with the assemblies that it needs from the folder that is allowed.</summary>
+    /// <summary>Loads a stream's pipeline, with its assemblies from its upload or from the folder that is allowed.</summary>
     /// <exception cref="ClusterException">An assembly is missing, or is another build.</exception>
-    public StreamCode Load(StreamPlan plan)
+    /// <exception cref="OrleansException">The storage failed; a later call may succeed.</exception>
+    public async Task<StreamCode> LoadAsync(StreamPlan plan)
     {
         ThrowIfUnreadable(plan);
         try
         {
             var pipeline = PipelinePlan.Read(plan.Pipeline);
-            var (context, assemblies) = pipeline.Assemblies.Count == 0 ? (null, []) : PipelineAssemblies.Load(pipeline, JobCode.AllowedPath(plan.Assembly ?? "", options.Value));
+            var build = await uploads.FetchAsync(plan.Assembly);
+            var (context, assemblies) = PipelineAssemblies.Load(pipeline, plan.Assembly, build, options.Value);
             var code = StreamCode.Read(pipeline, assemblies, plan);
             _contexts.Add(code, context);
             return code;

@@ -58,7 +58,7 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
     /// <summary>Loads the state of one silo at a time. Null when the stream has gone on and deleted a document.</summary>
     private async Task<List<ViewRows>?> ReadStoredAsync(StreamLocation stream, int view, CancellationToken cancellationToken)
     {
-        var (code, documents) = (services.CodeOf(stream.Plan), services.Documents(stream.Plan.Name, cancellationToken));
+        var (code, documents) = (await services.CodeOfAsync(stream.Plan), services.Documents(stream.Plan.Name, cancellationToken));
         List<ViewRows> parts = [code.Views[view].Read(code, [])];
         foreach (var (stored, task) in stream.State.SelectMany(_ => code.TasksOfView(view), ValueTuple.Create))
         {

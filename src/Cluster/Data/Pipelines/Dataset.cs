@@ -137,7 +137,7 @@ public sealed class Dataset<T>
     private Task<JobResult> WriteAsync(string path, string format, CancellationToken cancellationToken, bool escapeFormulas = false)
     {
         ArgumentException.ThrowIfNullOrEmpty(path);
-        return Data.RunAsync(PipelineJob.Of(Node, path, format, escapeFormulas), null, cancellationToken);
+        return PipelineJob.RunAsync(Data, Node, path, format, escapeFormulas, cancellationToken);
     }
 
     private Dataset<T> Order<TKey>(Func<T, TKey> keySelector, bool descending) =>

@@ -10,27 +10,42 @@ internal static class PipelineJob
 
     public static async Task<IReadOnlyList<T>> ListAsync<T>(ClusterData data, Node<T> node, CancellationToken cancellationToken)
     {
-        var result = await data.RunAsync(Of(node, null, null), null, cancellationToken).ConfigureAwait(false);
+        var result = await RunAsync(data, node, null, null, false, cancellationToken).ConfigureAwait(false);
         return Unpack<T>(result.Rows ?? throw new JobFailedException("The silos have run the pipeline without yielding its items: they are of an earlier version."));
     }
 
-    /// <summary>The job that runs a pipeline, with the mapper of word counts where it begins as one.</summary>
+    /// <summary>Uploads the code of a pipeline and runs it as a job, with the mapper of word counts where it begins as one.</summary>
     /// <exception cref="ArgumentException">A function uses what cannot be sent.</exception>
-    public static MapReduceOptions Of(Node node, string? output, string? format, bool escapeFormulas = false)
+    public static Task<JobResult> RunAsync(
+        ClusterData data, Node node, string? output, string? format, bool escapeFormulas, CancellationToken cancellationToken)
     {
         PipelineCheck.ThrowIfUnsendable(node, format);
         var counted = WordCount(node);
         var writer = new PlanWriter();
         var plan = writer.Write(counted ?? node) with { Format = format, EscapeFormulas = escapeFormulas };
-        return new MapReduceOptions
+        var options = new MapReduceOptions
         {
             Paths = [.. Sources(node).Select(source => source.Settings.Path).Distinct()],
             Output = output,
             Mapper = counted is null ? PipelinePlan.Name : "Cluster.Data.WordCountMapper",
             Reducer = counted is null ? PipelinePlan.Name : "Cluster.Data.WordCountReducer",
-            Assembly = writer.Assemblies is [var assembly, ..] ? FileOf(assembly) : null,
             Settings = new Dictionary<string, string> { [PipelinePlan.Setting] = plan.Write() },
         };
+        return ShipAndRunAsync();
+
+        async Task<JobResult> ShipAndRunAsync()
+        {
+            JobOptionsValidation.ThrowIfInvalid(options);
+            var code = await data.Uploader.ShipAsync(writer.Assemblies, cancellationToken).ConfigureAwait(false);
+            try
+            {
+                return await data.RunAsync(options with { Assembly = code.Assembly }, null, cancellationToken).ConfigureAwait(false);
+            }
+            catch (JobFailedException e) when (code.Explains(e))
+            {
+                throw new JobFailedException(code.Explain(e));
+            }
+        }
     }
 
     /// <summary>The same pipeline without its first steps when they are a word count, which has a mapper of its own; else null.</summary>
@@ -43,9 +58,6 @@ internal static class PipelineJob
     };
 
     private static IEnumerable<ISourceNode> Sources(Node node) => node is ISourceNode source ? [source] : node.Parts.Inputs.SelectMany(Sources);
-
-    private static string FileOf(Assembly assembly) =>
-        assembly.Location is { Length: > 0 } location ? Path.GetFileName(location) : $"{assembly.GetName().Name}.dll";
 
     private static List<T> Unpack<T>(byte[] rows)
     {

@@ -3,7 +3,7 @@ namespace Cluster.Streams.Protocol;
 /// <summary>What a stream runs.</summary>
 /// <param name="Name">The stream's name.</param>
 /// <param name="Pipeline">The pipeline.</param>
-/// <param name="Assembly">The file of the first assembly that it needs, or null.</param>
+/// <param name="Assembly">Its uploaded build, or the file of the first assembly that it needs; null without code of the user's.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamPlan")]
 internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1)] string Pipeline, [property: Id(2)] string? Assembly)
 {
@@ -26,6 +26,9 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     /// <summary>When the stream first started. The driver fills it in from the stored stream.</summary>
     [Id(7)]
     public DateTimeOffset? StartedAt { get; init; }
+
+    /// <summary>Whether both run the same code. An edit of a referenced assembly changes the upload, and not the pipeline.</summary>
+    public bool IsSameBuild(StreamPlan other) => Pipeline == other.Pipeline && Assembly == other.Assembly;
 
     public IEnumerable<StreamPiece> Of(PieceKind kind) => Pieces.Where(piece => piece.Kind == kind);
 

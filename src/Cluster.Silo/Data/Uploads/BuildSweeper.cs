@@ -1,0 +1,61 @@
+using Cluster.Data;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Silo.Data.Uploads;
+
+/// <summary>A kind of work that names uploaded builds.</summary>
+internal interface IBuildUsers
+{
+    /// <summary>The assemblies that the work needs. Throws if the list could be incomplete.</summary>
+    Task<string?[]> ListAssembliesAsync(CancellationToken cancellationToken);
+}
+
+/// <summary>The jobs that have not ended.</summary>
+internal sealed class JobBuilds(IGrainFactory grains) : IBuildUsers
+{
+    public async Task<string?[]> ListAssembliesAsync(CancellationToken cancellationToken)
+    {
+        var jobs = await grains.GetGrain<IJobIndexGrain>(0).ListUnfinishedAsync(cancellationToken);
+        var options = await Task.WhenAll(jobs.Select(job => grains.GetGrain<IJobGrain>(job).GetOptionsAsync(cancellationToken)));
+        return [.. options.OfType<MapReduceOptions>().Select(own => own.Assembly)];
+    }
+}
+
+/// <summary>Deletes unused builds, soon after the silo's start and then every hour. Every silo does so, and one is enough.</summary>
+internal sealed class BuildSweeper(BuildStore store, IEnumerable<IBuildUsers> users, TimeProvider time, ILogger<BuildSweeper> logger)
+    : BackgroundService
+{
+    public Task SweepAsync(CancellationToken cancellationToken) => store.SweepAsync(async () =>
+        [.. (await Task.WhenAll(users.Select(kind => kind.ListAssembliesAsync(cancellationToken)))).SelectMany(names => names)]);
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        for (var pause = TimeSpan.FromMinutes(1); !stoppingToken.IsCancellationRequested; pause = TimeSpan.FromHours(1))
+        {
+            try
+            {
+                await Task.Delay(pause, time, stoppingToken);
+                await SweepAsync(stoppingToken).WaitAsync(stoppingToken);
+            }
+            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+            {
+                // The silo ends.
+            }
+            catch (Exception e)
+            {
+                // Not hidden: logged, and the next sweep goes on.
+                logger.SweepFailed(e);
+            }
+        }
+    }
+}
+
+internal static partial class UploadLog
+{
+    [LoggerMessage(1, LogLevel.Warning, "Unused uploads could not be deleted; trying again in an hour.")]
+    public static partial void SweepFailed(this ILogger logger, Exception exception);
+
+    [LoggerMessage(2, LogLevel.Information, "Silo {Silo} did not say which assemblies it lacks.")]
+    public static partial void OfferUnanswered(this ILogger logger, Exception exception, SiloAddress silo);
+}

@@ -1,0 +1,35 @@
+using System.Reflection;
+using System.Runtime.Loader;
+using Cluster.Silo.Data.Hosting;
+using Cluster.Silo.Data.Messages;
+
+namespace Cluster.Silo.Data.Uploads;
+
+/// <summary>A build that was read from storage.</summary>
+/// <param name="main">The name of its first assembly.</param>
+/// <param name="contents">Its assemblies by name; null if the silo's program consists of this very build.</param>
+internal sealed class UploadedBuild(string main, IReadOnlyDictionary<string, byte[]>? contents)
+{
+    /// <summary>Loads the first assembly, in a context to unload after use. The context is null for the silo's own assemblies.</summary>
+    /// <exception cref="JobCodeException">The runtime refuses the assembly.</exception>
+    public (AssemblyLoadContext? Context, Assembly Assembly) Load()
+    {
+        var context = contents is null ? null : new Context(main, contents);
+        try
+        {
+            return (context, (context ?? AssemblyLoadContext.Default).LoadFromAssemblyName(new AssemblyName { Name = main }));
+        }
+        catch (Exception e) when (e is IOException or BadImageFormatException)
+        {
+            context?.Unload();
+            throw new JobCodeException(nameof(JobSpec.Assembly), $"The assembly {main} cannot be loaded: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Prefers the build's assemblies to the silo's, which may be other builds of the same names.</summary>
+    private sealed class Context(string name, IReadOnlyDictionary<string, byte[]> contents) : AssemblyLoadContext(name, isCollectible: true)
+    {
+        protected override Assembly? Load(AssemblyName assemblyName) =>
+            contents.TryGetValue(assemblyName.Name!, out var content) ? LoadFromStream(new MemoryStream(content)) : null;
+    }
+}
