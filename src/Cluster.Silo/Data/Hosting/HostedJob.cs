@@ -30,7 +30,9 @@ internal sealed class HostedJob : IDisposable
             // The job may have been planned by another silo, or before the settings changed. No task runs without its code.
             services.Files.CheckRead(plan.Files.Select(file => file.Path));
             services.Files.CheckWrite(plan.Spec.Output);
+#pragma warning disable RS0030 // A task awaits the build before it asks for the code.
             return JobCode.Load(plan.Spec, _build!.Result, services.Options);
+#pragma warning restore RS0030
         });
         Stopping = _stopping.Token;
         Touch();
