@@ -1,5 +1,6 @@
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
+using Cluster.Messaging;
 using Cluster.Silo.Locks.Protocol;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;
@@ -30,7 +31,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
         _host = host;
         _storage = storage;
         _ended = ended;
-        _timer = host.Time.CreateTimer(_ => Do((shard, now) => shard.Tick(now)), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = host.Time.CreateTimer(_ => HostWork.Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Takes an epoch for a new activation and begins it. <paramref name="ended"/> is called when it can serve no longer.</summary>
@@ -252,6 +253,8 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
             Arm();
         }
     }
+
+    private void Tick() => Do((shard, now) => shard.Tick(now));
 
     private void Do(Action<LockShard, TimeSpan> action)
     {

@@ -16,6 +16,7 @@ internal sealed class LockHost : IDisposable
     private readonly long _began;
     private readonly Guid _id = Guid.NewGuid();
     private LockStatistics _past = LockStatistics.None;
+    private bool _isSilent;
 
     public LockHost(IOptions<ClusterLocksOptions> options, TimeProvider time, IGrainFactory grains, Links links, IMeterFactory meters, ILogger<LockHost> logger)
     {
@@ -42,7 +43,17 @@ internal sealed class LockHost : IDisposable
     /// <summary>How many shards are active here.</summary>
     public int Shards => _shards.Count(shard => shard is not null);
 
-    public void Add(int index, HostedShard shard) => Volatile.Write(ref _shards[index], shard);
+    public void Add(int index, HostedShard shard)
+    {
+        lock (_gate)
+        {
+            Volatile.Write(ref _shards[index], shard);
+
+            // Its activation has outlasted the silo.
+            if (_isSilent)
+                shard.Silence();
+        }
+    }
 
     public void Remove(int index, HostedShard shard)
     {
@@ -79,9 +90,18 @@ internal sealed class LockHost : IDisposable
     /// <summary>Shards that were not handed over by now say nothing any more.</summary>
     public void Silence()
     {
-        foreach (var shard in _shards)
-            shard?.Silence();
+        lock (_gate)
+        {
+            _isSilent = true;
+            foreach (var shard in _shards)
+                shard?.Silence();
+        }
     }
 
-    public void Dispose() => _metrics.Dispose();
+    /// <summary>A stop that was cut short has not silenced the shards.</summary>
+    public void Dispose()
+    {
+        Silence();
+        _metrics.Dispose();
+    }
 }

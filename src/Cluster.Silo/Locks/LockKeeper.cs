@@ -1,6 +1,7 @@
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
 using Cluster.Locks.Session;
+using Cluster.Messaging;
 using Cluster.Messaging.Hosting;
 using Orleans.Concurrency;
 using Orleans.Placement;
@@ -101,7 +102,7 @@ internal sealed class LockKeeper(IGrainFactory grains, Links links) : IDisposabl
         var timeout = queues ? Timeout.InfiniteTimeSpan : TimeSpan.Zero;
         var grant = _session.ClaimAsync(new LockTerms(key.Name, LockMode.Exclusive), owner, timeout, withdrawal.Token).AsTask();
         var kept = new Kept(key, grant, queues, withdrawal);
-        kept.Timer = _session.Time.CreateTimer(_ => Expire(kept), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        kept.Timer = _session.Time.CreateTimer(_ => HostWork.Run(kept, Expire), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         return kept;
     }
 

@@ -1,3 +1,5 @@
+using Cluster.Messaging;
+
 namespace Cluster.Registers;
 
 /// <summary>
@@ -31,7 +33,7 @@ public sealed class RegisterLease : IAsyncDisposable
 
         // Renewals do not belong to the trace of the call that created the lease.
         using (ExecutionContext.SuppressFlow())
-            _timer = _time.CreateTimer(_ => Tick(), null, period, period);
+            _timer = _time.CreateTimer(_ => HostWork.Run(Tick), null, period, period);
     }
 
     /// <inheritdoc cref="ManualLease.Id"/>

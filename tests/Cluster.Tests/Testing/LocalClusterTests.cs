@@ -1,3 +1,5 @@
+using Cluster.Locks.Protocol;
+using Cluster.Messaging;
 using Cluster.Sagas;
 using Cluster.Testing;
 using Cluster.Tests.Client;
@@ -82,6 +84,26 @@ public sealed class LocalClusterTests
         await cluster.StartSiloAsync("silo-1", Token);
 
         Assert.Equal(7, (await cluster.Client.Registers.Get<int>("kept").ReadAsync(cancellationToken: Token)).Value);
+    }
+
+    [Fact]
+    public async Task Callback_ThatSendsAfterItsSiloWasKilled_LosesItsMessage_AndThrowsNothing()
+    {
+        IGrainFactory? grains = null;
+        await using var cluster = await LocalCluster.StartAsync(
+            options => options.ConfigureSilo = silo => silo.AddStartupTask((services, _) =>
+            {
+                grains = services.GetRequiredService<IGrainFactory>();
+                return Task.CompletedTask;
+            }),
+            Token);
+        void Send() => grains!.GetGrain<ILockClient>(GrainId.Create("sys.client", "gone")).HearAsync([]).Ignore();
+
+        await cluster.KillSiloAsync("silo-1");
+
+        Assert.Throws<ObjectDisposedException>(Send);
+        HostWork.Run(Send);
+        Assert.Throws<ObjectDisposedException>(() => HostWork.Run(() => throw new ObjectDisposedException("something else")));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cluster.Messaging;
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Transactions.Durability;
@@ -272,8 +273,9 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
                     Sync(sync);
                     break;
                 case RecallEffect recall:
-                    ThreadPool.UnsafeQueueUserWorkItem(
-                        static asked => asked.Grains.GetGrain<IStateBorrower>(0).RecallAsync(asked.StartedAt).Ignore(), (services.Grains, recall.StartedAt), preferLocal: false);
+                    HostWork.Queue(
+                        (services.Grains, recall.StartedAt),
+                        static asked => asked.Grains.GetGrain<IStateBorrower>(0).RecallAsync(asked.StartedAt).Ignore());
                     break;
                 case SuspectEffect:
                     services.Waits.Suspect();

@@ -33,8 +33,8 @@ internal sealed class SequencerHost : IDisposable
     {
         _services = services;
         _sequencer = new BatchSequencer(Id, home, new BatchSequencerSettings { RememberFor = services.RememberFor }, watch: services.Watch);
-        _timer = services.Time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _gathering = services.Time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = services.Time.CreateTimer(_ => HostWork.Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _gathering = services.Time.CreateTimer(_ => HostWork.Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The coordinator of its transactions.</summary>

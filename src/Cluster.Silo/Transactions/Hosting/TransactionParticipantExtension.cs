@@ -1,3 +1,4 @@
+using Cluster.Messaging;
 using Cluster.Transactions.Calling;
 
 namespace Cluster.Silo.Transactions.Hosting;
@@ -23,14 +24,11 @@ internal sealed class TransactionParticipantExtension(IGrainContext grain, PeerS
         }
 
         // Off the grain's scheduler: the participant is safe for many threads and must not wait for the grain's code.
-        ThreadPool.UnsafeQueueUserWorkItem(
-            static delivery =>
-            {
-                foreach (var call in delivery.Calls)
-                    delivery.Host.Receive(delivery.Route, call);
-            },
-            (Host: host, Route: route, Calls: calls),
-            preferLocal: false);
+        HostWork.Queue((Host: host, Route: route, Calls: calls), static delivery =>
+        {
+            foreach (var call in delivery.Calls)
+                delivery.Host.Receive(delivery.Route, call);
+        });
         return Task.CompletedTask;
     }
 

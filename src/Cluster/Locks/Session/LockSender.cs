@@ -38,7 +38,7 @@ internal sealed class LockSender
     public void DetourIfStuck(TimeSpan now)
     {
         if (now.Ticks >= Volatile.Read(ref _stuckAt) && !Interlocked.Exchange(ref _isAbandoned, true))
-            ThreadPool.UnsafeQueueUserWorkItem(static sender => sender._session.Detour(sender), this, preferLocal: false);
+            HostWork.Queue(this, static sender => sender._session.Detour(sender));
     }
 
     public void Abandon() => Interlocked.Exchange(ref _isAbandoned, true);

@@ -1,4 +1,5 @@
 using Cluster.Locks.Protocol;
+using Cluster.Messaging;
 using Cluster.Messaging.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -30,7 +31,7 @@ internal sealed partial class LockSession : ILockClient, IDisposable
         Options = options;
         _time = LeaseClock.For(time);
         _began = _time.GetTimestamp();
-        _timer = _time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = _time.CreateTimer(_ => HostWork.Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
         // The runtime keeps no strong reference to an observer: this object is kept by whoever locks. Nor does it make one on a thread that is a grain's just
         // then: so it is made on a thread of its own, once, which a task that is waited for need not be.

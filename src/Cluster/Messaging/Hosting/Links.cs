@@ -207,7 +207,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
             if (_isDisposed)
                 return;
             _links[link] = (other, idle);
-            _timer ??= time.CreateTimer(_ => Tick(), null, IdlePace, IdlePace);
+            _timer ??= time.CreateTimer(_ => HostWork.Run(Tick), null, IdlePace, IdlePace);
         }
 
         LogOpened(logger, other);

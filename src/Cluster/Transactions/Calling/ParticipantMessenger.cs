@@ -91,11 +91,11 @@ internal sealed class ParticipantMessenger : ITransactionPeer
     /// <summary>Passes a request on to its grain, wherever that is.</summary>
     public void SendToGrain(string route, ParticipantCall call)
     {
-        ThreadPool.UnsafeQueueUserWorkItem(
-            static sending => sending.Grains.GetGrain(GrainId.Parse(sending.Call.Participant)).AsReference<ITransactionParticipantExtension>()
-                .DeliverAsync(sending.Route, [sending.Call]).Ignore(),
+        HostWork.Queue(
             (Grains: _grains, Route: route, Call: call),
-            preferLocal: false);
+            static sending =>
+                sending.Grains.GetGrain(GrainId.Parse(sending.Call.Participant)).AsReference<ITransactionParticipantExtension>()
+                .DeliverAsync(sending.Route, [sending.Call]).Ignore());
     }
 
     /// <summary>Promises that have stood for so long, as the silos know that this process reaches.</summary>

@@ -41,7 +41,7 @@ internal sealed class DeclaredCaller : IDisposable
     {
         (_grains, _route, _time, _logger, _began) = (grains, route, time, logger, time.GetTimestamp());
         _outbox = new(Limits, Departure.OnPool, SendAsync, (waits, failure) => logger.SubmissionLost(failure, waits.Length)) { SizeOf = wait => wait.Code.Length };
-        _timer = time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = time.CreateTimer(_ => HostWork.Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     private TimeSpan Now => _time.GetElapsedTime(_began);

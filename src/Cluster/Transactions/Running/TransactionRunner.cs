@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
 using Cluster.Locks.Session;
+using Cluster.Messaging;
 using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Cluster.Registers.Calling;
@@ -41,7 +42,7 @@ internal sealed class TransactionRunner : IDisposable
         _lostCalls = local is null ? new LostCalls(Messenger) : null;
         Declared = new DeclaredCaller(grains, Messenger.LazyRoute, time, logger);
         Messenger.HeardDeclared = Declared.Hear;
-        _timer = time.CreateTimer(_ => Tick(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = time.CreateTimer(_ => HostWork.Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     public ParticipantMessenger Messenger { get; }
