@@ -12,7 +12,12 @@ internal sealed class SiloNetwork : IDisposable
 {
     private const string Chain = "inet partition incoming";
 
-    private readonly string _prefix = string.Create(CultureInfo.InvariantCulture, $"cl{Environment.ProcessId % 100_000}{Random.Shared.Next(100)}");
+    /// <summary>No name is used twice: the devices of a deleted namespace stay until its last socket is gone.</summary>
+    private static int _made;
+
+    private readonly string _prefix =
+        string.Create(CultureInfo.InvariantCulture, $"cl{Environment.ProcessId % 100_000}x{Interlocked.Increment(ref _made)}");
+
     private readonly string _subnet = string.Create(CultureInfo.InvariantCulture, $"10.{Random.Shared.Next(64, 250)}.{Random.Shared.Next(1, 250)}");
     private readonly List<string> _hosts = [];
     private readonly Dictionary<string, string> _addresses = [];

@@ -1,4 +1,5 @@
 using Cluster.Tests.Hosting;
+using Microsoft.Data.Sqlite;
 using static Cluster.Tests.Backup.RestoreTests;
 
 namespace Cluster.Tests.Backup;
@@ -58,7 +59,7 @@ public sealed class RecoverTests : IDisposable
         await using var cluster = new RestartingCluster();
         await FillAsync(original.Client);
         var names = await original.StopAsync();
-        Copy(original.Folder, cluster.Folder);
+        Copy(original, cluster);
         await original.StartAsync(names);
         await original.ConnectAsync();
         var (version, token) = (await WriteTenTimesAsync(original.Client), await TakeTokenAsync(original.Client));
@@ -92,13 +93,19 @@ public sealed class RecoverTests : IDisposable
         Assert.True(await TakeTokenAsync(cluster.Client) > token);
     }
 
-    private static void Copy(string from, string to)
+    private static void Copy(RestartingCluster from, RestartingCluster to)
     {
-        foreach (var file in Directory.EnumerateFiles(from, "*", SearchOption.AllDirectories))
+        foreach (var file in Directory.EnumerateFiles(Path.Combine(from.Folder, "registers"), "*", SearchOption.AllDirectories))
         {
-            var copy = Path.Combine(to, Path.GetRelativePath(from, file));
+            var copy = Path.Combine(to.Folder, Path.GetRelativePath(from.Folder, file));
             Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
             File.Copy(file, copy);
         }
+
+        // Not as files: SQLite deletes its log when the last pooled connection closes, which any other test may cause at any time.
+        using var source = new SqliteConnection($"Data Source={from.Embedded.Database};Pooling=false");
+        using var target = new SqliteConnection($"Data Source={to.Embedded.Database};Pooling=false");
+        source.Open();
+        source.BackupDatabase(target);
     }
 }
