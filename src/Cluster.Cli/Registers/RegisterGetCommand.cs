@@ -23,8 +23,16 @@ internal sealed class RegisterGetCommand : CliCommand
     {
         var name = context.Arguments.GetRequiredValue(_name);
         var level = context.Arguments.GetRequiredValue(_level);
-        await using var connection = await context.ConnectAsync(cancellationToken);
-        var read = await connection.Client.Registers.Get<AnyValue>(name, context.Arguments.GetValue(_durability)).ReadAsync(level.Level, cancellationToken);
+        var durability = context.Arguments.GetValue(_durability);
+        var read = level.Level.Kind == ConsistencyKind.Strong && durability == RegisterDurability.Durable
+            ? await DashboardRead.TryAsync(context.Location, name, cancellationToken)
+            : null;
+        if (read is null)
+        {
+            await using var connection = await context.ConnectAsync(cancellationToken);
+            read = await connection.Client.Registers.Get<AnyValue>(name, durability).ReadAsync(level.Level, cancellationToken);
+        }
+
         if (context.Json)
         {
             context.WriteDocument(RegisterDocument.From(name, read, level.Session), CliJson.Documents.RegisterDocument);

@@ -76,7 +76,10 @@ internal static partial class RegisterEndpoints
         Answer(context, read.Version, operation.Session);
         if (!read.Exists)
         {
-            return TypedResults.Problem($"Register {name} is absent.", statusCode: StatusCodes.Status404NotFound);
+            return TypedResults.Problem(
+                $"Register {name} is absent.",
+                statusCode: StatusCodes.Status404NotFound,
+                extensions: new Dictionary<string, object?> { ["register"] = RegisterRead.From(name, read) });
         }
 
         return context.Request.Headers.IfNoneMatch == ETag(read.Version)

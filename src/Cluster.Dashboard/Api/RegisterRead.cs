@@ -13,9 +13,10 @@ namespace Cluster.Dashboard.Api;
 /// <param name="Type">The name of the type that the value was written as; null when the register is absent or an earlier version did not note it.</param>
 /// <param name="Bytes">The value's size; null when the register is absent.</param>
 /// <param name="Lease">The id of the lease that the value ends with; null when it has none.</param>
+/// <param name="VersionsBehind">How many newer versions the read may have missed; null when nobody knows.</param>
 internal sealed record RegisterRead(
     string Name, bool Exists, string? Value, string Version, ConsistencyKind Level, string Replica, double? StaleSeconds, string? Type,
-    int? Bytes, string? Lease)
+    int? Bytes, string? Lease, long? VersionsBehind)
 {
     public static RegisterRead From(string name, RegisterValue<AnyValue> read) => new(
         name,
@@ -27,5 +28,6 @@ internal sealed record RegisterRead(
         read.Staleness?.TotalSeconds,
         read.Value is { Type.Length: > 0 } value ? value.Type : null,
         read.Value?.Bytes,
-        read.Lease);
+        read.Lease,
+        read.VersionsBehind);
 }

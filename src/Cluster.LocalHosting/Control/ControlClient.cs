@@ -29,7 +29,11 @@ public sealed class ControlClient : IDisposable
     public ControlClient(ControlInfo info)
     {
         Info = info;
-        _http = new HttpClient { BaseAddress = new Uri(info.Url), Timeout = Timeout.InfiniteTimeSpan };
+        _http = new HttpClient(new SocketsHttpHandler { UseProxy = false, UseCookies = false })
+        {
+            BaseAddress = new Uri(info.Url),
+            Timeout = Timeout.InfiniteTimeSpan,
+        };
         _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", info.Token);
     }
 
@@ -111,7 +115,7 @@ public sealed class ControlClient : IDisposable
     {
         try
         {
-            return JsonSerializer.Deserialize<ControlInfo>(File.ReadAllBytes(file), JsonSerializerOptions.Web);
+            return JsonSerializer.Deserialize(File.ReadAllBytes(file), ControlJson.Default.ControlInfo);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {
@@ -129,7 +133,8 @@ public sealed class ControlClient : IDisposable
         {
             using var response = await _http.SendAsync(request, cancellationToken);
             await ThrowUnlessSuccessAsync(response, cancellationToken);
-            return (await response.Content.ReadFromJsonAsync<T>(JsonSerializerOptions.Web, cancellationToken))!;
+            return JsonSerializer.Deserialize<T>(
+                await response.Content.ReadAsByteArrayAsync(cancellationToken), ControlJson.Default.Options)!;
         }
         catch (HttpRequestException e) when (e.StatusCode is null)
         {
@@ -155,7 +160,7 @@ public sealed class ControlClient : IDisposable
             using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(cancellationToken));
             while (await ReadLineAsync(reader, cancellationToken) is { } line)
             {
-                yield return JsonSerializer.Deserialize<T>(line, JsonSerializerOptions.Web)!;
+                yield return JsonSerializer.Deserialize<T>(line, ControlJson.Default.Options)!;
             }
         }
     }
