@@ -162,14 +162,21 @@ public static class ClusterBuilderExtensions
         cluster.Resource.Clients.Add(dashboard.Resource);
         dashboard
             .WithEnvironment(context => cluster.Resource.AddClientVariables(context.EnvironmentVariables))
-            .WaitFor(cluster)
             .WithParentRelationship(cluster.Resource)
             .WithExternalHttpEndpoints()
             .RunLocally();
         if (builder.ExecutionContext.IsPublishMode)
         {
+            dashboard.WaitFor(cluster);
             return cluster;
         }
+
+        // It starts beside the silos, and is healthy once it has reached one.
+        builder.Eventing.Subscribe<BeforeStartEvent>((_, _) =>
+        {
+            cluster.Resource.Annotations.OfType<WaitAnnotation>().ToList().ForEach(dashboard.Resource.Annotations.Add);
+            return Task.CompletedTask;
+        });
 
         // With "--silos 3..6" the dashboard starts and stops silos as the load asks.
         if (ClusterApplication.OptionsOf(builder) is not null && builder.Configuration["scaling"] is { Length: > 0 } range)

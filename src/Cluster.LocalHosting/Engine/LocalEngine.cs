@@ -263,7 +263,9 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
 
     private Supervisor Add(Stage stage, string name, ResourceDriver driver)
     {
-        var supervisor = new Supervisor(name, stage == Stage.Silos ? Silo : name, driver, () => AwaitedBy(stage), _context);
+        // The dashboard starts beside the silos, and is healthy once it has reached one.
+        var turn = stage == Stage.Dashboard ? Stage.Silos : stage;
+        var supervisor = new Supervisor(name, stage == Stage.Silos ? Silo : name, driver, () => AwaitedBy(turn), _context);
         lock (_lock)
         {
             _resources.Add((stage, supervisor));
