@@ -78,20 +78,29 @@ public sealed class HttpLockTests(RunningCluster cluster)
         Assert.Equal(HttpStatusCode.Conflict, await RenewAsync(cluster.Http, held));
     }
 
-    [LongestFact]
-    public async Task Lock_WhoseSiloStops_IsGrantedToNobodyWhileItsLeaseLasts()
+    [LongestTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Lock_WhoseSiloEnds_IsGrantedToNobodyWhileItsLeaseLasts(bool isKilled)
     {
         await cluster.HealthyAsync();
         using var host = await cluster.ConnectAsync();
         var client = host.Services.GetRequiredService<ClusterClient>();
         var held = await HoldAsync(cluster.Http, "http/stopped", new { waitSeconds = 60 });
         var keeper = (await client.Locks.DescribeAsync(held.Name, cancellationToken: Cancel))!.Holders[0].Client;
-        var silo = (await cluster.Control.GetResourcesAsync(Cancel))
-            .Single(resource => keeper.EndsWith($"/{resource.ProcessId}", StringComparison.Ordinal)).Name;
+        var (silo, processId) = (await cluster.Control.GetResourcesAsync(Cancel))
+            .Where(resource => keeper.EndsWith($"/{resource.ProcessId}", StringComparison.Ordinal))
+            .Select(resource => (resource.Name, resource.ProcessId!.Value)).Single();
         var rival = GrantedAtAsync(client, held.Name);
         var until = await RenewedUntilAsync(held);
 
-        var stop = cluster.Http.PostAsync($"api/resources/{silo}/stop", null, Cancel);
+        if (isKilled)
+        {
+            using var process = Process.GetProcessById(processId);
+            process.Kill();
+        }
+
+        var stop = isKilled ? null : cluster.Http.PostAsync($"api/resources/{silo}/stop", null, Cancel);
         try
         {
             // The holder renews to the last moment, however long the silo takes to stop.
@@ -109,9 +118,17 @@ public sealed class HttpLockTests(RunningCluster cluster)
         }
         finally
         {
-            (await stop).EnsureSuccessStatusCode();
-            await Patience.UntilAsync(() => cluster.ResourceAsync(silo), found => found.State == ResourceState.Exited, "the silo to stop");
-            (await cluster.Http.PostAsync($"api/resources/{silo}/start", null, Cancel)).EnsureSuccessStatusCode();
+            if (stop is not null)
+            {
+                (await stop).EnsureSuccessStatusCode();
+                await Patience.UntilAsync(() => cluster.ResourceAsync(silo), found => found.State == ResourceState.Exited, "its end");
+                (await cluster.Http.PostAsync($"api/resources/{silo}/start", null, Cancel)).EnsureSuccessStatusCode();
+            }
+
+            await Patience.UntilAsync(
+                () => cluster.ResourceAsync(silo),
+                found => found.State == ResourceState.Running && found.ProcessId != processId,
+                "its next start");
             await cluster.HealthyAsync();
         }
     }
