@@ -20,6 +20,7 @@ return await new RootCommand("Measures Cluster beside its peers, in the same run
     RegistersCommand.Create(),
     RegisterSizeCommand.Create(),
     IdleCommand.Create(),
+    StartCommand.Create(),
     AkkaNodeCommand.Create(),
     LocksCommand.Create(),
     TransactionsCommand.Create(),
