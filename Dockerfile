@@ -11,12 +11,16 @@ WORKDIR /source
 COPY .editorconfig global.json NuGet.config Directory.*.props Directory.Build.targets ./
 COPY ServiceDefaults ServiceDefaults
 COPY samples/data samples/data
+COPY deploy/precompile deploy/precompile
 COPY src src
 # Analyzers and the audit of packages are the work of continuous integration.
 RUN --mount=type=cache,id=nuget,target=/root/.nuget/packages \
     for project in Node Dashboard Cli; do \
         dotnet publish src/Cluster.$project -c Release -o /publish/$project --use-current-runtime --self-contained false \
-            -p:UseAppHost=false -p:DebugType=none -p:NuGetAudit=false -p:RunAnalyzers=false || exit 1; \
+            -p:UseAppHost=false -p:NuGetAudit=false -p:RunAnalyzers=false || exit 1; \
+    done; \
+    for folder in Node Node/query Dashboard Cli; do \
+        dotnet msbuild deploy/precompile -restore -t:Precompile -v:quiet -p:Folder=/publish/$folder || exit 1; \
     done
 
 FROM ${RUNTIME_IMAGE} AS runtime

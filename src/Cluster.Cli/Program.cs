@@ -1,3 +1,14 @@
+using System.Runtime.InteropServices;
 using Cluster.Cli;
 
-return await new CommandLine(Terminal.OfProcess()).RunAsync(args);
+try
+{
+    return await new CommandLine(Terminal.OfProcess()).RunAsync(args);
+}
+catch (BadImageFormatException)
+{
+    await Console.Error.WriteLineAsync(
+        $"This package of the command is not for {RuntimeInformation.RuntimeIdentifier}. "
+        + "Pack it on this platform, or for all with: dotnet pack src/Cluster.Cli -p:AllPlatforms=true");
+    return ExitCode.Failed;
+}
