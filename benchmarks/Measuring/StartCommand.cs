@@ -29,13 +29,14 @@ internal static class StartCommand
         {
             foreach (var tool in tools.Select(tool => tool.FullName))
             {
-                var (up, get) = await InEmptyFolderAsync(tool, async (folder, cluster) =>
+                var (up, first, get) = await InEmptyFolderAsync(tool, async (folder, cluster) =>
                 {
                     var started = await cluster(["up", "--detach", "--embedded", "--no-tour"]);
                     await cluster(["register", "set", "color", "red"]);
-                    return (started, await cluster(["register", "get", "color"]));
+                    string[] read = ["register", "get", "color"];
+                    return (started, await cluster(read), await cluster(read));
                 }, [], cancellationToken);
-                times.AddRange(("cluster up", tool, up), ("cluster register get", tool, get));
+                times.AddRange(("cluster up", tool, up), ("the first register get", tool, first), ("cluster register get", tool, get));
             }
 
             foreach (var checkout in checkouts.Select(checkout => checkout.FullName))
