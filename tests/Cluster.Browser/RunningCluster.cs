@@ -55,8 +55,9 @@ public sealed class RunningCluster : IAsyncLifetime
                 _appHost.ThrowIfEnded();
                 return Control.GetResourcesAsync();
             },
-            all => all.Any(resource => resource is { Name: "dashboard", State: ResourceState.Running }),
-            "the dashboard to run");
+            all => all.Any(resource => resource is { Name: "dashboard", State: ResourceState.Running })
+                && all.All(resource => resource.Group != "silo" || resource.State == ResourceState.Running),
+            "the dashboard and the silos to run");
         Http = new HttpClient { BaseAddress = new Uri(resources.Single(resource => resource.Name == "dashboard").Endpoints[0]) };
         await HealthyAsync(Silos);
     }

@@ -20,14 +20,16 @@ public sealed class LocalEngineTests
         Assert.Equal(["redis: embedded SQLite (--embedded)", "pg: embedded SQLite (--embedded)"], running.Announced);
         Assert.Equal(["redis", "pg", "grains", "silo-1", "silo-2", "dashboard", "tour"], running.Engine.Statuses.Select(s => s.Name));
         Assert.Equal($"the tour sees {running.Status("dashboard").Endpoints[0]}", Assert.Single(running.Engine.Logs.Tail(n => n == "tour", 10)).Text);
-        Assert.All(["silo-1", "silo-2"], name => Assert.True(running.Status(name).StartedAt < running.Status("dashboard").StartedAt, $"{name} before the dashboard"));
-        Assert.True(running.Status("dashboard").StartedAt < running.Status("tour").StartedAt, "the dashboard before the tour");
+        Assert.All(
+            ["silo-1", "silo-2", "dashboard"],
+            name => Assert.True(running.Status(name).StartedAt < running.Status("tour").StartedAt, $"{name} before the tour"));
     }
 
     [Fact]
     public async Task Environment_OfASiloAndOfAClient_IsWhatAspireGives()
     {
         await using var running = await RunningEngine.StartAsync("--drills");
+        await running.StateAsync("silo-1", ResourceState.Running);
         await running.StateAsync("dashboard", ResourceState.Running);
 
         var silo = await EnvironmentOfAsync(running, "silo-1");
