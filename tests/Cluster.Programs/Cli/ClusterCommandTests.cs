@@ -124,7 +124,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         using var up = _cluster.Start("up", "--embedded", "--no-tour", "--silos", "1", "--json", "--project", ClusterCommand.Built("AppHost", "AppHost.dll"));
         var errors = up.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
 
-        // A line of JSON for each change: the dashboard is the last to run.
+        // Each change is a line of JSON. The signal may arrive while the silo still starts.
         while (await up.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Limit, TestContext.Current.CancellationToken) is { } line)
         {
             var resource = JsonDocument.Parse(line).RootElement;

@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
+using Cluster.Faults.Silos;
 using Cluster.Programs.Cli;
 using Cluster.Tests.Hosting;
 using Npgsql;
+using StackExchange.Redis;
 
 namespace Cluster.Programs.Packages;
 
@@ -117,27 +119,32 @@ public sealed partial class AspireSolutionTests : IAsyncLifetime
     }
 
     [LongestFact]
-    public async Task OwnSilo_OverTheTeamsPostgres_HasSqlByOneMorePackage()
+    public async Task OwnSilo_OverTheTeamsRedisAndPostgres_HasSqlByOneMorePackage()
     {
         await using var postgres = await PostgresServer.TryStartAsync();
         Assert.SkipWhen(postgres is null, PostgresServer.WhyNot);
+        await using var redis = await RedisServer.TryStartAsync();
+        Assert.SkipWhen(redis is null, RedisServer.WhyNot);
         await _packages.PackAsync("Cluster.Formats", "Cluster.Silo", "Cluster.Query");
         await _packages.WriteAsync("Silo", Silo, ["Cluster.Silo", "Cluster.Silo.Sql"], references: ["Grains"]);
         await WriteAppHostAsync(
             """
-            var cluster = builder.AddCluster("cluster").WithSilos<Projects.Silo>(2).WithPostgres(builder.AddConnectionString("db"));
+            var cluster = builder.AddCluster("cluster").WithSilos<Projects.Silo>(2)
+                .WithRedis(builder.AddConnectionString("cache")).WithPostgres(builder.AddConnectionString("db"));
             builder.AddProject<Projects.Api>("api").WithReference(cluster).WaitFor(cluster);
             """,
             "Api",
             "Silo");
 
-        await StartAsync($"--ConnectionStrings:db={postgres.ConnectionString}");
+        await StartAsync($"--ConnectionStrings:db={postgres.ConnectionString}", $"--ConnectionStrings:cache={redis.ConnectionString}");
         Assert.Equal((3, 1), (await NumberAsync("sql"), await NumberAsync("grain")));
         await StopAsync();
 
         await using var database = NpgsqlDataSource.Create(postgres.ConnectionString);
         await using var rows = database.CreateCommand("select count(*) from orleansstorage where grainidextensionstring = 'visits'");
         Assert.Equal(1L, await rows.ExecuteScalarAsync(Cancelled));
+        await using var cache = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString);
+        Assert.Contains(cache.GetServers()[0].Keys(), key => key.ToString().Contains("/members/", StringComparison.Ordinal));
     }
 
     private Task WriteAppHostAsync(string lines, params string[] references)

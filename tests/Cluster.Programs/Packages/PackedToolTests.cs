@@ -56,6 +56,10 @@ public sealed partial class PackedToolTests : IAsyncLifetime
         await File.WriteAllTextAsync(Path.Combine(_folder, "empty", "t.csv"), "a,b\n1,x\n2,y\n", Cancelled);
         Assert.Equal("b\ny\nx\n", (await _cluster.RunAsync("sql", "--csv", "select b from 't.csv' order by a desc")).Output.ReplaceLineEndings("\n"));
 
+        await File.WriteAllTextAsync(Path.Combine(_folder, "empty", "words.txt"), "to be or not to be\n", Cancelled);
+        var words = (await _cluster.DocumentAsync("wordcount", "words.txt")).GetProperty("result");
+        Assert.Equal(4, words.GetProperty("distinct").GetInt64());
+
         await _cluster.DocumentAsync("scale", "silo", "2");
         Assert.Equal(2, (await _cluster.DocumentAsync("status")).GetProperty("silos").GetArrayLength());
         await DashboardAnswersAsync(up);
