@@ -51,10 +51,10 @@ internal sealed record TrainingTask(string Name, int Rows, int Columns)
     {
         return Name switch
         {
-            "least squares" => Score(LocalTraining.Run(new LinearRegression().Start(), _blocks).Predict),
-            "logistic regression" => Share(LocalTraining.Run(new LogisticRegression().Start(), _blocks).Predict),
-            "SVC" or "SVC, 26 classes" => Share(LocalTraining.Run(new SVC().Start(), _blocks).Predict),
-            _ => Share(LocalTraining.Run(new RandomForestClassifier { RandomState = 1, MaxBins = Name == "forest" ? null : 256 }.Start(), _blocks).Predict),
+            "least squares" => Score(LocalTraining.Run(new LinearRegressionTrainer().Start(), _blocks).Predict),
+            "logistic regression" => Share(LocalTraining.Run(new LogisticRegressionTrainer().Start(), _blocks).Predict),
+            "SVC" or "SVC, 26 classes" => Share(LocalTraining.Run(new SvcTrainer().Start(), _blocks).Predict),
+            _ => Share(LocalTraining.Run(new ForestClassifierTrainer { RandomState = 1, MaxBins = Name == "forest" ? null : 256 }.Start(), _blocks).Predict),
         };
 
         double Score(Func<FeatureBlock, double[]> predict) => new RegressionScore().Add(_test.Target, predict(_test)).R2;

@@ -5,7 +5,7 @@ namespace Cluster.Learning.Training;
 /// The coefficients are those of the optimum; scikit-learn's default solver stops up to a thousandth before it. The target holds class numbers. See
 /// <see cref="ClassifierTraining"/> for the method and its limits.
 /// </remarks>
-internal sealed record LogisticRegression
+internal sealed record LogisticRegressionTrainer
 {
     /// <summary>How little the squares of the coefficients count beside the losses. Smaller values give smaller coefficients.</summary>
     public double C { get; init; } = 1;
@@ -19,7 +19,7 @@ internal sealed record LogisticRegression
 
 /// <summary>A linear support vector classifier with the loss (squared hinge), penalty and defaults of scikit-learn's <c>LinearSVC</c>.</summary>
 /// <remarks>As there, the intercept has a penalty, too, and several classes are each separated from all others.</remarks>
-internal sealed record LinearSVC
+internal sealed record LinearSvcTrainer
 {
     /// <summary>How little the squares of the coefficients count beside the losses. Smaller values give smaller coefficients.</summary>
     public double C { get; init; } = 1;

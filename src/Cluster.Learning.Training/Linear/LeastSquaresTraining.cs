@@ -7,7 +7,7 @@ namespace Cluster.Learning.Training;
 /// Where columns depend on each other (one-hot columns do), the coefficients with the smallest sum of squares are taken, as scikit-learn does.
 /// See <see cref="LeastSquaresTraining"/> for the method and its limits.
 /// </remarks>
-internal sealed record LinearRegression
+internal sealed record LinearRegressionTrainer
 {
     /// <summary>Whether to fit an intercept. Without one, predictions go through zero.</summary>
     public bool FitIntercept { get; init; } = true;
@@ -17,7 +17,7 @@ internal sealed record LinearRegression
 }
 
 /// <summary>Least squares with a penalty on the squares of the coefficients, as scikit-learn's <c>Ridge</c>.</summary>
-internal sealed record Ridge
+internal sealed record RidgeTrainer
 {
     /// <summary>Strength of the penalty. Larger values give smaller coefficients.</summary>
     public double Alpha { get; init; } = 1;

@@ -1,6 +1,6 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>What <see cref="SimpleImputer"/> puts in the place of missing values.</summary>
+/// <summary>What <see cref="ImputerTrainer"/> puts in the place of missing values.</summary>
 internal enum ImputerStrategy
 {
     /// <summary>The mean of the column's values.</summary>
@@ -12,12 +12,12 @@ internal enum ImputerStrategy
     /// <summary>The most frequent value, of several the smallest. Meant for columns with few distinct values: silos send all of them.</summary>
     MostFrequent,
 
-    /// <summary><see cref="SimpleImputer.FillValue"/>.</summary>
+    /// <summary><see cref="ImputerTrainer.FillValue"/>.</summary>
     Constant,
 }
 
 /// <summary>Fills missing values, as scikit-learn's <c>SimpleImputer</c>.</summary>
-internal sealed record SimpleImputer
+internal sealed record ImputerTrainer
 {
     /// <summary>What missing values are filled with. The default is the mean.</summary>
     public ImputerStrategy Strategy { get; init; }
@@ -28,7 +28,7 @@ internal sealed record SimpleImputer
     /// <summary>The first step of the training.</summary>
     public TrainingStep<FittedImputer> Start() => new RangePass(this);
 
-    private sealed record RangePass(SimpleImputer Options) : Pass<FittedImputer, TableRange>
+    private sealed record RangePass(ImputerTrainer Options) : Pass<FittedImputer, TableRange>
     {
         protected override TableRange ComputeBlock(FeatureBlock block) => TableRange.Of(block);
 

@@ -4,7 +4,7 @@ namespace Cluster.Learning.Training;
 /// Replaces each column by one column for each of its values, which is 1 where the row has this value and else 0, as scikit-learn's <c>OneHotEncoder</c>.
 /// Missing values are refused: fill them first.
 /// </summary>
-internal sealed record OneHotEncoder
+internal sealed record OneHotTrainer
 {
     /// <summary>The most values of a column. More would be no categories but numbers.</summary>
     public const int MostCategories = 10_000;

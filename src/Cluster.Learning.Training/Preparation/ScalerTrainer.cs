@@ -1,7 +1,7 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>Subtracts the mean of each column and divides by its standard deviation, as scikit-learn's <c>StandardScaler</c>. Missing values stay missing.</summary>
-internal sealed record StandardScaler
+internal sealed record ScalerTrainer
 {
     /// <summary>Whether to subtract the mean.</summary>
     public bool WithMean { get; init; } = true;
@@ -12,7 +12,7 @@ internal sealed record StandardScaler
     /// <summary>The first step of the training.</summary>
     public TrainingStep<FittedScaler> Start() => new RangePass(this);
 
-    private sealed record RangePass(StandardScaler Options) : Pass<FittedScaler, TableRange>
+    private sealed record RangePass(ScalerTrainer Options) : Pass<FittedScaler, TableRange>
     {
         protected override TableRange ComputeBlock(FeatureBlock block) => TableRange.Of(block);
 
@@ -23,7 +23,7 @@ internal sealed record StandardScaler
         }
     }
 
-    private sealed record MomentPass(StandardScaler Options, SliceFormat[] Formats) : Pass<FittedScaler, TableSums>
+    private sealed record MomentPass(ScalerTrainer Options, SliceFormat[] Formats) : Pass<FittedScaler, TableSums>
     {
         protected override TableSums ComputeBlock(FeatureBlock block) => ColumnMoments.Compute(block, Formats);
 

@@ -1,7 +1,7 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>Predicts classes with one tree, the one that scikit-learn's class of this name grows.</summary>
-internal sealed record DecisionTreeClassifier : TreeTraining<TreeClassifier>
+internal sealed record TreeClassifierTrainer : TreeTraining<TreeClassifier>
 {
     /// <summary>What makes a split good.</summary>
     public ClassCriterion Criterion { get; init; }
@@ -16,9 +16,9 @@ internal sealed record DecisionTreeClassifier : TreeTraining<TreeClassifier>
 }
 
 /// <summary>Predicts classes with many trees, those that scikit-learn's class of this name grows.</summary>
-internal sealed record RandomForestClassifier : ForestTraining<TreeClassifier>
+internal sealed record ForestClassifierTrainer : ForestTraining<TreeClassifier>
 {
-    public RandomForestClassifier() => MaxFeatures = MaxFeatures.Sqrt;
+    public ForestClassifierTrainer() => MaxFeatures = MaxFeatures.Sqrt;
 
     /// <summary>What makes a split good.</summary>
     public ClassCriterion Criterion { get; init; }

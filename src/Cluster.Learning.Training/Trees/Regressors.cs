@@ -1,7 +1,7 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>Predicts numbers with one tree, as scikit-learn's class of this name with squared error.</summary>
-internal sealed record DecisionTreeRegressor : TreeTraining<TreeRegressor>
+internal sealed record TreeRegressorTrainer : TreeTraining<TreeRegressor>
 {
     /// <summary>Grows the tree.</summary>
     public override TreeRegressor Fit(RankedTable table, CancellationToken cancellation = default)
@@ -13,7 +13,7 @@ internal sealed record DecisionTreeRegressor : TreeTraining<TreeRegressor>
 }
 
 /// <summary>Predicts numbers with many trees, as scikit-learn's class of this name with squared error.</summary>
-internal sealed record RandomForestRegressor : ForestTraining<TreeRegressor>
+internal sealed record ForestRegressorTrainer : ForestTraining<TreeRegressor>
 {
     /// <summary>Grows the trees.</summary>
     public override TreeRegressor Fit(RankedTable table, CancellationToken cancellation = default) => new(GrowAll(table, cancellation), table.Columns.Length);

@@ -1,7 +1,7 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>Separates classes with support vectors, one function for each pair of classes. The labels are those of scikit-learn's <c>SVC</c>.</summary>
-internal sealed record SVC : SupportVectorTraining<SupportVectorClassifier>
+internal sealed record SvcTrainer : SupportVectorTraining<SupportVectorClassifier>
 {
     /// <summary>The most classes. Each pair of them is a problem of its own.</summary>
     public const int MostClasses = 1000;
@@ -11,7 +11,7 @@ internal sealed record SVC : SupportVectorTraining<SupportVectorClassifier>
     protected override int CountClasses(ColumnRange target) =>
         !target.IsWhole || target.Smallest < 0 ? throw new InvalidOperationException("The target of a classifier must hold class numbers: 0, 1, 2 and so on.")
         : target.Largest >= MostClasses ? throw new InvalidOperationException(
-            $"The target has class numbers up to {target.Largest}; {nameof(SVC)} takes at most {MostClasses} classes. Use {nameof(SVR)} to predict a quantity.")
+            $"The target has class numbers up to {target.Largest}; SVC takes at most {MostClasses} classes. Use SVR to predict a quantity.")
         : (int)target.Largest + 1;
 
     protected override SupportProblem[] Problems(long[] rows)

@@ -1,7 +1,7 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>Predicts numbers with support vectors, as scikit-learn's <c>SVR</c>.</summary>
-internal sealed record SVR : SupportVectorTraining<SupportVectorRegressor>
+internal sealed record SvrTrainer : SupportVectorTraining<SupportVectorRegressor>
 {
     /// <summary>Errors up to this one cost nothing.</summary>
     public double Epsilon { get; init; } = 0.1;

@@ -19,7 +19,7 @@ public sealed class LinearClassifierTests
         var words = name.Split(' ');
         var c = double.Parse(words[2], System.Globalization.CultureInfo.InvariantCulture);
         var train = Tables.ReadSplit(words[0]).Train;
-        Near("logistic", name, Tables.Train(new LogisticRegression { C = c }.Start(), words[1] == "raw" ? train : Tables.Standardise(train, train)));
+        Near("logistic", name, Tables.Train(new LogisticRegressionTrainer { C = c }.Start(), words[1] == "raw" ? train : Tables.Standardise(train, train)));
     }
 
     [Theory]
@@ -30,7 +30,7 @@ public sealed class LinearClassifierTests
     public void LogisticRegression_TestRows_PredictsTheGoldenLabels(string name)
     {
         var (train, test) = Tables.ReadSplit(name);
-        var model = Tables.Train(new LogisticRegression().Start(), Tables.Standardise(train, train));
+        var model = Tables.Train(new LogisticRegressionTrainer().Start(), Tables.Standardise(train, train));
         var golden = Tables.Golden(name, "LogisticRegression_scaled");
         Assert.Equal(golden.GetProperty("test_pred").EnumerateArray().Select(label => label.GetInt32()), model.Predict(Tables.Standardise(test, train)));
         var probabilities = model.PredictProbabilities(Tables.Standardise(test, train));
@@ -56,7 +56,7 @@ public sealed class LinearClassifierTests
         var words = name.Split(' ');
         var c = double.Parse(words[1], System.Globalization.CultureInfo.InvariantCulture);
         var train = Tables.ReadSplit(words[0]).Train;
-        Near("hinge", name, Tables.Train(new LinearSVC { C = c }.Start(), Tables.Standardise(train, train)));
+        Near("hinge", name, Tables.Train(new LinearSvcTrainer { C = c }.Start(), Tables.Standardise(train, train)));
     }
 
     [Theory]
@@ -70,7 +70,7 @@ public sealed class LinearClassifierTests
         var target = Enumerable.Range(0, 100_000)
             .Select(row => isRare ? row is > 600 and < 1000 : columns[0][row] - columns[1][row] + random.NextBelow(1 << 20) / 1e5 > 5).Select(isOne => isOne ? 1.0 : 0).ToArray();
         var table = new FeatureBlock(0, columns, target);
-        var model = Tables.Train(new LogisticRegression().Start(), table);
+        var model = Tables.Train(new LogisticRegressionTrainer().Start(), table);
 
         // At the optimum, all derivatives are zero: for the intercept the errors add up to nothing, for a coefficient to what the penalty takes.
         var errors = model.PredictProbabilities(table)[1].Zip(target, (probability, truth) => probability - truth).ToArray();
@@ -79,7 +79,7 @@ public sealed class LinearClassifierTests
             Assert.Equal(-model.Functions[0].Coefficients[column], errors.Zip(columns[column], (error, value) => error * value).Sum(), 1e-6);
 
         var blocks = Tables.Cut(table, 7);
-        var other = Tables.Train(new LogisticRegression().Start(), [.. blocks.Reverse()]);
+        var other = Tables.Train(new LogisticRegressionTrainer().Start(), [.. blocks.Reverse()]);
         Assert.Equal(model.Functions[0].Coefficients, other.Functions[0].Coefficients);
         Assert.Equal(model.Functions[0].Intercept, other.Functions[0].Intercept);
     }
@@ -89,7 +89,7 @@ public sealed class LinearClassifierTests
     {
         // Nothing but the penalty keeps the coefficient finite. The optimum was computed with 40 digits.
         var table = new FeatureBlock(0, [[-3, -2, -1, 1, 2, 4]], [0, 0, 0, 1, 1, 1]);
-        var model = Tables.Train(new LogisticRegression { C = 1e8 }.Start(), table);
+        var model = Tables.Train(new LogisticRegressionTrainer { C = 1e8 }.Start(), table);
         Assert.Equal(16.321353711984835, model.Functions[0].Coefficients[0], 1e-9);
         Assert.Equal(0, model.Functions[0].Intercept, 1e-9);
     }
@@ -101,7 +101,7 @@ public sealed class LinearClassifierTests
     {
         var table = Tables.Read(name);
         table = Tables.Standardise(table, table);
-        var model = Tables.Train(new LogisticRegression { C = 10, FitIntercept = false }.Start(), table);
+        var model = Tables.Train(new LogisticRegressionTrainer { C = 10, FitIntercept = false }.Start(), table);
         var probabilities = model.PredictProbabilities(table)[^1];
         for (var column = 0; column < table.Columns.Length; column++)
         {
@@ -119,18 +119,18 @@ public sealed class LinearClassifierTests
         var iris = Tables.Read("iris");
         var table = iris with { Target = [.. iris.Target.Select(label => label == 2 ? 1.0 : 0)] };
         var more = table with { Columns = [.. table.Columns, [.. table.Columns[0].Select((value, row) => value + 1e-12 * (row % 3))], table.Columns[1]] };
-        var (one, other) = (Tables.Train(new LogisticRegression { C = c }.Start(), table), Tables.Train(new LogisticRegression { C = c }.Start(), more));
+        var (one, other) = (Tables.Train(new LogisticRegressionTrainer { C = c }.Start(), table), Tables.Train(new LogisticRegressionTrainer { C = c }.Start(), more));
         Assert.All(one.PredictProbabilities(table)[1].Zip(other.PredictProbabilities(more)[1]), pair => Assert.Equal(pair.First, pair.Second, 1e-3));
     }
 
     [Fact]
     public void LogisticRegression_AnyPartitioning_GivesTheSameBits() =>
         // The same on every processor: with AVX-512, with AVX2 and without.
-        Assert.Equal("3BEC6CCA55037A25 642F3A0D9ADE8393", string.Join(' ', new[] { "breast_cancer", "wine" }.Select(name => HashOfAll(name, new LogisticRegression().Start))));
+        Assert.Equal("3BEC6CCA55037A25 642F3A0D9ADE8393", string.Join(' ', new[] { "breast_cancer", "wine" }.Select(name => HashOfAll(name, new LogisticRegressionTrainer().Start))));
 
     [Fact]
     public void LinearSVC_AnyPartitioning_GivesTheSameBits() =>
-        Assert.Equal("0F2755FF80CEECC4", HashOfAll("wine", new LinearSVC().Start));
+        Assert.Equal("0F2755FF80CEECC4", HashOfAll("wine", new LinearSvcTrainer().Start));
 
     [Theory]
     [InlineData(1e200)]
@@ -138,8 +138,8 @@ public sealed class LinearClassifierTests
     public void LogisticRegression_HugeAndTinyNumbers_AreTrainedOn(double unit)
     {
         var iris = Tables.Read("iris");
-        var model = Tables.Train(new LogisticRegression().Start(), iris with { Columns = [.. iris.Columns.Take(3), [.. iris.Columns[3].Select(value => value * unit)]] });
-        var without = Tables.Train(new LogisticRegression().Start(), iris with { Columns = iris.Columns[..3] });
+        var model = Tables.Train(new LogisticRegressionTrainer().Start(), iris with { Columns = [.. iris.Columns.Take(3), [.. iris.Columns[3].Select(value => value * unit)]] });
+        var without = Tables.Train(new LogisticRegressionTrainer().Start(), iris with { Columns = iris.Columns[..3] });
         // A tiny number would need a huge coefficient, which the penalty forbids; that of a huge one costs nothing and grows
         // until the losses no longer change, since this column alone tells the first species from the others.
         if (unit < 1) Assert.All(model.Functions.Zip(without.Functions), pair => Assert.Equal(pair.Second.Coefficients[0], pair.First.Coefficients[0], 1e-9));
@@ -154,7 +154,7 @@ public sealed class LinearClassifierTests
     public void LinearSVC_TestRows_PredictsTheGoldenLabels(string name)
     {
         var (train, test) = Tables.ReadSplit(name);
-        var model = Tables.Train(new LinearSVC().Start(), Tables.Standardise(train, train));
+        var model = Tables.Train(new LinearSvcTrainer().Start(), Tables.Standardise(train, train));
         var golden = Tables.Golden(name, "LinearSVC_scaled").GetProperty("test_pred").EnumerateArray().Select(label => label.GetInt32()).ToArray();
         Assert.Equal(golden, model.Predict(Tables.Standardise(test, train)));
     }
@@ -166,7 +166,7 @@ public sealed class LinearClassifierTests
     public void LogisticRegression_TargetWithoutClasses_IsRefused(double one, double other, string message)
     {
         var table = new FeatureBlock(0, [[1, 2]], [one, other]);
-        var error = Assert.ThrowsAny<InvalidOperationException>(() => Tables.Train(new LogisticRegression().Start(), table));
+        var error = Assert.ThrowsAny<InvalidOperationException>(() => Tables.Train(new LogisticRegressionTrainer().Start(), table));
         Assert.Contains(message, error.Message, StringComparison.Ordinal);
     }
 
@@ -174,7 +174,7 @@ public sealed class LinearClassifierTests
     public void LogisticRegression_ClassNumbersWithGaps_AreKept()
     {
         var iris = Tables.Read("iris");
-        var model = Tables.Train(new LogisticRegression().Start(), iris with { Target = [.. iris.Target.Select(label => label == 2 ? 9.0 : 4)] });
+        var model = Tables.Train(new LogisticRegressionTrainer().Start(), iris with { Target = [.. iris.Target.Select(label => label == 2 ? 9.0 : 4)] });
         Assert.Equal([4, 9], model.Classes);
         Assert.Single(model.Functions);
         Assert.Equal([4, 9], model.Predict(iris).Distinct());

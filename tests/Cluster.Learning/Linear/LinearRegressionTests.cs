@@ -9,7 +9,7 @@ public sealed class LinearRegressionTests
     {
         var (train, test) = Tables.ReadSplit("diabetes");
         var golden = Tables.Golden("diabetes", name);
-        var model = Fit(train, alpha == 0 ? new LinearRegression().Start() : new Ridge { Alpha = alpha }.Start());
+        var model = Fit(train, alpha == 0 ? new LinearRegressionTrainer().Start() : new RidgeTrainer { Alpha = alpha }.Start());
         Near(golden.GetProperty("coef").Numbers(), golden.GetProperty("intercept").GetDouble(), model, 1e-9);
         Assert.All(golden.GetProperty("first5").Numbers().Zip(model.Predict(test)), pair => Assert.Equal(pair.First, pair.Second, 1e-9));
     }
@@ -23,7 +23,7 @@ public sealed class LinearRegressionTests
     public void Fit_OtherOptions_GivesScikitLearnsCoefficients(string name, double alpha, bool intercept)
     {
         var model = Fit(Tables.ReadSplit("diabetes").Train,
-            alpha == 0 ? new LinearRegression { FitIntercept = intercept }.Start() : new Ridge { Alpha = alpha, FitIntercept = intercept }.Start());
+            alpha == 0 ? new LinearRegressionTrainer { FitIntercept = intercept }.Start() : new RidgeTrainer { Alpha = alpha, FitIntercept = intercept }.Start());
         NearReference(name, model, 1e-9);
     }
 
@@ -32,7 +32,7 @@ public sealed class LinearRegressionTests
     {
         var train = Tables.ReadSplit("diabetes").Train;
         var sum = train.Columns[0].Zip(train.Columns[1], (one, two) => one + two).ToArray();
-        NearReference("dependent", Fit(train with { Columns = [.. train.Columns, train.Columns[2], sum] }, new LinearRegression().Start()), 1e-9);
+        NearReference("dependent", Fit(train with { Columns = [.. train.Columns, train.Columns[2], sum] }, new LinearRegressionTrainer().Start()), 1e-9);
     }
 
     [Fact]
@@ -41,12 +41,12 @@ public sealed class LinearRegressionTests
         var iris = Tables.Read("iris");
         var species = Enumerable.Range(0, 3).Select(kind => iris.Target.Select(value => value == kind ? 1.0 : 0).ToArray());
         var lengths = iris.Columns.Take(3).Select((column, i) => column.Select(value => value * Math.Pow(10, i == 2 ? 3 : i)).ToArray());
-        NearReference("one-hot", Fit(new FeatureBlock(0, [.. species, .. lengths], iris.Columns[3]), new LinearRegression().Start()), 1e-9);
+        NearReference("one-hot", Fit(new FeatureBlock(0, [.. species, .. lengths], iris.Columns[3]), new LinearRegressionTrainer().Start()), 1e-9);
     }
 
     [Fact]
     public void Fit_FewerRowsThanColumns_TakesTheSmallestCoefficients() =>
-        NearReference("few rows", Fit(Tables.Take(Tables.ReadSplit("diabetes").Train, [.. Enumerable.Range(0, 6)]), new LinearRegression().Start()), 1e-9);
+        NearReference("few rows", Fit(Tables.Take(Tables.ReadSplit("diabetes").Train, [.. Enumerable.Range(0, 6)]), new LinearRegressionTrainer().Start()), 1e-9);
 
     [Fact]
     public void Fit_Longley_GivesTheCertifiedCoefficients()
@@ -64,7 +64,7 @@ public sealed class LinearRegressionTests
         double[] target = [60323, 61122, 60171, 61187, 63221, 63639, 64989, 63761, 66019, 67857, 68169, 66513, 68655, 69564, 69331, 70551];
         double[] certified = [15.0618722713733, -0.0358191792925910, -2.02022980381683, -1.03322686717359, -0.0511041056535807, 1829.15146461355];
 
-        var model = Fit(new FeatureBlock(0, columns, target), new LinearRegression().Start());
+        var model = Fit(new FeatureBlock(0, columns, target), new LinearRegressionTrainer().Start());
         Assert.All(certified.Zip(model.Coefficients), pair => Assert.Equal(1, pair.Second / pair.First, 1e-14));
         Assert.Equal(1, model.Intercept / -3482258.63459582, 1e-14);
     }
@@ -73,7 +73,7 @@ public sealed class LinearRegressionTests
     public void Fit_AnyPartitioning_GivesTheSameBits()
     {
         var hash = Bits.HashOfAll(
-            Tables.Read("diabetes"), new LinearRegression().Start, model => Bits.Hash(model.Coefficients, [model.Intercept]));
+            Tables.Read("diabetes"), new LinearRegressionTrainer().Start, model => Bits.Hash(model.Coefficients, [model.Intercept]));
         // The same on every processor: with AVX-512, with AVX2 and without.
         Assert.Equal("F5BE68DADD14A6A5", hash[..16]);
     }
@@ -86,7 +86,7 @@ public sealed class LinearRegressionTests
         var a = Enumerable.Range(0, 3000).Select(_ => Math.ScaleB(random.NextBelow(1 << 20), -300)).ToArray();
         var b = Enumerable.Range(0, 3000).Select(_ => Math.ScaleB(random.NextBelow(1 << 20), 200)).ToArray();
         var y = a.Zip(b, (one, two) => Math.ScaleB(one, 300) * 3 + Math.ScaleB(two, -200) + 5).ToArray();
-        var model = Fit(new FeatureBlock(0, [a, b], y), new LinearRegression().Start());
+        var model = Fit(new FeatureBlock(0, [a, b], y), new LinearRegressionTrainer().Start());
         Assert.Equal([Math.ScaleB(3, 300), Math.ScaleB(1, -200)], model.Coefficients);
         Assert.Equal(5, model.Intercept);
     }
@@ -100,7 +100,7 @@ public sealed class LinearRegressionTests
         iris.Columns[1][90] = double.NaN;
         iris.Columns[1][30] = value;
         iris.Columns[2][3] = double.NaN;
-        var error = Assert.Throws<InvalidCellException>(() => Tables.Train(new LinearRegression().Start(), [.. Tables.Cut(iris, 7).Reverse()]));
+        var error = Assert.Throws<InvalidCellException>(() => Tables.Train(new LinearRegressionTrainer().Start(), [.. Tables.Cut(iris, 7).Reverse()]));
         Assert.StartsWith(message, error.Message, StringComparison.Ordinal);
     }
 

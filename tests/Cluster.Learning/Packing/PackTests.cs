@@ -3,20 +3,22 @@ namespace Cluster.Learning.Training;
 /// <summary>Trainings whose passes and results are packed on every way between driver and silos end with the same bits.</summary>
 public sealed class PackTests
 {
+    private static readonly Packer Pack = new(typeof(PackTests).Assembly);
+
     [Fact]
     public void Trainings_SentAsBytes_GiveTheSameModels()
     {
         var (wine, diabetes) = (Tables.Read("wine"), Tables.Read("diabetes"));
-        Compare(wine, new LogisticRegression().Start());
-        Compare(wine, new LinearSVC().Start());
-        Compare(wine, new SVC().Start());
-        Compare(wine, new RandomForestClassifier { NEstimators = 3, RandomState = 1 }.Start());
-        Compare(diabetes, new Ridge().Start());
-        Compare(diabetes, new SVR { C = 10 }.Start());
-        Compare(diabetes, new DecisionTreeRegressor { RandomState = 1 }.Start());
-        Compare(diabetes, new StandardScaler().Start());
-        foreach (var strategy in Enum.GetValues<ImputerStrategy>()) Compare(diabetes, new SimpleImputer { Strategy = strategy }.Start());
-        Compare(new FeatureBlock(0, [[1, 2, 2, 5], [3, 3, 4, 3]], [0, 0, 0, 0]), new OneHotEncoder().Start());
+        Compare(wine, new LogisticRegressionTrainer().Start());
+        Compare(wine, new LinearSvcTrainer().Start());
+        Compare(wine, new SvcTrainer().Start());
+        Compare(wine, new ForestClassifierTrainer { NEstimators = 3, RandomState = 1 }.Start());
+        Compare(diabetes, new RidgeTrainer().Start());
+        Compare(diabetes, new SvrTrainer { C = 10 }.Start());
+        Compare(diabetes, new TreeRegressorTrainer { RandomState = 1 }.Start());
+        Compare(diabetes, new ScalerTrainer().Start());
+        foreach (var strategy in Enum.GetValues<ImputerStrategy>()) Compare(diabetes, new ImputerTrainer { Strategy = strategy }.Start());
+        Compare(new FeatureBlock(0, [[1, 2, 2, 5], [3, 3, 4, 3]], [0, 0, 0, 0]), new OneHotTrainer().Start());
     }
 
     [Fact]

@@ -11,7 +11,7 @@ public sealed class PreparationTests
         var expected = Tables.Reference("preparation", name);
         foreach (var (table, reference) in new[] { (Tables.Read(name), expected), (WithMissing(name), expected.GetProperty("missing")) })
         {
-            var scaler = Tables.Train(new StandardScaler().Start(), Tables.Cut(table, 7));
+            var scaler = Tables.Train(new ScalerTrainer().Start(), Tables.Cut(table, 7));
             Near(reference.GetProperty("mean").Numbers(), scaler.Means);
             Near(reference.GetProperty("scale").Numbers(), scaler.Deviations);
             Assert.Equal((table.Columns[1][8] - scaler.Means[1]) / scaler.Deviations[1], scaler.Transform(table).Columns[1][8]);
@@ -27,7 +27,7 @@ public sealed class PreparationTests
         var (table, expected) = (WithMissing(name), Tables.Reference("preparation", name).GetProperty("imputed"));
         foreach (var (strategy, key) in new[] { (ImputerStrategy.Mean, "mean"), (ImputerStrategy.Median, "median"), (ImputerStrategy.MostFrequent, "most_frequent") })
         {
-            var imputer = Tables.Train(new SimpleImputer { Strategy = strategy }.Start(), Tables.Cut(table, 7));
+            var imputer = Tables.Train(new ImputerTrainer { Strategy = strategy }.Start(), Tables.Cut(table, 7));
             Near(expected.GetProperty(key).Numbers(), imputer.Values);
             var filled = imputer.Transform(table);
             Assert.Equal(imputer.Values[0], filled.Columns[0][7]);
@@ -39,16 +39,16 @@ public sealed class PreparationTests
     public void Median_NegativeNumbers_IsInTheMiddle()
     {
         var table = new FeatureBlock(0, [[-5, 1e300, -0.5, -1e-300, double.NaN, 2], [3, 3, 3, 1, 2, 2]], new double[6]);
-        Assert.Equal([-1e-300, 2.5], Tables.Train(new SimpleImputer { Strategy = ImputerStrategy.Median }.Start(), Tables.Cut(table, 2)).Values);
+        Assert.Equal([-1e-300, 2.5], Tables.Train(new ImputerTrainer { Strategy = ImputerStrategy.Median }.Start(), Tables.Cut(table, 2)).Values);
     }
 
     [Fact]
     public void SimpleImputer_ColumnWithoutValues_IsRefusedButByAConstant()
     {
         var table = new FeatureBlock(0, [[1, 2], [double.NaN, double.NaN]], new double[2]);
-        var error = Assert.Throws<EmptyColumnsException>(() => Tables.Train(new SimpleImputer().Start(), table));
+        var error = Assert.Throws<EmptyColumnsException>(() => Tables.Train(new ImputerTrainer().Start(), table));
         Assert.Equal([1], error.Columns);
-        var filled = Tables.Train(new SimpleImputer { Strategy = ImputerStrategy.Constant, FillValue = 7 }.Start(), table).Transform(table);
+        var filled = Tables.Train(new ImputerTrainer { Strategy = ImputerStrategy.Constant, FillValue = 7 }.Start(), table).Transform(table);
         Assert.Equal([7, 7], filled.Columns[1]);
     }
 
@@ -56,7 +56,7 @@ public sealed class PreparationTests
     public void OneHotEncoder_Values_BecomeColumnsInAscendingOrder()
     {
         var table = new FeatureBlock(0, [[3, 1, 3], [0, -0.0, 5]], new double[3]);
-        var encoder = Tables.Train(new OneHotEncoder().Start(), [.. Tables.Cut(table, 2).Reverse()]);
+        var encoder = Tables.Train(new OneHotTrainer().Start(), [.. Tables.Cut(table, 2).Reverse()]);
         Assert.Equal([[0, 1, 0], [1, 0, 1], [1, 1, 0], [0, 0, 1]], encoder.Transform(table).Columns);
 
         var other = new FeatureBlock(10, [[1, 2], [5, 5]], new double[2]);

@@ -18,7 +18,7 @@ public sealed class TreesTests
         foreach (var (model, depth) in new[] { ("DecisionTreeClassifier", (int?)null), ("DecisionTreeClassifier_d3", 3) })
         {
             var golden = Tables.Golden(name, model);
-            var trained = Tables.Train(new DecisionTreeClassifier { MaxDepth = depth, RandomState = 42 }.Start(), train);
+            var trained = Tables.Train(new TreeClassifierTrainer { MaxDepth = depth, RandomState = 42 }.Start(), train);
             Assert.Equal(golden.GetProperty("nodes").GetInt32(), trained.Trees[0].Nodes);
             Assert.Equal(golden.GetProperty("depth").GetInt32(), trained.Trees[0].Depth);
             AssertAnswers(golden, trained, test);
@@ -30,7 +30,7 @@ public sealed class TreesTests
     public void RandomForestClassifier_WithRandomState_IsScikitLearnsForest(string name)
     {
         var (train, test) = Tables.ReadSplit(name);
-        AssertAnswers(Tables.Golden(name, "RandomForestClassifier"), Tables.Train(new RandomForestClassifier { RandomState = 42 }.Start(), train), test);
+        AssertAnswers(Tables.Golden(name, "RandomForestClassifier"), Tables.Train(new ForestClassifierTrainer { RandomState = 42 }.Start(), train), test);
     }
 
     [Fact]
@@ -38,9 +38,9 @@ public sealed class TreesTests
     {
         var (train, test) = Tables.ReadSplit("diabetes");
         var table = Tables.Train(RankedTable.Start(), train);
-        var tree = new DecisionTreeRegressor { MaxDepth = 4, RandomState = 42 }.Fit(table, Cancellation);
+        var tree = new TreeRegressorTrainer { MaxDepth = 4, RandomState = 42 }.Fit(table, Cancellation);
         Assert.Equal(31, tree.Trees[0].Nodes);
-        foreach (var (model, trained) in new[] { ("DecisionTreeRegressor_d4", tree), ("RandomForestRegressor", new RandomForestRegressor { RandomState = 42 }.Fit(table, Cancellation)) })
+        foreach (var (model, trained) in new[] { ("DecisionTreeRegressor_d4", tree), ("RandomForestRegressor", new ForestRegressorTrainer { RandomState = 42 }.Fit(table, Cancellation)) })
         {
             var golden = Tables.Golden("diabetes", model);
             AssertNear(golden.GetProperty("first5").Numbers(), trained.Predict(test)[..5]);
@@ -73,15 +73,15 @@ public sealed class TreesTests
     public void RandomForest_AnyPartitioning_GivesTheSameBits()
     {
         // The same on every processor and operating system.
-        Assert.Equal("1DA354D9B19900D0", Bits.HashOfAll(Tables.Read("digits"), new RandomForestClassifier { NEstimators = 3, RandomState = 1, Criterion = ClassCriterion.Entropy }.Start, Hash)[..16]);
-        Assert.Equal("ABEE58F85297A9D7", Bits.HashOfAll(Tables.Read("diabetes"), new RandomForestRegressor { NEstimators = 3, RandomState = 1 }.Start, Hash)[..16]);
+        Assert.Equal("1DA354D9B19900D0", Bits.HashOfAll(Tables.Read("digits"), new ForestClassifierTrainer { NEstimators = 3, RandomState = 1, Criterion = ClassCriterion.Entropy }.Start, Hash)[..16]);
+        Assert.Equal("ABEE58F85297A9D7", Bits.HashOfAll(Tables.Read("diabetes"), new ForestRegressorTrainer { NEstimators = 3, RandomState = 1 }.Start, Hash)[..16]);
     }
 
     [Fact]
     public void DecisionTree_WithMaxBins_SplitsBetweenGroupsOfAboutAsManyRows()
     {
         double[] values = [.. Enumerable.Range(0, 100)];
-        var model = Tables.Train(new DecisionTreeRegressor { MaxBins = 4, RandomState = 0 }.Start(), new FeatureBlock(0, [values], [.. values.Select(value => value * value)]));
+        var model = Tables.Train(new TreeRegressorTrainer { MaxBins = 4, RandomState = 0 }.Start(), new FeatureBlock(0, [values], [.. values.Select(value => value * value)]));
 
         Assert.Equal([24.5, 49.5, 74.5], model.Trees[0].Thresholds.Where((_, node) => model.Trees[0].Features[node] >= 0).Order());
     }
@@ -89,7 +89,7 @@ public sealed class TreesTests
     [Fact]
     public void GrowTree_OnAnotherSilo_IsTheForestsTree()
     {
-        var forest = new RandomForestClassifier { NEstimators = 6, RandomState = 5 };
+        var forest = new ForestClassifierTrainer { NEstimators = 6, RandomState = 5 };
         var whole = Tables.Train(forest.Start(), Tables.Read("wine"));
         var table = Tables.Train(RankedTable.Start(), Tables.Cut(Tables.Read("wine"), 3));
         Assert.Equal(whole.Trees.Select(Hash), forest.TreeStates().Select(state => Hash(forest.GrowTree(table, state, Cancellation))));
@@ -102,14 +102,14 @@ public sealed class TreesTests
         // Of very different size, and not one of them a sum of few powers of two.
         double[] target = [0.1, -1e10 / 3, 1 / 3.0, 7e-3, 1e6 / 7, -0.1];
         var rows = new FeatureBlock(0, [[1, 2, 3, 4, 5, 6]], target);
-        Assert.Equal(target, Tables.Train(new DecisionTreeRegressor { RandomState = 0 }.Start(), rows).Predict(rows));
+        Assert.Equal(target, Tables.Train(new TreeRegressorTrainer { RandomState = 0 }.Start(), rows).Predict(rows));
     }
 
     [Fact]
     public void DecisionTreeRegressor_EqualTargets_HasOneNode()
     {
         var rows = new FeatureBlock(0, [[1, 2, 3, 4, 5, 6, 7]], [123.456, 123.456, 123.456, 123.456, 123.456, 123.456, 123.456]);
-        var model = Tables.Train(new DecisionTreeRegressor { RandomState = 0 }.Start(), rows);
+        var model = Tables.Train(new TreeRegressorTrainer { RandomState = 0 }.Start(), rows);
         Assert.Equal(1, model.Trees[0].Nodes);
         Assert.Equal(rows.Target, model.Predict(rows));
         Assert.Equal([0], model.FeatureImportances());
@@ -118,18 +118,18 @@ public sealed class TreesTests
     [Fact]
     public void Train_BadInput_SaysWhatIsWrong()
     {
-        static string Failure(FeatureBlock block, DecisionTreeClassifier? tree = null) =>
-            Assert.ThrowsAny<Exception>(() => Tables.Train((tree ?? new DecisionTreeClassifier()).Start(), block)).Message;
+        static string Failure(FeatureBlock block, TreeClassifierTrainer? tree = null) =>
+            Assert.ThrowsAny<Exception>(() => Tables.Train((tree ?? new TreeClassifierTrainer()).Start(), block)).Message;
 
         Assert.Contains("Column 1 has no value in row 12", Failure(new FeatureBlock(10, [[1, 2, 3], [1, 2, double.NaN]], [0, 1, 1])));
         Assert.Contains("Column 0 has numbers beyond", Failure(new FeatureBlock(0, [[1, 1e39]], [0, 1])));
         Assert.Contains("class numbers", Failure(new FeatureBlock(0, [[1, 2]], [0, 1.5])));
         Assert.Contains("no rows", Failure(new FeatureBlock(0, [[]], [])));
-        Assert.Contains("MinSamplesSplit is 1", Failure(new FeatureBlock(0, [[1, 2]], [0, 1]), new DecisionTreeClassifier { MinSamplesSplit = 1 }));
-        Assert.Contains("has 1 columns", Failure(new FeatureBlock(0, [[1, 2]], [0, 1]), new DecisionTreeClassifier { MaxFeatures = MaxFeatures.Exactly(2) }));
-        Assert.Contains("at least one tree", Assert.Throws<InvalidOperationException>(new RandomForestClassifier { NEstimators = 0 }.Start).Message);
+        Assert.Contains("MinSamplesSplit is 1", Failure(new FeatureBlock(0, [[1, 2]], [0, 1]), new TreeClassifierTrainer { MinSamplesSplit = 1 }));
+        Assert.Contains("has 1 columns", Failure(new FeatureBlock(0, [[1, 2]], [0, 1]), new TreeClassifierTrainer { MaxFeatures = MaxFeatures.Exactly(2) }));
+        Assert.Contains("at least one tree", Assert.Throws<InvalidOperationException>(new ForestClassifierTrainer { NEstimators = 0 }.Start).Message);
 
-        var model = Tables.Train(new DecisionTreeClassifier().Start(), new FeatureBlock(0, [[1, 2]], [0, 1]));
+        var model = Tables.Train(new TreeClassifierTrainer().Start(), new FeatureBlock(0, [[1, 2]], [0, 1]));
         Assert.Contains("trained on 1 columns", Assert.Throws<ArgumentException>(() => model.Predict(new FeatureBlock(0, [[1], [2]], [0]))).Message);
         Assert.Throws<InvalidCellException>(() => model.Predict(new FeatureBlock(0, [[double.NaN]], [0])));
     }
@@ -174,10 +174,10 @@ public sealed class TreesTests
 
         public TreeModel Train(FeatureBlock train) => Estimator switch
         {
-            "DecisionTreeClassifier" => Tables.Train(With(new DecisionTreeClassifier { Criterion = Criterion }).Start(), train),
-            "DecisionTreeRegressor" => Tables.Train(With(new DecisionTreeRegressor()).Start(), train),
-            "RandomForestClassifier" => Tables.Train(With(new RandomForestClassifier { Criterion = Criterion, NEstimators = Setting("n_estimators", 100) }).Start(), train),
-            _ => Tables.Train(With(new RandomForestRegressor { NEstimators = Setting("n_estimators", 100) }).Start(), train),
+            "DecisionTreeClassifier" => Tables.Train(With(new TreeClassifierTrainer { Criterion = Criterion }).Start(), train),
+            "DecisionTreeRegressor" => Tables.Train(With(new TreeRegressorTrainer()).Start(), train),
+            "RandomForestClassifier" => Tables.Train(With(new ForestClassifierTrainer { Criterion = Criterion, NEstimators = Setting("n_estimators", 100) }).Start(), train),
+            _ => Tables.Train(With(new ForestRegressorTrainer { NEstimators = Setting("n_estimators", 100) }).Start(), train),
         };
 
         private ClassCriterion Criterion => Settings.TryGetProperty("criterion", out _) ? ClassCriterion.Entropy : ClassCriterion.Gini;

@@ -17,9 +17,9 @@ public sealed class SupportVectorTests
     {
         var (train, test) = Tables.ReadSplit(name);
         var (scaledTrain, scaledTest) = (Tables.Standardise(train, train), Tables.Standardise(test, train));
-        Assert.Equal(Labels("SVC_rbf"), Tables.Train(new SVC().Start(), train).Predict(test));
-        Assert.Equal(Labels("SVC_rbf_scaled"), Tables.Train(new SVC().Start(), scaledTrain).Predict(scaledTest));
-        Assert.Equal(Labels("SVC_linear_scaled"), Tables.Train(new SVC { Kernel = KernelKind.Linear }.Start(), scaledTrain).Predict(scaledTest));
+        Assert.Equal(Labels("SVC_rbf"), Tables.Train(new SvcTrainer().Start(), train).Predict(test));
+        Assert.Equal(Labels("SVC_rbf_scaled"), Tables.Train(new SvcTrainer().Start(), scaledTrain).Predict(scaledTest));
+        Assert.Equal(Labels("SVC_linear_scaled"), Tables.Train(new SvcTrainer { Kernel = KernelKind.Linear }.Start(), scaledTrain).Predict(scaledTest));
 
         int[] Labels(string model) => [.. Tables.Golden(name, model).GetProperty("test_pred").EnumerateArray().Select(label => label.GetInt32())];
     }
@@ -38,7 +38,7 @@ public sealed class SupportVectorTests
         var predicted = reference.GetProperty("predicted").Numbers();
         if (reference.GetProperty("estimator").GetString() == "SVC")
         {
-            var model = Tables.Train(With(new SVC(), settings).Start(), train);
+            var model = Tables.Train(With(new SvcTrainer(), settings).Start(), train);
             Assert.Equal(predicted, model.Predict(test).Select(label => (double)label));
             AssertClose(
                 [.. reference.GetProperty("values").EnumerateArray().SelectMany(row => row.Numbers())],
@@ -47,7 +47,7 @@ public sealed class SupportVectorTests
         }
         else
         {
-            var estimator = new SVR { Epsilon = Setting(settings, "epsilon", 0.1) };
+            var estimator = new SvrTrainer { Epsilon = Setting(settings, "epsilon", 0.1) };
             var model = Tables.Train(With(estimator, settings).Start(), train);
             AssertClose(predicted, model.Predict(test));
             Assert.InRange(model.Functions.Vectors.Length, vectors - 3, vectors + 3);
@@ -59,22 +59,22 @@ public sealed class SupportVectorTests
     {
         // The same on every processor: with AVX-512, with AVX2 and without.
         var digits = Tables.Read("digits");
-        Assert.Equal("01CE0DAAE2089E50", Bits.HashOfAll(digits with { Target = [.. digits.Target.Select(target => target % 2)] }, new SVC().Start, model => Hash(model.Functions))[..16]);
-        Assert.Equal("A69B39E34CED660C", Bits.HashOfAll(Tables.Read("wine"), new SVC { Kernel = KernelKind.Poly }.Start, model => Hash(model.Functions))[..16]);
+        Assert.Equal("01CE0DAAE2089E50", Bits.HashOfAll(digits with { Target = [.. digits.Target.Select(target => target % 2)] }, new SvcTrainer().Start, model => Hash(model.Functions))[..16]);
+        Assert.Equal("A69B39E34CED660C", Bits.HashOfAll(Tables.Read("wine"), new SvcTrainer { Kernel = KernelKind.Poly }.Start, model => Hash(model.Functions))[..16]);
     }
 
     [Fact]
     public void SVR_AnyPartitioning_GivesTheSameBits() =>
-        Assert.Equal("E06E3471D5CB841F", Bits.HashOfAll(Tables.Read("diabetes"), new SVR { C = 10 }.Start, model => Hash(model.Functions))[..16]);
+        Assert.Equal("E06E3471D5CB841F", Bits.HashOfAll(Tables.Read("diabetes"), new SvrTrainer { C = 10 }.Start, model => Hash(model.Functions))[..16]);
 
     [Fact]
     public void SVC_BlockIsLostInAnyRound_GivesTheSameBits()
     {
         var digits = Tables.Read("digits");
         var blocks = Tables.Cut(digits with { Target = [.. digits.Target.Select(target => target % 2)] }, 3);
-        var expected = Hash(Tables.Train(new SVC().Start(), blocks).Functions);
+        var expected = Hash(Tables.Train(new SvcTrainer().Start(), blocks).Functions);
 
-        var step = new SVC().Start();
+        var step = new SvcTrainer().Start();
         var rounds = 0;
         while (step is Pass<SupportVectorClassifier> pass)
         {
@@ -94,8 +94,8 @@ public sealed class SupportVectorTests
     public void SVC_ClassNumberWithoutRows_IsNeverPredicted()
     {
         var (train, test) = Tables.ReadSplit("iris");
-        var model = Tables.Train(new SVC().Start(), train with { Target = [.. train.Target.Select(target => target * 2)] });
-        Assert.Equal(Tables.Train(new SVC().Start(), train).Predict(test).Select(label => label * 2), model.Predict(test));
+        var model = Tables.Train(new SvcTrainer().Start(), train with { Target = [.. train.Target.Select(target => target * 2)] });
+        Assert.Equal(Tables.Train(new SvcTrainer().Start(), train).Predict(test).Select(label => label * 2), model.Predict(test));
     }
 
     [Fact]
@@ -112,16 +112,16 @@ public sealed class SupportVectorTests
     [Fact]
     public void Train_BadInput_SaysWhatIsWrong()
     {
-        static string Failure(SVC estimator, FeatureBlock block) => Assert.ThrowsAny<Exception>(() => Tables.Train(estimator.Start(), block)).Message;
+        static string Failure(SvcTrainer estimator, FeatureBlock block) => Assert.ThrowsAny<Exception>(() => Tables.Train(estimator.Start(), block)).Message;
 
-        Assert.Contains("Column 0 has no value in row 1", Failure(new SVC(), new FeatureBlock(0, [[1, double.NaN]], [0, 1])));
-        Assert.Contains("at least two", Failure(new SVC(), new FeatureBlock(0, [[1, 2]], [1, 1])));
-        Assert.Contains("class numbers", Failure(new SVC(), new FeatureBlock(0, [[1, 2]], [0, 0.5])));
-        Assert.Contains("Use SVR", Failure(new SVC(), new FeatureBlock(0, [[1, 2]], [0, 54321])));
-        Assert.Contains("C is 0", Failure(new SVC { C = 0 }, new FeatureBlock(0, [[1, 2]], [0, 1])));
-        Assert.Contains("Epsilon is -1", Assert.Throws<InvalidOperationException>(new SVR { Epsilon = -1 }.Start).Message);
+        Assert.Contains("Column 0 has no value in row 1", Failure(new SvcTrainer(), new FeatureBlock(0, [[1, double.NaN]], [0, 1])));
+        Assert.Contains("at least two", Failure(new SvcTrainer(), new FeatureBlock(0, [[1, 2]], [1, 1])));
+        Assert.Contains("class numbers", Failure(new SvcTrainer(), new FeatureBlock(0, [[1, 2]], [0, 0.5])));
+        Assert.Contains("Use SVR", Failure(new SvcTrainer(), new FeatureBlock(0, [[1, 2]], [0, 54321])));
+        Assert.Contains("C is 0", Failure(new SvcTrainer { C = 0 }, new FeatureBlock(0, [[1, 2]], [0, 1])));
+        Assert.Contains("Epsilon is -1", Assert.Throws<InvalidOperationException>(new SvrTrainer { Epsilon = -1 }.Start).Message);
 
-        var model = Tables.Train(new SVC().Start(), new FeatureBlock(0, [[1, 2]], [0, 1]));
+        var model = Tables.Train(new SvcTrainer().Start(), new FeatureBlock(0, [[1, 2]], [0, 1]));
         Assert.Contains("trained on 1 columns", Assert.Throws<ArgumentException>(() => model.Predict(new FeatureBlock(0, [[1], [2]], [0]))).Message);
         Assert.Throws<InvalidCellException>(() => model.Predict(new FeatureBlock(0, [[double.NaN]], [0])));
     }

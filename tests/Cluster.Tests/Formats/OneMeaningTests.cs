@@ -185,7 +185,7 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
     private async Task<(string, IReadOnlyList<string>)> LoadAsync<T>(string path)
     {
         var table = await cluster.Client.Learning.ReadAsync(path, null, Token);
-        var source = Pack.FromBytes<TableSource>(table.Selected.Source);
+        var source = LearningServices.Packer.FromBytes<TableSource>(table.Selected.Source);
         var (id, v) = (source.IndexOf("id"), source.IndexOf("v"));
         var rows = Enumerable.Range(0, source.Parts.Length).Select(source.Load).SelectMany(columns => columns[id].Zip(columns[v]));
         var values = rows.OrderBy(row => row.First).Select(object? (row) => double.IsNaN(row.Second) ? null

@@ -20,19 +20,19 @@ internal static class Estimators
     /// <summary>Trains a model.</summary>
     public static async Task<Predictor> TrainAsync(Estimator estimator, Trainer trainer) => estimator switch
     {
-        LinearRegression options => new LinearPredictor(await trainer.RunAsync(new Training.LinearRegression { FitIntercept = options.FitIntercept }.Start())),
-        Ridge options => new LinearPredictor(await trainer.RunAsync(new Training.Ridge { Alpha = options.Alpha, FitIntercept = options.FitIntercept }.Start())),
-        LogisticRegression options => new LinearClassPredictor(await trainer.RunAsync(new Training.LogisticRegression { C = options.C, FitIntercept = options.FitIntercept }.Start())),
-        LinearSVC options => new LinearClassPredictor(await trainer.RunAsync(new Training.LinearSVC { C = options.C, FitIntercept = options.FitIntercept }.Start())),
-        SVC options => new SupportClassPredictor(await trainer.RunAsync(With(new Training.SVC(), options).Start())),
-        SVR options => new SupportPredictor(await trainer.RunAsync(With(new Training.SVR { Epsilon = options.Epsilon }, options).Start())),
-        DecisionTreeClassifier options => new TreeClassPredictor(await GrowAsync(With(new Training.DecisionTreeClassifier { Criterion = (ClassCriterion)options.Criterion }, options), trainer)),
-        DecisionTreeRegressor options => new TreePredictor(await GrowAsync(With(new Training.DecisionTreeRegressor(), options), trainer)),
+        LinearRegression options => new LinearPredictor(await trainer.RunAsync(new LinearRegressionTrainer { FitIntercept = options.FitIntercept }.Start())),
+        Ridge options => new LinearPredictor(await trainer.RunAsync(new RidgeTrainer { Alpha = options.Alpha, FitIntercept = options.FitIntercept }.Start())),
+        LogisticRegression options => new LinearClassPredictor(await trainer.RunAsync(new LogisticRegressionTrainer { C = options.C, FitIntercept = options.FitIntercept }.Start())),
+        LinearSVC options => new LinearClassPredictor(await trainer.RunAsync(new LinearSvcTrainer { C = options.C, FitIntercept = options.FitIntercept }.Start())),
+        SVC options => new SupportClassPredictor(await trainer.RunAsync(With(new SvcTrainer(), options).Start())),
+        SVR options => new SupportPredictor(await trainer.RunAsync(With(new SvrTrainer { Epsilon = options.Epsilon }, options).Start())),
+        DecisionTreeClassifier options => new TreeClassPredictor(await GrowAsync(With(new TreeClassifierTrainer { Criterion = (ClassCriterion)options.Criterion }, options), trainer)),
+        DecisionTreeRegressor options => new TreePredictor(await GrowAsync(With(new TreeRegressorTrainer(), options), trainer)),
         RandomForestClassifier options => new TreeClassPredictor(new TreeClassifier(
-            await trainer.GrowAsync((ForestTraining<TreeClassifier>)With(new Training.RandomForestClassifier { NEstimators = options.NEstimators, Criterion = (ClassCriterion)options.Criterion }, options)),
+            await trainer.GrowAsync((ForestTraining<TreeClassifier>)With(new ForestClassifierTrainer { NEstimators = options.NEstimators, Criterion = (ClassCriterion)options.Criterion }, options)),
             trainer.View.Features.Width)),
         RandomForestRegressor options => new TreePredictor(new TreeRegressor(
-            await trainer.GrowAsync((ForestTraining<TreeRegressor>)With(new Training.RandomForestRegressor { NEstimators = options.NEstimators }, options)), trainer.View.Features.Width)),
+            await trainer.GrowAsync((ForestTraining<TreeRegressor>)With(new ForestRegressorTrainer { NEstimators = options.NEstimators }, options)), trainer.View.Features.Width)),
         NeuralNet options => await trainer.Learner.TrainNetworkAsync(trainer.Fleet, options, trainer.View),
         _ => throw new NotSupportedException($"This silo does not know the estimator {estimator.GetType().Name}. Use the client library in the silos' version."),
     };

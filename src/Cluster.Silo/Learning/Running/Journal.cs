@@ -36,7 +36,7 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
                 var note = await ReadNextAsync(0);
                 if (note?.Length == sizeof(int)) note = await Pieces.ReadAsync(BitConverter.ToInt32(note), ReadNextAsync);
                 if (note is null) break;
-                foreach (var step in (await Task.Run(() => Pack.FromBytes<NotedSteps>(note, null, kept))).Steps) _steps[step.Part] = step;
+                foreach (var step in (await Task.Run(() => LearningServices.Packer.FromBytes<NotedSteps>(note, null, kept))).Steps) _steps[step.Part] = step;
 
                 Task<byte[]?> ReadNextAsync(int _) => services.Hosts.At(best.Silo).ReadNoteAsync(task, best.Notes.Driver, number++);
             }
@@ -106,7 +106,7 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
         _unsent.Clear();
         try
         {
-            var packed = await Task.Run(() => Pack.ToBytes(steps, _kept, _known));
+            var packed = await Task.Run(() => LearningServices.Packer.ToBytes(steps, _kept, _known));
             var count = _kept.Count;
             foreach (var (number, note) in Cut(packed).Index())
                 await services.Hosts.At(_holder).NoteAsync(new TrainingNote(task, _driver, rounds, note, isWhole && number == 0));

@@ -45,7 +45,7 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         var source = await Task.Run(() => TableSource.Find(task, services.Options.BlockBytes, cancellationToken), cancellationToken);
         var profile = (TableProfile)(await ComputeAsync(fleet, new ProfileWork(source), source))!;
         source = await Task.Run(() => source.With(profile), cancellationToken);
-        return new ReadResult(Pack.ToBytes(source), source.ToSchema(), source.Rows);
+        return new ReadResult(LearningServices.Packer.ToBytes(source), source.ToSchema(), source.Rows);
     }
 
     private async Task<FitResult> FitAsync(Fleet fleet, FitTask task)
@@ -234,7 +234,7 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
     {
         try
         {
-            return Pack.FromBytes<TableSource>(rows.Source);
+            return LearningServices.Packer.FromBytes<TableSource>(rows.Source);
         }
         catch (OtherVersionException e)
         {

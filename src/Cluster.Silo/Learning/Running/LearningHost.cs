@@ -148,9 +148,9 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
         {
             try
             {
-                var work = Pack.FromBytes<Work>(order.Work!, _memory.Local, _memory.Kept);
+                var work = LearningServices.Packer.FromBytes<Work>(order.Work!, _memory.Local, _memory.Kept);
                 var result = await services.ComputeAsync(work, order.Units, _memory, stop);
-                var packed = result is null ? null : Pack.ToBytes(result);
+                var packed = result is null ? null : LearningServices.Packer.ToBytes(result);
                 return packed?.Length > MostBytes
                     ? new WorkAnswer(WorkState.Failed, Error: $"The table is too large for this estimator: the share of one silo takes {packed.Length >> 20} MB, and {MostBytes >> 20} MB can be sent. Use fewer rows or more silos.")
                     : new WorkAnswer(WorkState.Done, packed);

@@ -16,6 +16,9 @@ internal sealed partial class LearningServices(
 {
     private int _driven;
 
+    /// <summary>Serializes what the driver of a training exchanges with silos and clients.</summary>
+    public static Packer Packer { get; } = new(typeof(Work).Assembly, typeof(Work).Namespace!, typeof(FileGuard).Namespace!);
+
     public LearningHosts Hosts { get; } = hosts;
 
     public NetworkRegistry Networks { get; } = networks;

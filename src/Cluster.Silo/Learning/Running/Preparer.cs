@@ -79,7 +79,7 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
         var numbers = new Preparation(columns, []);
         if (steps.OfType<SimpleImputer>().FirstOrDefault() is { } imputer) numbers = await FillAsync(numbers, imputer.Strategy);
         if (numbers.Width > 0 && steps.OfType<StandardScaler>().FirstOrDefault() is { } scaler)
-            numbers = numbers with { Scaler = await trainer("scaling", numbers).RunAsync(new Training.StandardScaler { WithMean = scaler.WithMean, WithDeviation = scaler.WithStd }.Start()) };
+            numbers = numbers with { Scaler = await trainer("scaling", numbers).RunAsync(new ScalerTrainer { WithMean = scaler.WithMean, WithDeviation = scaler.WithStd }.Start()) };
         return numbers;
     }
 
@@ -90,7 +90,7 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
         var categories = new Preparation([], Array.ConvertAll(columns, column => new CategoryColumn(column)));
         if (steps.Any(step => step is SimpleImputer)) categories = await FillAsync(categories, ImputerStrategy.MostFrequent);
         if (categories.Width == 0) return categories;
-        return categories with { Encoder = await trainer("categories", categories).RunAsync(new Training.OneHotEncoder { IgnoreUnknown = encoder.IgnoreUnknown }.Start()) };
+        return categories with { Encoder = await trainer("categories", categories).RunAsync(new OneHotTrainer { IgnoreUnknown = encoder.IgnoreUnknown }.Start()) };
     }
 
     // The columns are all numbers or all categories. As in scikit-learn, those without any value are left out.
@@ -99,7 +99,7 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
         if (columns.Width == 0) return columns;
         try
         {
-            var imputer = new Training.SimpleImputer { Strategy = (Training.ImputerStrategy)strategy };
+            var imputer = new ImputerTrainer { Strategy = (Training.ImputerStrategy)strategy };
             var fill = await trainer("missing values", columns).RunAsync(imputer.Start());
             return columns.Numbers.Length > 0 ? columns with { NumberFill = fill } : columns with { CategoryFill = fill };
         }

@@ -45,7 +45,7 @@ internal sealed class Fleet(LearningServices services) : IAsyncDisposable
         {
             var shares = Share(open, units);
             var known = shares.Min(share => _known.GetValueOrDefault(share.Key));
-            var packed = await Task.Run(() => Pack.ToBytes(work, _kept, known), cancellationToken);
+            var packed = await Task.Run(() => LearningServices.Packer.ToBytes(work, _kept, known), cancellationToken);
             if (packed.Length > Math.Min(MostBytes, services.Messages.WholeBytes))
             {
                 _here ??= new TrainingMemory(Guid.NewGuid(), services.Blocks, services.Networks);
@@ -70,7 +70,7 @@ internal sealed class Fleet(LearningServices services) : IAsyncDisposable
                 {
                     _known[share.Key] = count;
                     if (answer.Result is not { } bytes) continue;
-                    merged = await Task.Run(() => Pack.FromBytes<Partial>(bytes) is var result && merged is not null ? merged.Merge(result) : result, cancellationToken);
+                    merged = await Task.Run(() => LearningServices.Packer.FromBytes<Partial>(bytes) is var result && merged is not null ? merged.Merge(result) : result, cancellationToken);
                 }
             }
         }
@@ -125,7 +125,7 @@ internal sealed class Fleet(LearningServices services) : IAsyncDisposable
                 if (answer.State is WorkState.Done or WorkState.Failed) return answer;
                 if (answer.State == WorkState.OtherVersion) return null;
                 (answered, isKnown) = (services.Time.GetTimestamp(), answer.State == WorkState.Running);
-                if (answer.State == WorkState.Incomplete) order = order with { Number = ++_orders, Work = await Task.Run(() => Pack.ToBytes(work, _kept), cancellationToken) };
+                if (answer.State == WorkState.Incomplete) order = order with { Number = ++_orders, Work = await Task.Run(() => LearningServices.Packer.ToBytes(work, _kept), cancellationToken) };
             }
             catch (Exception e) when (e is OrleansException or TimeoutException or IOException)
             {
