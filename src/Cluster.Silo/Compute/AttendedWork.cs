@@ -1,4 +1,4 @@
-namespace Cluster.Silo.Sql;
+namespace Cluster.Silo.Compute;
 
 /// <summary>Work for somebody who asks for its result again and again. It is cancelled when nobody has asked for a while.</summary>
 internal sealed class AttendedWork<T> : IDisposable

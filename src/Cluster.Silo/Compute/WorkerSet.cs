@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Options;
 
-namespace Cluster.Silo.Data.Blocks;
+namespace Cluster.Silo.Compute;
 
 /// <summary>
 /// The threads that do a silo's heavy work, as many as <see cref="ClusterDataOptions.Workers"/>. They are threads of their own, so that neither grains nor

@@ -50,4 +50,8 @@ public sealed class ClusterDataOptions
     /// <summary>How many jobs the cluster remembers, 10 to 10,000; 1,000 by default. Jobs that run are never forgotten.</summary>
     [Range(10, 10_000, ErrorMessage = OutOfRange)]
     public int RememberedJobs { get; set; } = 1000;
+
+    /// <summary>The folder below which each process has its own work folder.</summary>
+    internal string WorkRoot() =>
+        WorkFolder is { Length: > 0 } configured ? Path.GetFullPath(configured) : Path.Combine(Path.GetTempPath(), "cluster-work");
 }

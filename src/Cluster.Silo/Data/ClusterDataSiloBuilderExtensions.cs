@@ -1,8 +1,10 @@
 using Cluster.Silo;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Data;
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Jobs;
+using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Data.Uploads;
 using Microsoft.Extensions.DependencyInjection;
@@ -43,7 +45,7 @@ public static class ClusterDataSiloBuilderExtensions
         services.AddSingleton<BlockStore>();
         services.AddSingleton<KeyTablePool>();
         services.AddSingleton<DataTelemetry>();
-        services.AddSingleton<PartitionHosts>();
+        services.AddSingleton<SiloCalls<IPartitionHost>>();
         services.AddSingleton<HostServices>();
         services.AddSingleton<JobPlanner>();
         services.AddSingleton<BuildStore>();

@@ -1,5 +1,4 @@
 using Cluster.Formats;
-using Cluster.Silo.Data.Results;
 
 namespace Cluster.Silo.Files;
 

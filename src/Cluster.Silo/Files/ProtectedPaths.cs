@@ -1,6 +1,5 @@
 using Cluster.Formats;
 using Cluster.Security;
-using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Storage;
@@ -38,7 +37,7 @@ internal static class ProtectedPaths
             "/proc",
             "/dev/std*",
             Path.Combine(Path.GetTempPath(), $"{QueryWorker.FolderPrefix}*"),
-            WorkFolder.RootOf(services.GetRequiredService<IOptions<ClusterDataOptions>>().Value),
+            services.GetRequiredService<IOptions<ClusterDataOptions>>().Value.WorkRoot(),
             .. DataFolder(services.GetRequiredService<IOptions<ClusterRegistersOptions>>().Value, configuration),
             .. databases.SelectMany(file => new[] { file, $"{RealPath.Of(Path.GetFullPath(file))}-*" }),
             .. Certificates(configuration.GetSection(TlsSettings.SectionName)),

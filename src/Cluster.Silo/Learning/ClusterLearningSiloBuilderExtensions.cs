@@ -2,6 +2,7 @@ using Cluster;
 using Cluster.Learning.Running;
 using Cluster.Learning.Training;
 using Cluster.Silo;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Messaging;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -33,7 +34,7 @@ public static class ClusterLearningSiloBuilderExtensions
         services.TryAddSingleton(TimeProvider.System);
         builder.AddMessageLimit();
         services.AddSingleton<NetworkRegistry>();
-        services.AddSingleton<LearningHosts>();
+        services.AddSingleton<SiloCalls<ILearningHost>>();
         services.AddSingleton<LearningServices>();
         return builder.AddClusterData().AddGrainService<LearningHost>();
     }

@@ -1,4 +1,4 @@
-using Cluster.Silo.Data.Blocks;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Membership;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;

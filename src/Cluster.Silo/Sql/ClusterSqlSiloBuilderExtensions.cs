@@ -1,5 +1,6 @@
 using Cluster;
 using Cluster.Silo;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Sql.Parts;
 using Cluster.Silo.Sql.Workers;
@@ -34,7 +35,7 @@ public static class ClusterSqlSiloBuilderExtensions
         builder.AddClusterFiles();
         services.AddSingleton<QueryWorkers>();
         services.AddHostedService<FirstWorker>();
-        services.AddSingleton<SqlPartHosts>();
+        services.AddSingleton<SiloCalls<ISqlPartHost>>();
         services.AddSingleton<RowsFetcher>();
         services.AddSingleton<QueryRunner>();
         return builder.AddGrainService<SqlPartHost>();

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Sql.Parts;
 using Cluster.Silo.Sql.Splitting;
 using Cluster.Silo.Sql.Workers;
@@ -11,7 +12,7 @@ namespace Cluster.Silo.Sql;
 
 /// <summary>Answers queries: by this silo alone, or by all of them when a query reads much and can be split.</summary>
 internal sealed class QueryRunner(
-    QueryWorkers workers, SqlPartHosts hosts, RowsFetcher fetcher, IOptions<ClusterSqlOptions> options, ILocalSiloDetails silo, TimeProvider time, INamedTables? views = null)
+    QueryWorkers workers, SiloCalls<ISqlPartHost> hosts, RowsFetcher fetcher, IOptions<ClusterSqlOptions> options, ILocalSiloDetails silo, TimeProvider time, INamedTables? views = null)
 {
     private const int MostShown = 300;
 
@@ -32,7 +33,7 @@ internal sealed class QueryRunner(
 
     private async Task<SqlAnswer> AnswerAsync(SqlQuestion question, CancellationToken cancellationToken)
     {
-        var silos = hosts.Present;
+        var silos = hosts.ActiveMembers;
         var (from, undivided) = DivideFrom(silos);
         var frame = await workers.AskAsync(question, request => request with { AnalyseFrom = from, ReportsNames = views is not null }, cancellationToken).ConfigureAwait(false);
         if (frame.Kind == WorkerFrameKind.Names)

@@ -1,3 +1,4 @@
+using Cluster.Silo.Compute;
 using Cluster.Sql;
 
 namespace Cluster.Silo.Sql;

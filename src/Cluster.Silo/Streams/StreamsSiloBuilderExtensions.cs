@@ -1,3 +1,4 @@
+using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Streams.Driving;
@@ -11,7 +12,7 @@ internal static class StreamsSiloBuilderExtensions
 {
     public static ISiloBuilder AddStreams(this ISiloBuilder builder)
     {
-        builder.Services.AddSingleton<StreamHosts>();
+        builder.Services.AddSingleton<SiloCalls<IStreamHost>>();
         builder.Services.AddSingleton<StreamServices>();
         builder.Services.AddSingleton<StreamFinder>();
         builder.Services.AddSingleton<ViewReader>();

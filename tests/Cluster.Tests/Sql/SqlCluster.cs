@@ -1,4 +1,5 @@
 using Cluster.Silo;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Tests.Hosting;

@@ -1,4 +1,5 @@
 using Cluster.Silo.Data.Results;
+using Cluster.Silo.Files;
 using Cluster.Silo.Streams.Inputs;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Streams;

@@ -11,15 +11,11 @@ internal sealed class WorkFolder(IOptions<ClusterDataOptions> options) : IDispos
 {
     private const string LockName = ".lock";
     private readonly Lock _gate = new();
-    private readonly string _root = RootOf(options.Value);
+    private readonly string _root = options.Value.WorkRoot();
 
     private string? _folder;
     private FileStream? _lock;
     private bool _disposed;
-
-    /// <summary>The folder below which each process has its own.</summary>
-    public static string RootOf(ClusterDataOptions options) =>
-        options.WorkFolder is { Length: > 0 } configured ? Path.GetFullPath(configured) : Path.Combine(Path.GetTempPath(), "cluster-work");
 
     /// <summary>Opens a new file that is gone once its handle is closed.</summary>
     public SafeFileHandle CreateFile()

@@ -1,4 +1,6 @@
+using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Blocks;
+using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Files;
@@ -12,7 +14,7 @@ internal sealed class HostServices(
     WorkerSet workers,
     BlockStore blocks,
     KeyTablePool tables,
-    PartitionHosts hosts,
+    SiloCalls<IPartitionHost> hosts,
     DataTelemetry telemetry,
     FileGuard files,
     SiloUploads uploads,
@@ -26,7 +28,7 @@ internal sealed class HostServices(
 
     public KeyTablePool Tables { get; } = tables;
 
-    public PartitionHosts Hosts { get; } = hosts;
+    public SiloCalls<IPartitionHost> Hosts { get; } = hosts;
 
     public DataTelemetry Telemetry { get; } = telemetry;
 

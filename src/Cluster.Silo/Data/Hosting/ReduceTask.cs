@@ -1,3 +1,4 @@
+using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;

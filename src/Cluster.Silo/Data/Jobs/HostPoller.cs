@@ -1,27 +1,29 @@
 using System.Threading.Channels;
-using Cluster.Silo.Data.Hosting;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Messages;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Data.Jobs;
 
 /// <summary>
-/// A driver's line to one silo: opens the job there, polls it, sends orders until they arrive. Ends when the silo is gone. All calls are safe
-/// to repeat, so a call that got no answer is simply made again.
+/// Opens a job on one silo, polls its progress and delivers the driver's orders, until the silo is gone. All calls are safe to repeat.
 /// </summary>
-internal sealed class HostLink : IDisposable
+internal sealed class HostPoller : IDisposable
 {
     private static readonly TimeSpan PollWait = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private readonly JobDriver _driver;
-    private readonly IPartitionHost _host;
+    private readonly SiloCalls<IPartitionHost> _hosts;
+    private readonly SiloAddress _silo;
+    private readonly CallRetries _retries;
     private readonly CancellationTokenSource _gone;
     private readonly Channel<Orders> _orders = Channel.CreateUnbounded<Orders>();
 
-    public HostLink(JobDriver driver, IPartitionHost host, string key, string name, CancellationToken stopping)
+    public HostPoller(JobDriver driver, SiloCalls<IPartitionHost> hosts, string key, string name, CancellationToken stopping)
     {
         _driver = driver;
-        _host = host;
+        _hosts = hosts;
+        _silo = SiloAddress.FromParsableString(key);
+        _retries = new CallRetries { OnFailure = e => driver.Logger.HostDoesNotAnswer(e, driver.Plan.JobId, name) };
         Key = key;
         Name = name;
         _gone = CancellationTokenSource.CreateLinkedTokenSource(stopping);
@@ -32,7 +34,7 @@ internal sealed class HostLink : IDisposable
 
     public string Name { get; }
 
-    /// <summary>Ends once the line is closed.</summary>
+    /// <summary>Completes after the poller is disposed.</summary>
     public Task Running { get; }
 
     /// <summary>True once the silo has answered for the first time.</summary>
@@ -40,9 +42,9 @@ internal sealed class HostLink : IDisposable
 
     public void Send(Orders orders) => _orders.Writer.TryWrite(orders);
 
-    public Task CloseJobAsync() => _host.CloseAsync(_driver.Plan.JobId, _driver.Epoch);
+    public Task CloseJobAsync() => _hosts.At(_silo).CloseAsync(_driver.Plan.JobId, _driver.Epoch);
 
-    /// <summary>Closes the line.</summary>
+    /// <summary>Stops polling and sending.</summary>
     public void Dispose() => _gone.Cancel();
 
     private async Task PollAsync(CancellationToken gone)
@@ -51,7 +53,7 @@ internal sealed class HostLink : IDisposable
         {
             while (true)
             {
-                var report = await RepeatAsync(() => _host.OpenAsync(_driver.Plan, _driver.Epoch), gone);
+                var report = await AskAsync(host => host.OpenAsync(_driver.Plan, _driver.Epoch), gone);
                 if (report.Standing == Standing.Current)
                 {
                     IsOpen = true;
@@ -61,7 +63,7 @@ internal sealed class HostLink : IDisposable
                 while (report.Standing == Standing.Current)
                 {
                     var seen = report.Version;
-                    report = await RepeatAsync(() => _host.PollAsync(_driver.Plan.JobId, _driver.Epoch, seen, PollWait), gone);
+                    report = await AskAsync(host => host.PollAsync(_driver.Plan.JobId, _driver.Epoch, seen, PollWait), gone);
                     if (report.Standing == Standing.Current)
                     {
                         _driver.Reported(this, report);
@@ -93,7 +95,7 @@ internal sealed class HostLink : IDisposable
         {
             await foreach (var orders in _orders.Reader.ReadAllAsync(gone))
             {
-                await RepeatAsync(() => _host.OrderAsync(_driver.Plan.JobId, _driver.Epoch, orders), gone);
+                await AskAsync(host => host.OrderAsync(_driver.Plan.JobId, _driver.Epoch, orders), gone);
             }
         }
         catch (OperationCanceledException) when (gone.IsCancellationRequested)
@@ -106,21 +108,15 @@ internal sealed class HostLink : IDisposable
         }
     }
 
-    private async Task<T> RepeatAsync<T>(Func<Task<T>> call, CancellationToken gone)
+    private async Task<T> AskAsync<T>(Func<IPartitionHost, Task<T>> call, CancellationToken gone)
     {
-        while (true)
+        if (await _hosts.AskAsync(_silo, call, _retries, gone) is { } reply)
         {
-            gone.ThrowIfCancellationRequested();
-            try
-            {
-                return await call().WaitAsync(gone);
-            }
-            catch (Exception e) when (e is OrleansException or TimeoutException or IOException)
-            {
-                _driver.Logger.HostDoesNotAnswer(e, _driver.Plan.JobId, Name);
-            }
-
-            await Task.Delay(Pause, _driver.Time, gone);
+            return reply.Value;
         }
+
+        // The driver sees the same change of membership, and disposes this poller.
+        await Task.Delay(Timeout.InfiniteTimeSpan, _driver.Time, gone);
+        throw new OperationCanceledException(gone);
     }
 }

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Planning;
@@ -15,16 +16,16 @@ internal sealed class JobDriver
     private static readonly TimeSpan Gathering = TimeSpan.FromSeconds(1.5);
 
     private readonly JobTracker _tracker;
-    private readonly PartitionHosts _hosts;
+    private readonly SiloCalls<IPartitionHost> _hosts;
     private readonly IClusterMembershipService _membership;
-    private readonly Dictionary<string, HostLink> _links = [];
+    private readonly Dictionary<string, HostPoller> _pollers = [];
     private readonly List<Task> _ended = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isFenced;
     private ExceptionDispatchInfo? _breakdown;
 
     public JobDriver(
-        JobPlan plan, long epoch, JobProgress? earlier, PartitionHosts hosts, IClusterMembershipService membership, TimeProvider time, ILogger<JobGrain> logger)
+        JobPlan plan, long epoch, JobProgress? earlier, SiloCalls<IPartitionHost> hosts, IClusterMembershipService membership, TimeProvider time, ILogger<JobGrain> logger)
     {
         Plan = plan;
         Epoch = epoch;
@@ -103,10 +104,10 @@ internal sealed class JobDriver
         {
             await stopping.CancelAsync();
             await watching;
-            foreach (var link in _links.Values)
+            foreach (var poller in _pollers.Values)
             {
-                link.Dispose();
-                _ended.Add(link.Running);
+                poller.Dispose();
+                _ended.Add(poller.Running);
             }
 
             await Task.WhenAll(_ended);
@@ -116,34 +117,34 @@ internal sealed class JobDriver
     /// <summary>Ends the job's share on all silos. What does not arrive, silos do by themselves after some minutes.</summary>
     public async Task CloseAsync()
     {
-        foreach (var link in _links.Values)
+        foreach (var poller in _pollers.Values)
         {
             try
             {
-                await link.CloseJobAsync();
+                await poller.CloseJobAsync();
             }
             catch (Exception e) when (e is OrleansException or TimeoutException)
             {
-                Logger.HostDoesNotAnswer(e, Plan.JobId, link.Name);
+                Logger.HostDoesNotAnswer(e, Plan.JobId, poller.Name);
             }
         }
     }
 
-    internal void Opened(HostLink link, HostReport report)
+    internal void Opened(HostPoller poller, HostReport report)
     {
-        _tracker.AddHost(link.Key, link.Name, report.Workers, report.Tasks);
+        _tracker.AddHost(poller.Key, poller.Name, report.Workers, report.Tasks);
         Changed();
     }
 
-    internal void Reported(HostLink link, HostReport report)
+    internal void Reported(HostPoller poller, HostReport report)
     {
-        _tracker.Apply(link.Key, report.Tasks);
+        _tracker.Apply(poller.Key, report.Tasks);
         Changed();
     }
 
-    internal void Forgotten(HostLink link)
+    internal void Forgotten(HostPoller poller)
     {
-        _tracker.RemoveHost(link.Key);
+        _tracker.RemoveHost(poller.Key);
         Changed();
     }
 
@@ -163,7 +164,7 @@ internal sealed class JobDriver
     private async Task GatherAsync(CancellationToken cancellationToken)
     {
         var patience = Task.Delay(Gathering, Time, cancellationToken);
-        while (!patience.IsCompleted && (_links.Count == 0 || _links.Values.Any(link => !link.IsOpen)) && !_isFenced && _breakdown is null)
+        while (!patience.IsCompleted && (_pollers.Count == 0 || _pollers.Values.Any(poller => !poller.IsOpen)) && !_isFenced && _breakdown is null)
         {
             await Task.WhenAny(_changed.Task, patience);
         }
@@ -179,20 +180,20 @@ internal sealed class JobDriver
             {
                 var active = snapshot.Members.Values.Where(member => member.Status == SiloStatus.Active)
                     .ToDictionary(member => member.SiloAddress.ToParsableString(), member => member.Name);
-                foreach (var (key, link) in _links.Where(link => !active.ContainsKey(link.Key)).ToList())
+                foreach (var (key, poller) in _pollers.Where(poller => !active.ContainsKey(poller.Key)).ToList())
                 {
-                    Logger.HostLost(Plan.JobId, link.Name);
-                    _links.Remove(key);
-                    link.Dispose();
-                    _ended.Add(link.Running);
+                    Logger.HostLost(Plan.JobId, poller.Name);
+                    _pollers.Remove(key);
+                    poller.Dispose();
+                    _ended.Add(poller.Running);
                     _tracker.RemoveHost(key);
                 }
 
                 foreach (var (key, name) in active)
                 {
-                    if (!_links.ContainsKey(key))
+                    if (!_pollers.ContainsKey(key))
                     {
-                        _links.Add(key, new HostLink(this, _hosts.At(key), key, name, stopping));
+                        _pollers.Add(key, new HostPoller(this, _hosts, key, name, stopping));
                     }
                 }
 
@@ -213,9 +214,9 @@ internal sealed class JobDriver
     {
         foreach (var host in _tracker.Hosts)
         {
-            if (_links.TryGetValue(host.Key, out var link) && host.TakeOrders() is { } orders)
+            if (_pollers.TryGetValue(host.Key, out var poller) && host.TakeOrders() is { } orders)
             {
-                link.Send(orders);
+                poller.Send(orders);
             }
         }
     }

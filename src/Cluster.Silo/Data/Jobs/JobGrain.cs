@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Cluster.Data;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
@@ -26,7 +27,7 @@ internal sealed partial class JobGrain(
     JobPlanner planner,
     BuildStore builds,
     SiloUploads uploads,
-    PartitionHosts hosts,
+    SiloCalls<IPartitionHost> hosts,
     WorkerSet workers,
     IClusterMembershipService membership,
     DataTelemetry telemetry,

@@ -2,6 +2,7 @@ using System.Linq.Expressions;
 using System.Numerics;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Data.Results;
+using Cluster.Silo.Files;
 using Parquet;
 using Parquet.Schema;
 

@@ -4,6 +4,7 @@ using Cluster.Data.Pipelines;
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Results;
+using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Data.Pipelines;
 

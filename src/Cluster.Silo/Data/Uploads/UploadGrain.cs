@@ -1,6 +1,8 @@
 using Cluster.Data.Uploads;
 using Cluster.Messaging.Hosting;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Hosting;
+using Cluster.Silo.Data.Messages;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
@@ -13,7 +15,7 @@ namespace Cluster.Silo.Data.Uploads;
 internal sealed class UploadGrain(
     SiloUploads uploads,
     BuildStore store,
-    PartitionHosts hosts,
+    SiloCalls<IPartitionHost> hosts,
     ILocalSiloDetails local,
     IClusterManifestProvider manifest,
     ILogger<UploadGrain> logger) : Grain, IUploadGrain

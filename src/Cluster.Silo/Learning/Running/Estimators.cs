@@ -33,7 +33,7 @@ internal static class Estimators
             trainer.View.Features.Width)),
         RandomForestRegressor options => new TreePredictor(new TreeRegressor(
             await trainer.GrowAsync((ForestTraining<TreeRegressor>)With(new ForestRegressorTrainer { NEstimators = options.NEstimators }, options)), trainer.View.Features.Width)),
-        NeuralNet options => await trainer.Learner.TrainNetworkAsync(trainer.Fleet, options, trainer.View),
+        NeuralNet options => await trainer.Learner.TrainNetworkAsync(trainer.Workers, options, trainer.View),
         _ => throw new NotSupportedException($"This silo does not know the estimator {estimator.GetType().Name}. Use the client library in the silos' version."),
     };
 

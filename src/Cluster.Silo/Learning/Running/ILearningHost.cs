@@ -1,5 +1,4 @@
 using Orleans.Concurrency;
-using Orleans.Runtime.Services;
 using Orleans.Services;
 
 namespace Cluster.Learning.Running;
@@ -99,17 +98,4 @@ internal enum WorkState
 
     /// <summary>The silo runs another version of the program and cannot take part.</summary>
     OtherVersion,
-}
-
-/// <summary>Reaches the host of a given silo.</summary>
-internal sealed class LearningHosts(IServiceProvider services, IClusterMembershipService membership) : GrainServiceClient<ILearningHost>(services)
-{
-    /// <summary>The silos that take part in trainings, in an order that all have alike.</summary>
-    public IReadOnlyList<SiloAddress> Active =>
-        [.. membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active).Select(member => member.SiloAddress).Order()];
-
-    public ILearningHost At(SiloAddress silo) => GetGrainService(silo);
-
-    /// <summary>False once the silo drains or is dead: what it holds is lost.</summary>
-    public bool IsActive(SiloAddress silo) => membership.CurrentSnapshot.GetSiloStatus(silo) == SiloStatus.Active;
 }

@@ -26,42 +26,42 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
     /// <summary>Carries out the task.</summary>
     public async Task<LearningResult> RunAsync(LearningTask task)
     {
-        await using var fleet = new Fleet(services);
+        await using var workers = new TrainingWorkers(services);
         return task switch
         {
-            ReadTask read => await ReadAsync(fleet, read),
-            FitTask fit => await FitAsync(fleet, fit),
+            ReadTask read => await ReadAsync(workers, read),
+            FitTask fit => await FitAsync(workers, fit),
             OpenTask open => await Task.Run(() => Open(open), cancellationToken),
             StateDictTask save => await Task.Run(() => ToStateDict(save), cancellationToken),
-            ScoreTask score => await ScoreAsync(fleet, score),
-            PredictTask predict => await PredictAsync(fleet, predict),
+            ScoreTask score => await ScoreAsync(workers, score),
+            PredictTask predict => await PredictAsync(workers, predict),
             _ => throw new NotSupportedException($"This silo does not know tasks of type {task.GetType().Name}. Use the client library in the silos' version."),
         };
     }
 
-    private async Task<ReadResult> ReadAsync(Fleet fleet, ReadTask task)
+    private async Task<ReadResult> ReadAsync(TrainingWorkers workers, ReadTask task)
     {
         await Task.Run(() => services.Files.CheckInputs(task.Paths, cancellationToken), cancellationToken);
         var source = await Task.Run(() => TableSource.Find(task, services.Options.BlockBytes, cancellationToken), cancellationToken);
-        var profile = (TableProfile)(await ComputeAsync(fleet, new ProfileWork(source), source))!;
+        var profile = (TableProfile)(await ComputeAsync(workers, new ProfileWork(source), source))!;
         source = await Task.Run(() => source.With(profile), cancellationToken);
         return new ReadResult(LearningServices.Packer.ToBytes(source), source.ToSchema(), source.Rows);
     }
 
-    private async Task<FitResult> FitAsync(Fleet fleet, FitTask task)
+    private async Task<FitResult> FitAsync(TrainingWorkers workers, FitTask task)
     {
         var steps = task.Estimator is Pipeline pipeline ? pipeline.Steps : [task.Estimator];
         var estimator = (Estimator)steps[^1];
-        var table = await OpenAsync(fleet, task.Train);
+        var table = await OpenAsync(workers, task.Train);
         var source = table.Source;
-        var target = await FindTargetAsync(fleet, table, task, estimator.IsClassifier);
-        var (features, empty) = await PrepareAsync(fleet, table, steps, target.Column.Index);
+        var target = await FindTargetAsync(workers, table, task, estimator.IsClassifier);
+        var (features, empty) = await PrepareAsync(workers, table, steps, target.Column.Index);
         var view = View(table, features, target.Column);
         _step = Estimators.Name(estimator);
         Predictor model;
         try
         {
-            model = await Estimators.TrainAsync(estimator, new Trainer(this, fleet, view, cancellationToken));
+            model = await Estimators.TrainAsync(estimator, new Trainer(this, workers, view, cancellationToken));
         }
         catch (OneClassException e)
         {
@@ -113,42 +113,42 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         ? new StateDictResult(model.Network.ToStateDict(model.State))
         : throw new TableException("Only a neural network has a state_dict. Save this model with SaveOnnxAsync.");
 
-    private async Task<ScoreResult> ScoreAsync(Fleet fleet, ScoreTask task)
+    private async Task<ScoreResult> ScoreAsync(TrainingWorkers workers, ScoreTask task)
     {
-        var (table, model) = (await OpenAsync(fleet, task.Rows), await OpenAsync(task.Model));
+        var (table, model) = (await OpenAsync(workers, task.Rows), await OpenAsync(task.Model));
         var source = table.Source;
         var view = View(table, model.FeaturesOf(source), model.TargetOf(source));
         var classes = model.Classes.Length == 0 ? 0 : model.Classes.Length + 1;
-        return await ComputeAsync(fleet, new ScoreWork(view, model.Model, classes), source) is Comparison comparison
+        return await ComputeAsync(workers, new ScoreWork(view, model.Model, classes), source) is Comparison comparison
             ? new ScoreResult(Scores.Of(comparison, model.Classes))
             : throw new TableException("The table has no rows to predict.");
     }
 
-    private async Task<PredictResult> PredictAsync(Fleet fleet, PredictTask task)
+    private async Task<PredictResult> PredictAsync(TrainingWorkers workers, PredictTask task)
     {
-        var (table, model) = (await OpenAsync(fleet, task.Rows), await OpenAsync(task.Model));
+        var (table, model) = (await OpenAsync(workers, task.Rows), await OpenAsync(task.Model));
         var source = table.Source;
         var view = View(table, model.FeaturesOf(source), null);
         var rows = RowPart.Select(source.Rows, view.Selections);
         if ((rows?.Length ?? source.Rows) is > MostPredictions and var count)
             throw new TableException($"The table has {count:N0} rows; at most {MostPredictions:N0} can be predicted at once. Predict its files one by one.");
-        var predictions = (Predictions?)await ComputeAsync(fleet, new PredictWork(view, model.Model), source);
+        var predictions = (Predictions?)await ComputeAsync(workers, new PredictWork(view, model.Model), source);
         double[] values = [.. (predictions?.Parts ?? []).OrderBy(part => part.FirstRow).SelectMany(part => part.Values)];
         return new PredictResult(rows is null ? values : Array.ConvertAll(Places(rows), place => values[place]));
     }
 
     /// <summary>Runs the passes of a training.</summary>
-    /// <param name="fleet">The silos that do them.</param>
+    /// <param name="workers">The silos that do them.</param>
     /// <param name="step">The first one.</param>
     /// <param name="view">The table.</param>
     /// <param name="isNoted">Whether the steps are small enough to be noted for another driver.</param>
-    public async Task<TModel> TrainAsync<TModel>(Fleet fleet, TrainingStep<TModel> step, TableView view, bool isNoted = true)
+    public async Task<TModel> TrainAsync<TModel>(TrainingWorkers workers, TrainingStep<TModel> step, TableView view, bool isNoted = true)
     {
         var part = _parts++;
         step = Recall<TModel>(part) ?? step;
         while (step is Pass<TModel> pass)
         {
-            var merged = await ComputeAsync(fleet, new PassWork<TModel>(view, pass), view.Source, pass.Distance) ?? throw new TableException("The table has no rows to learn from.");
+            var merged = await ComputeAsync(workers, new PassWork<TModel>(view, pass), view.Source, pass.Distance) ?? throw new TableException("The table has no rows to learn from.");
             try
             {
                 step = await Task.Run(() => pass.Complete(merged), cancellationToken);
@@ -163,7 +163,7 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
     }
 
     /// <summary>Grows the trees of a forest on all silos, in turns of some seconds each: a driver's death costs one of them.</summary>
-    public async Task<DecisionTree[]> GrowAsync<TModel>(Fleet fleet, ForestWork<TModel> work)
+    public async Task<DecisionTree[]> GrowAsync<TModel>(TrainingWorkers workers, ForestWork<TModel> work)
     {
         var trees = new DecisionTree[work.States.Length];
         List<int> open = [.. Enumerable.Range(0, trees.Length)];
@@ -178,7 +178,7 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
                 // From all over the forest, as neighbours go to one silo.
                 var count = Math.Min(size, open.Count);
                 int[] turn = [.. Enumerable.Range(0, count).Select(i => open[(int)((long)i * open.Count / count)])];
-                grown = new Trained<GrownTrees>((GrownTrees)(await fleet.ComputeAsync(work, turn, trees.Length, cancellationToken))!);
+                grown = new Trained<GrownTrees>((GrownTrees)(await workers.ComputeAsync(work, turn, trees.Length, cancellationToken))!);
                 journal.Note(new NotedStep(part, _rounds, grown));
                 size = (int)Math.Clamp(count * (Turn / services.Time.GetElapsedTime(began)), count, trees.Length);
             }
@@ -192,9 +192,9 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
     }
 
     /// <summary>Trains a network. Each step is a round: the silos compute the gradients of their shards, and the driver changes the weights.</summary>
-    public async Task<NetworkPredictor> TrainNetworkAsync(Fleet fleet, NeuralNet options, TableView view)
+    public async Task<NetworkPredictor> TrainNetworkAsync(TrainingWorkers workers, NeuralNet options, TableView view)
     {
-        var rows = (await TrainAsync(fleet, new NetworkTraining.CheckPass(), view)).Rows;
+        var rows = (await TrainAsync(workers, new NetworkTraining.CheckPass(), view)).Rows;
         var (part, shape) = (_parts++, new NetworkShape(options.Network, view.Features.Width, Classes: (int)view.Target!.Others));
         var training = (Recall<NetworkTraining>(part) as Trained<NetworkTraining>)?.Model
             ?? await Task.Run(() => NetworkTraining.Start(options, shape, rows, services.Networks), cancellationToken);
@@ -202,7 +202,7 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         while (training.Step < training.Steps)
         {
             report(new TrainingProgress($"epoch {training.LossCurve.Length + 1} of {options.MaxEpochs}", ++_rounds, training.Loss));
-            var sums = await fleet.ComputeAsync(new GradientWork(view, shape, training.State, training.Batches, training.Step), shards, shards.Length, cancellationToken);
+            var sums = await workers.ComputeAsync(new GradientWork(view, shape, training.State, training.Batches, training.Step), shards, shards.Length, cancellationToken);
             training = await Task.Run(() => training.After((ShardSums)sums!), cancellationToken);
             await journal.ReplaceAsync(new NotedStep(part, _rounds, new Trained<NetworkTraining>(training)));
         }
@@ -216,10 +216,10 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         return Array.ConvertAll(rows, row => Array.BinarySearch(sorted, row));
     }
 
-    private Task<Partial?> ComputeAsync(Fleet fleet, Work work, TableSource source, double? distance = null)
+    private Task<Partial?> ComputeAsync(TrainingWorkers workers, Work work, TableSource source, double? distance = null)
     {
         report(new TrainingProgress(_step, ++_rounds, distance));
-        return fleet.ComputeAsync(work, [.. Enumerable.Range(0, source.Parts.Length)], source.Parts.Length, cancellationToken);
+        return workers.ComputeAsync(work, [.. Enumerable.Range(0, source.Parts.Length)], source.Parts.Length, cancellationToken);
     }
 
     // What the driver before this one had of a part.
@@ -242,30 +242,30 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         }
     }
 
-    private async Task<OpenTable> OpenAsync(Fleet fleet, TableRows rows)
+    private async Task<OpenTable> OpenAsync(TrainingWorkers workers, TableRows rows)
     {
         var table = new OpenTable(Open(rows), [], rows.Dropped);
         await Task.Run(() => services.Files.CheckRead(table.Source.Files.Select(file => file.File.Path)), cancellationToken);
         foreach (var selection in rows.Selections)
         {
-            var part = selection.Folds > 0 ? new RowPart(0, 0, false, false, Places: await FoldAsync(fleet, table, selection))
-                : selection.Column is { } present ? new RowPart(0, 0, false, false, Without: await FindMissingAsync(fleet, table, present))
+            var part = selection.Folds > 0 ? new RowPart(0, 0, false, false, Places: await FoldAsync(workers, table, selection))
+                : selection.Column is { } present ? new RowPart(0, 0, false, false, Without: await FindMissingAsync(workers, table, present))
                 : new RowPart(selection.RandomState, selection.TestSize, selection.IsTest, selection.IsInOrder);
             table = table with { Rows = [.. table.Rows, part] };
         }
         return table;
     }
 
-    private async Task<int[]> FindMissingAsync(Fleet fleet, OpenTable table, string name) =>
-        [.. (await TrainAsync(fleet, new MissingPass(), View(table, Only(table, name), null))).Rows.Order()];
+    private async Task<int[]> FindMissingAsync(TrainingWorkers workers, OpenTable table, string name) =>
+        [.. (await TrainAsync(workers, new MissingPass(), View(table, Only(table, name), null))).Rows.Order()];
 
     // The places of a fold's rows among those that are selected so far.
-    private async Task<int[]> FoldAsync(Fleet fleet, OpenTable table, RowSelection selection)
+    private async Task<int[]> FoldAsync(TrainingWorkers workers, OpenTable table, RowSelection selection)
     {
         var rows = await Task.Run(() => RowPart.Select(table.Source.Rows, [.. table.Rows]), cancellationToken);
         if (selection.Column is null) return Take(Splits.Folds(rows?.Length ?? checked((int)table.Source.Rows), selection.Folds));
 
-        var parts = (await TrainAsync(fleet, new ValuesPass(), View(table, Only(table, selection.Column), null))).Parts;
+        var parts = (await TrainAsync(workers, new ValuesPass(), View(table, Only(table, selection.Column), null))).Parts;
         double[] values = [.. parts.OrderBy(part => part.FirstRow).SelectMany(part => part.Values)];
         if (rows is not null) values = Array.ConvertAll(Places(rows), place => values[place]);
         var numbers = values.Distinct().Index().ToDictionary(value => value.Item, value => value.Index);
@@ -278,7 +278,7 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
 
     private TableView View(OpenTable table, Preparation features, TargetColumn? target) => new(++_views, table.Source, table.Rows, features, target);
 
-    private async Task<(TargetColumn Column, string[] Classes)> FindTargetAsync(Fleet fleet, OpenTable table, FitTask task, bool isClassifier)
+    private async Task<(TargetColumn Column, string[] Classes)> FindTargetAsync(TrainingWorkers workers, OpenTable table, FitTask task, bool isClassifier)
     {
         var source = table.Source;
         var index = Array.FindIndex(source.Columns, column => column.Name == task.Target);
@@ -296,7 +296,7 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         if (column.Kind == SourceColumnKind.Category) return (new TargetColumn(index, null, null, column.Categories.Length), column.Categories);
 
         _step = "classes";
-        var counts = await TrainAsync(fleet, new ClassesPass(), View(table, new Preparation([index], []), null));
+        var counts = await TrainAsync(workers, new ClassesPass(), View(table, new Preparation([index], []), null));
         double[] values = [.. counts.Columns[0].Keys.Order()];
         if (values.Length > ColumnProfile.MostCategories)
         {
@@ -312,12 +312,12 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         return (new TargetColumn(index, values, null, values.Length), [.. values.Select(Scores.Text)]);
     }
 
-    private Task<(Preparation, string[])> PrepareAsync(Fleet fleet, OpenTable table, IReadOnlyList<PipelineStep> steps, int target)
+    private Task<(Preparation, string[])> PrepareAsync(TrainingWorkers workers, OpenTable table, IReadOnlyList<PipelineStep> steps, int target)
     {
         var preparer = new Preparer(table.Source, (step, columns) =>
         {
             _step = step;
-            return new Trainer(this, fleet, View(table, columns, null), cancellationToken);
+            return new Trainer(this, workers, View(table, columns, null), cancellationToken);
         });
         return preparer.FitAsync(steps, [.. table.Source.Columns.Index().Where(column => column.Index != target && !table.Dropped.Contains(column.Item.Name)).Select(column => column.Index)]);
     }
@@ -357,15 +357,15 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
 }
 
 /// <summary>Trains on one view of a table.</summary>
-internal sealed record Trainer(Learner Learner, Fleet Fleet, TableView View, CancellationToken CancellationToken)
+internal sealed record Trainer(Learner Learner, TrainingWorkers Workers, TableView View, CancellationToken CancellationToken)
 {
-    public Task<TModel> RunAsync<TModel>(TrainingStep<TModel> start) => Learner.TrainAsync(Fleet, start, View);
+    public Task<TModel> RunAsync<TModel>(TrainingStep<TModel> start) => Learner.TrainAsync(Workers, start, View);
 
     /// <summary>The table as trees read it, with the rows in the order that scikit-learn has them in: the random numbers of a forest count by it.</summary>
     /// <param name="groups">The most groups of values of a feature; null for no limit.</param>
     public async Task<RankedTable> RankAsync(int? groups)
     {
-        var table = await Learner.TrainAsync(Fleet, RankedTable.Start(), View, isNoted: false);
+        var table = await Learner.TrainAsync(Workers, RankedTable.Start(), View, isNoted: false);
         return await Task.Run(
             () => RowPart.Select(View.Source.Rows, View.Selections) is { } rows ? table.Group(groups).Take(Learner.Places(rows)) : table.Group(groups), CancellationToken);
     }
@@ -375,6 +375,6 @@ internal sealed record Trainer(Learner Learner, Fleet Fleet, TableView View, Can
     {
         forest.CheckSettings();
         var table = await RankAsync(forest.MaxBins);
-        return await Learner.GrowAsync(Fleet, new ForestWork<TModel>(forest, table, forest.TreeStates()));
+        return await Learner.GrowAsync(Workers, new ForestWork<TModel>(forest, table, forest.TreeStates()));
     }
 }

@@ -2,7 +2,7 @@ using Cluster.Formats;
 using Cluster.Learning.Training;
 using Cluster.Messaging.Hosting;
 using Cluster.Silo;
-using Cluster.Silo.Data.Blocks;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Files;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -11,7 +11,7 @@ namespace Cluster.Learning.Running;
 
 /// <summary>What the trainings of a silo share.</summary>
 internal sealed partial class LearningServices(
-    WorkerSet workers, LearningHosts hosts, NetworkRegistry networks, ILocalSiloDetails silo, IOptions<ClusterLearningOptions> options,
+    WorkerSet workers, SiloCalls<ILearningHost> hosts, NetworkRegistry networks, ILocalSiloDetails silo, IOptions<ClusterLearningOptions> options,
     MessageLimit messages, TimeProvider time, ILogger<LearningGrain> logger, FileGuard files)
 {
     private int _driven;
@@ -19,7 +19,7 @@ internal sealed partial class LearningServices(
     /// <summary>Serializes what the driver of a training exchanges with silos and clients.</summary>
     public static Packer Packer { get; } = new(typeof(Work).Assembly, typeof(Work).Namespace!, typeof(FileGuard).Namespace!);
 
-    public LearningHosts Hosts { get; } = hosts;
+    public SiloCalls<ILearningHost> Hosts { get; } = hosts;
 
     public NetworkRegistry Networks { get; } = networks;
 

@@ -1,6 +1,7 @@
 using Cluster.Formats;
 using Cluster.Learning.Protocol;
 using Cluster.Learning.Training;
+using Cluster.Silo.Compute;
 
 namespace Cluster.Learning.Running;
 
@@ -8,7 +9,7 @@ namespace Cluster.Learning.Running;
 /// The silos that do the work of one training. Each keeps its units from round to round, since it has their blocks in memory. The units of a silo that dies go to the
 /// others, which do its share of the present round again.
 /// </summary>
-internal sealed class Fleet(LearningServices services) : IAsyncDisposable
+internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposable
 {
     /// <summary>Larger work is not sent, but done where the driver is.</summary>
     private const int MostBytes = 64 << 20;
@@ -17,10 +18,9 @@ internal sealed class Fleet(LearningServices services) : IAsyncDisposable
     private const int MostGatherings = 3;
 
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A silo that is alive but does not answer for so long takes no part any more.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly CallRetries Retries = new() { Within = TimeSpan.FromSeconds(30) };
 
     private readonly Guid _training = Guid.NewGuid();
     private TrainingMemory? _here;
@@ -105,33 +105,30 @@ internal sealed class Fleet(LearningServices services) : IAsyncDisposable
     {
         _used.Add(silo);
         var order = new WorkOrder(_training, ++_orders, packed, units);
-        var (answered, isKnown) = (services.Time.GetTimestamp(), false);
-        while (services.Hosts.IsActive(silo) && services.Time.GetElapsedTime(answered) < Patience)
+        var isKnown = false;
+        while (services.Hosts.IsActive(silo)
+            && await services.Hosts.AskAsync(silo, RunAsync, Retries, cancellationToken) is { Value: var answer })
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            try
+            if (answer.State is WorkState.Done or WorkState.Failed) return answer;
+            if (answer.State == WorkState.OtherVersion) return null;
+            isKnown = answer.State == WorkState.Running;
+            if (answer.State == WorkState.Incomplete)
             {
-                var call = services.Hosts.At(silo).RunAsync(isKnown ? order with { Work = null } : order, Wait);
-                // A call to a silo that died may fail much later than others know of its death.
-                while (!call.IsCompleted && services.Hosts.IsActive(silo)) await Task.WhenAny(call, Task.Delay(Pause, services.Time, cancellationToken));
-                if (!call.IsCompleted) return null;
-                var answer = await call;
-                if (answer.Length > 0)
+                order = order with
                 {
-                    var host = services.Hosts.At(silo);
-                    var result = await Pieces.ReadAsync(answer.Length, offset => host.ReadResultAsync(_training, order.Number, offset));
-                    answer = result is null ? new WorkAnswer(WorkState.Unknown) : new WorkAnswer(WorkState.Done, result);
-                }
-                if (answer.State is WorkState.Done or WorkState.Failed) return answer;
-                if (answer.State == WorkState.OtherVersion) return null;
-                (answered, isKnown) = (services.Time.GetTimestamp(), answer.State == WorkState.Running);
-                if (answer.State == WorkState.Incomplete) order = order with { Number = ++_orders, Work = await Task.Run(() => LearningServices.Packer.ToBytes(work, _kept), cancellationToken) };
-            }
-            catch (Exception e) when (e is OrleansException or TimeoutException or IOException)
-            {
-                await Task.Delay(Pause, services.Time, cancellationToken);
+                    Number = ++_orders,
+                    Work = await Task.Run(() => LearningServices.Packer.ToBytes(work, _kept), cancellationToken),
+                };
             }
         }
         return null;
+
+        async Task<WorkAnswer> RunAsync(ILearningHost host)
+        {
+            var first = await host.RunAsync(isKnown ? order with { Work = null } : order, Wait);
+            if (first.Length == 0) return first;
+            var result = await Pieces.ReadAsync(first.Length, offset => host.ReadResultAsync(_training, order.Number, offset));
+            return result is null ? new WorkAnswer(WorkState.Unknown) : new WorkAnswer(WorkState.Done, result);
+        }
     }
 }

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Sql.Splitting;
 using Cluster.Sql;
 
@@ -12,12 +13,15 @@ namespace Cluster.Silo.Sql.Parts;
 /// <param name="reads">The rows of the step before.</param>
 /// <param name="question">The query's own.</param>
 /// <param name="hosts">The silos.</param>
-internal sealed class PartRun(SplitStep step, IReadOnlyList<SqlPartRows> reads, SqlQuestion question, SqlPartHosts hosts)
+internal sealed class PartRun(SplitStep step, IReadOnlyList<SqlPartRows> reads, SqlQuestion question, SiloCalls<ISqlPartHost> hosts)
 {
     private static readonly TimeSpan Wait = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long a silo may be silent before it begins a part: silos of older versions never do.</summary>
-    private static readonly TimeSpan FirstPatience = TimeSpan.FromSeconds(3);
+    private static readonly CallRetries FirstRetries = new() { Within = TimeSpan.FromSeconds(3) };
+
+    /// <summary>How long a silo that runs a part, or keeps its rows, may be silent.</summary>
+    internal static readonly CallRetries Retries = new() { Within = TimeSpan.FromSeconds(15) };
 
     private readonly Channel<int> _open = Channel.CreateUnbounded<int>();
     private readonly SqlPartAnswer?[] _answers = new SqlPartAnswer?[step.Parts.Count];
@@ -90,12 +94,14 @@ internal sealed class PartRun(SplitStep step, IReadOnlyList<SqlPartRows> reads, 
     private async Task<SqlPartAnswer?> AskAsync(SiloAddress silo, SqlPart part, CancellationToken cancellationToken)
     {
         SqlPartAnswer? answer = null;
-        TimeSpan? patience = FirstPatience;
+        var retries = FirstRetries;
         try
         {
-            while (answer is null && await hosts.AskAsync(silo, async host => new Reply(await host.RunAsync(part, Wait).ConfigureAwait(false)), cancellationToken, patience).ConfigureAwait(false) is { } reply)
+            while (answer is null && hosts.IsActive(silo)
+                && await hosts.AskAsync(silo, host => host.RunAsync(part, Wait), retries, cancellationToken).ConfigureAwait(false) is { } reply)
             {
-                (answer, patience) = (reply.Answer, null);
+                answer = reply.Value;
+                retries = Retries;
             }
 
             return answer;
@@ -109,7 +115,4 @@ internal sealed class PartRun(SplitStep step, IReadOnlyList<SqlPartRows> reads, 
             }
         }
     }
-
-    /// <summary>What a silo says of a part: nothing while it runs.</summary>
-    private sealed record Reply(SqlPartAnswer? Answer);
 }

@@ -1,10 +1,11 @@
 using System.Globalization;
+using Cluster.Silo.Compute;
 using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Parts;
 
 /// <summary>Brings stored rows from the silos that keep them to a query worker of this one.</summary>
-internal sealed class RowsFetcher(SqlPartHosts hosts)
+internal sealed class RowsFetcher(SiloCalls<ISqlPartHost> hosts)
 {
     private const int AtOnce = 4;
 
@@ -52,8 +53,10 @@ internal sealed class RowsFetcher(SqlPartHosts hosts)
         {
             while (output.Position < part.Bytes[file])
             {
-                var piece = await hosts.AskAsync(part.Silo, host => host.ReadAsync(part.Part, file, output.Position), cancellationToken).ConfigureAwait(false);
-                if (piece is not { Length: > 0 })
+                var reply = await hosts
+                    .AskAsync(part.Silo, host => host.ReadAsync(part.Part, file, output.Position), PartRun.Retries, cancellationToken)
+                    .ConfigureAwait(false);
+                if (reply?.Value is not { Length: > 0 } piece)
                 {
                     throw new RowsLostException(part.Silo);
                 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Sql.Splitting;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Sql;
@@ -7,7 +8,7 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Parts;
 
 /// <summary>Runs a query that is split: its steps one after the other on all silos, and the last one here.</summary>
-internal sealed class SplitRun(SplitQuery split, SqlQuestion question, SqlPartHosts hosts, RowsFetcher fetcher, QueryWorkers workers, ClusterSqlOptions options, TimeProvider time)
+internal sealed class SplitRun(SplitQuery split, SqlQuestion question, SiloCalls<ISqlPartHost> hosts, RowsFetcher fetcher, QueryWorkers workers, ClusterSqlOptions options, TimeProvider time)
 {
     private static readonly TimeSpan Keeping = TimeSpan.FromSeconds(4);
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Sql.Protocol;
 using Microsoft.Extensions.Logging;

@@ -21,7 +21,7 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, IC
     private readonly SemaphoreSlim _changing = new(1);
     private StreamStorage _storage = null!;
     private StoredStream? _stream;
-    private StreamCluster? _cluster;
+    private StreamSilos? _cluster;
     private CancellationTokenSource? _aborting;
     private Task _driving = Task.CompletedTask;
 
@@ -212,7 +212,7 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, IC
             await _aborting!.CancelAsync();
             await _driving;
             await SaveAsync(Current! with { Record = cluster.Record with { Phase = StreamPhase.Stopped, Error = problem, Held = held } });
-            await new StreamCluster(_stream!, _storage, services, membership, _stopping.Token).CloseAsync();
+            await new StreamSilos(_stream!, _storage, services, membership, _stopping.Token).CloseAsync();
             DelayDeactivation(TimeSpan.Zero);
         }
     }
@@ -255,13 +255,13 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, IC
         _aborting?.Cancel();
         _aborting?.Dispose();
         _aborting = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-        _cluster = new StreamCluster(stream, _storage, services, membership, _aborting.Token);
+        _cluster = new StreamSilos(stream, _storage, services, membership, _aborting.Token);
         DelayDeactivation(Timeout.InfiniteTimeSpan);
         _driving = DriveAsync(_cluster, _aborting.Token);
     }
 
     /// <summary>Drives until the stream has ended, or another activation has it. Does not throw.</summary>
-    private async Task DriveAsync(StreamCluster cluster, CancellationToken ending)
+    private async Task DriveAsync(StreamSilos cluster, CancellationToken ending)
     {
         try
         {

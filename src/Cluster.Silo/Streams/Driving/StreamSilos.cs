@@ -1,3 +1,4 @@
+using Cluster.Silo.Compute;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
@@ -5,7 +6,7 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Silo.Streams.Driving;
 
 /// <summary>The cluster as the driver of a stream needs it.</summary>
-internal sealed class StreamCluster(
+internal sealed class StreamSilos(
     StoredStream stream, StreamStorage storage, StreamServices services, IClusterMembershipService membership, CancellationToken stopping) : IStreamSilos
 {
     /// <summary>An epoch's length.</summary>
@@ -45,11 +46,7 @@ internal sealed class StreamCluster(
 
     public bool IsStopping => _stop.Task.IsCompleted;
 
-    public IReadOnlyList<string> Active =>
-    [
-        .. membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active)
-            .Select(member => member.SiloAddress.ToParsableString()).Order(StringComparer.Ordinal),
-    ];
+    public IReadOnlyList<string> Active => [.. services.Hosts.Active.Select(silo => silo.ToParsableString()).Order(StringComparer.Ordinal)];
 
     private EpochReport? Troubled => Reports.Where(report => report.Problem is not null).MaxBy(report => report.Held is not null);
 
@@ -165,26 +162,14 @@ internal sealed class StreamCluster(
     /// <summary>Calls a silo until it has an answer. Null when the silo is gone.</summary>
     private async Task<HostAnswer?> AskAsync(string silo, Func<IStreamHost, Task<HostAnswer>> call)
     {
-        var host = services.Hosts.At(silo);
-        while (Active.Contains(silo))
+        var address = SiloAddress.FromParsableString(silo);
+        var retries = new CallRetries { OnFailure = e => services.Logger.SiloDoesNotAnswer(e, stream.Plan.Name, silo) };
+        while (services.Hosts.IsActive(address) && await services.Hosts.AskAsync(address, call, retries, stopping) is { Value: var answer })
         {
-            stopping.ThrowIfCancellationRequested();
-            try
+            if (answer.IsOver)
             {
-                var answer = await call(host).WaitAsync(stopping);
-                if (answer.IsOver)
-                {
-                    return answer;
-                }
-
-                continue;
+                return answer;
             }
-            catch (Exception e) when (e is OrleansException or TimeoutException or IOException)
-            {
-                services.Logger.SiloDoesNotAnswer(e, stream.Plan.Name, silo);
-            }
-
-            await Task.Delay(Pause, services.Time, stopping);
         }
 
         return null;

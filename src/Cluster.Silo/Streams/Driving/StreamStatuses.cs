@@ -9,7 +9,7 @@ internal static class StreamStatuses
 {
     /// <param name="stream">The stream, with its present record.</param>
     /// <param name="driver">Its driver while it runs.</param>
-    public static StreamStatus Of(StoredStream stream, StreamCluster? driver)
+    public static StreamStatus Of(StoredStream stream, StreamSilos? driver)
     {
         var (plan, startedAt, record) = stream;
         var reports = driver?.Reports ?? [];

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Runtime.Loader;
 using Cluster.Data.Pipelines;
+using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Uploads;
@@ -18,7 +19,7 @@ namespace Cluster.Silo.Streams.Hosting;
 /// <summary>What the streams of a silo share.</summary>
 internal sealed class StreamServices(
     IServiceProvider provider,
-    StreamHosts hosts,
+    SiloCalls<IStreamHost> hosts,
     SiloUploads uploads,
     IOptions<ClusterDataOptions> options,
     TimeProvider time,
@@ -28,7 +29,7 @@ internal sealed class StreamServices(
     private readonly ConditionalWeakTable<StreamCode, AssemblyLoadContext?> _contexts = [];
     private readonly ConcurrentDictionary<string, (Guid Revision, StreamCode Code)> _loaded = [];
 
-    public StreamHosts Hosts { get; } = hosts;
+    public SiloCalls<IStreamHost> Hosts { get; } = hosts;
 
     public TimeProvider Time { get; } = time;
 

@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Text;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Data.Results;
+using Cluster.Silo.Files;
 using Cluster.Silo.Streams.Inputs.Postgres;
 using Cluster.Streams;
 using Microsoft.Extensions.Configuration;
