@@ -29,7 +29,7 @@ internal static class LocalCount
                 mapper.Configure(spec.Settings);
                 long read = 0;
                 using var writer = new ShuffleWriter([new ShuffleTarget(reducer, null)], partitions, blocks, tables, limits.TableBytes);
-                using var output = new SplitMap(mapper, writer, limits.MaxLineBytes).Run(split, bytes => read += bytes, default);
+                using var output = new LineMap(mapper, limits.MaxLineBytes).Run(split, writer, bytes => read += bytes, default);
                 Assert.Equal(split.Bytes, read);
                 for (var partition = 0; partition < partitions; partition++)
                 {

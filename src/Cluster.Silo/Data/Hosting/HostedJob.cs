@@ -137,6 +137,12 @@ internal sealed class HostedJob : IDisposable
         }
     }
 
+    private async Task WriteAsync(HostedTask task)
+    {
+        var code = await Services.Workers.RunAsync(() => Code, task.Stopping.Token);
+        await code.CreateWriteTask(this, task).RunAsync();
+    }
+
     private async Task ReduceAsync(HostedTask task)
     {
         using var reduce = new ReduceTask(this, task);
@@ -157,7 +163,7 @@ internal sealed class HostedJob : IDisposable
             {
                 TaskStage.Map => new MapTask(this, task).RunAsync(),
                 TaskStage.Reduce => ReduceAsync(task),
-                _ => new WriteTask(this, task).RunAsync(),
+                _ => WriteAsync(task),
             });
         }
         catch (OperationCanceledException) when (task.Stopping.IsCancellationRequested)

@@ -3,119 +3,51 @@ using System.Runtime.Loader;
 using Cluster.Data;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
+using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Uploads;
+using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Data.Hosting;
 
-/// <summary>A job's mapper and reducer classes on this silo.</summary>
-internal sealed class JobCode : IDisposable
+/// <summary>A job's code on this silo: its inputs, and its map, reduce and write steps. A job is a map-reduce job or a pipeline.</summary>
+internal abstract class JobCode(JobSpec spec, AssemblyLoadContext? context) : IDisposable
 {
-    private readonly JobSpec _spec;
-    private readonly ClusterDataOptions _options;
-    private readonly AssemblyLoadContext? _context;
-    private readonly Type? _mapper;
-    private readonly Type? _reducer;
+    /// <summary>The number of shuffles.</summary>
+    public abstract int Shuffles { get; }
 
-    private JobCode(
-        JobSpec spec, ClusterDataOptions options, AssemblyLoadContext? context, PipelineCode? pipeline, Type? mapper, Type? reducer)
-    {
-        _spec = spec;
-        _options = options;
-        _context = context;
-        _mapper = mapper;
-        _reducer = reducer;
-        Pipeline = pipeline;
-    }
+    protected JobSpec Spec => spec;
 
-    /// <summary>The job's pipeline, or null.</summary>
-    public PipelineCode? Pipeline { get; }
+    /// <exception cref="JobCodeException">The code cannot be found, created or configured.</exception>
+    public static JobCode Load(JobSpec spec, UploadedBuild? build, ClusterDataOptions options) =>
+        spec.Settings.TryGetValue(PipelinePlan.Setting, out var plan)
+            ? PipelineJobCode.Load(spec, plan, build, options)
+            : MapReduceCode.LoadClasses(spec, build, options);
 
-    /// <summary>Finds both classes, in the assembly that the job names and then in the silo's own, and tries to make one of each.</summary>
-    /// <exception cref="JobCodeException">They cannot be found, made or configured.</exception>
-    public static JobCode Load(JobSpec spec, UploadedBuild? build, ClusterDataOptions options)
-    {
-        if (spec.Settings.TryGetValue(PipelinePlan.Setting, out var plan))
-        {
-            return LoadPipeline(spec, plan, build, options);
-        }
+    /// <summary>Lists the input files with their formats.</summary>
+    /// <exception cref="InputException">An input is missing, unreadable, or not text.</exception>
+    /// <exception cref="ResultException">The output is among them.</exception>
+    public abstract IReadOnlyList<InputFile> ListInputs(CancellationToken cancellationToken);
 
-        AssemblyLoadContext? context = null;
-        Assembly? assembly = null;
-        if (spec.Assembly is not null)
-        {
-            (context, assembly) = build?.Load() ?? LoadAssembly(AllowedPath(spec.Assembly, options));
-        }
+    public abstract SplitMap CreateMap(int split);
 
-        var code = new JobCode(
-            spec,
-            options,
-            context,
-            null,
-            Find<Mapper>(spec.Mapper, assembly, spec.Assembly),
-            Find<Reducer>(spec.Reducer, assembly, spec.Assembly));
-        code.CreateMapper(0);
-        code.CreateReducer(0);
-        return code;
-    }
+    /// <summary>The shuffles that the tasks of a stage write to. The map tasks are stage 0.</summary>
+    public abstract IReadOnlyList<ShuffleTarget?> TargetsOf(int stage);
 
-    /// <summary>The mapper of a split.</summary>
-    public Mapper CreateMapper(int split)
-    {
-        if (_mapper is null)
-        {
-            return new PipelineMapper(Pipeline!, split, _options.MaxLineBytes);
-        }
+    /// <summary>The stages that write to a shuffle.</summary>
+    public abstract IReadOnlySet<int> StagesBefore(int shuffle);
 
-        var mapper = Create<Mapper>(_mapper);
-        Configure(_mapper, () => mapper.Configure(_spec.Settings));
-        return mapper;
-    }
+    /// <summary>Creates the table that folds one partition of a shuffle.</summary>
+    public abstract ReduceMerge CreateMerge(int shuffle, HostServices services);
 
-    /// <summary>What the tasks of a stage put out pairs for; stage 0 are the map tasks.</summary>
-    public IReadOnlyList<ShuffleTarget?> TargetsOf(int stage) => Pipeline?.TargetsOf(stage) ?? [new ShuffleTarget(CreateReducer(0), null)];
+    /// <summary>Turns a folded partition into the output of its reduce task.</summary>
+    public abstract SegmentSet FinishReduce(ReduceMerge merge, HostedJob job, HostedTask task);
 
-    /// <summary>The reducer of a shuffle.</summary>
-    public Reducer CreateReducer(int shuffle)
-    {
-        if (Pipeline is not null)
-        {
-            return Pipeline.CreateReducer(shuffle);
-        }
+    public abstract WriteTask CreateWriteTask(HostedJob job, HostedTask task);
 
-        var reducer = Create<Reducer>(_reducer!);
-        Configure(_reducer!, () => reducer.Configure(_spec.Settings));
-        return reducer;
-    }
-
-    public void Dispose() => _context?.Unload();
-
-    /// <summary>A pipeline may have a mapper and a reducer that the silo has already; what else it is made of, its plan says.</summary>
-    private static JobCode LoadPipeline(JobSpec spec, string text, UploadedBuild? build, ClusterDataOptions options)
-    {
-        AssemblyLoadContext? context = null;
-        try
-        {
-            var plan = PipelinePlan.Read(text);
-            (context, var assemblies) = PipelineAssemblies.Load(plan, spec.Assembly, build, options);
-            var code = new JobCode(
-                spec,
-                options,
-                context,
-                new PipelineCode(plan, assemblies),
-                spec.Mapper == PipelinePlan.Name ? null : Find<Mapper>(spec.Mapper, null, null),
-                spec.Reducer == PipelinePlan.Name ? null : Find<Reducer>(spec.Reducer, null, null));
-            code.CreateMapper(0);
-            return code;
-        }
-        catch (Exception e)
-        {
-            context?.Unload();
-            throw e as JobCodeException ?? new JobCodeException(nameof(JobSpec.Settings), $"The pipeline cannot be made on this silo: {e.Message}", e);
-        }
-    }
+    public void Dispose() => context?.Unload();
 
     /// <summary>The file of an assembly, if it lies in the folder that alone is allowed.</summary>
     internal static string AllowedPath(string file, ClusterDataOptions options)
@@ -141,20 +73,27 @@ internal sealed class JobCode : IDisposable
                 $"The assembly {path} does not exist on this silo. Upload it, or put it there with the assemblies that it references.");
     }
 
-    private static (AssemblyLoadContext? Context, Assembly Assembly) LoadAssembly(string path)
+    protected IReadOnlyList<InputFile> RefuseOutputAmong(IReadOnlyList<InputFile> files) => files.Any(file => file.Path == spec.Output)
+        ? throw new ResultException($"The output {spec.Output} is among the inputs. Give it another name or another folder.")
+        : files;
+
+    /// <summary>Creates a mapper and passes it the job's settings.</summary>
+    protected Mapper CreateMapper(Type type)
     {
-        try
-        {
-            var context = new JobAssemblyContext(path);
-            return (context, context.LoadJob());
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or BadImageFormatException or InvalidOperationException)
-        {
-            throw new JobCodeException(nameof(JobSpec.Assembly), $"The assembly {path} cannot be loaded: {e.Message}", e);
-        }
+        var mapper = Create<Mapper>(type);
+        Configure(type, () => mapper.Configure(spec.Settings));
+        return mapper;
     }
 
-    private static Type Find<T>(string name, Assembly? assembly, string? file)
+    /// <summary>Creates a reducer and passes it the job's settings.</summary>
+    protected Reducer CreateReducer(Type type)
+    {
+        var reducer = Create<Reducer>(type);
+        Configure(type, () => reducer.Configure(spec.Settings));
+        return reducer;
+    }
+
+    protected static Type Find<T>(string name, Assembly? assembly, string? file)
     {
         var type = assembly?.GetType(name) ?? AppDomain.CurrentDomain.GetAssemblies()
             .Where(loaded => !loaded.IsCollectible)

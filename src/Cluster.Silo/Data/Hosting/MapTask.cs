@@ -26,8 +26,8 @@ internal sealed class MapTask(HostedJob job, HostedTask task)
         {
             var services = job.Services;
             using var writer = new ShuffleWriter(job.Code.TargetsOf(0), job.Plan.Partitions, services.Blocks, services.Tables, services.Options.TableBytes);
-            var map = new SplitMap(job.Code.CreateMapper(split.Index), writer, services.Options.MaxLineBytes);
-            return (map.Run(split, task.AddBytes, cancellationToken), map);
+            var map = job.Code.CreateMap(split.Index);
+            return (map.Run(split, writer, task.AddBytes, cancellationToken), map);
         }
     }
 }

@@ -1,8 +1,6 @@
 using Cluster.Silo.Compute;
-using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
-using Cluster.Silo.Data.Pipelines;
 
 namespace Cluster.Silo.Data.Hosting;
 
@@ -28,15 +26,9 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
 
     public async Task RunAsync()
     {
-        var services = job.Services;
         var code = await Workers.RunAsync(() => job.Code, Stopping);
-        var stages = code.Pipeline?.StagesBefore(_shuffle) ?? new HashSet<int> { 0 };
-        _sources = [.. stages.SelectMany(stage => job.Plan.TasksOf(stage, job.Splits.Count))];
-
-        // What a pipeline goes on with is collected in tables, too.
-        var goesOn = code.Pipeline is { IsCarried: false };
-        var tableBytes = goesOn ? services.Options.TableBytes / 2 : services.Options.TableBytes;
-        using var merge = new ReduceMerge(code.CreateReducer(_shuffle), services.Blocks, services.Tables, tableBytes, sortsByValue: code.Pipeline is null);
+        _sources = [.. code.StagesBefore(_shuffle).SelectMany(stage => job.Plan.TasksOf(stage, job.Splits.Count))];
+        using var merge = code.CreateMerge(_shuffle, job.Services);
         _merge = merge;
         try
         {
@@ -50,7 +42,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
         }
 
         task.SetShuffled();
-        var output = await Workers.RunAsync(() => goesOn ? RunStage(code.Pipeline!, tableBytes) : merge.Finish(), task.Stopping.Token);
+        var output = await Workers.RunAsync(() => code.FinishReduce(merge, job, task), task.Stopping.Token);
         if (task.Stopping.IsCancellationRequested)
         {
             output.Dispose();
@@ -64,17 +56,6 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
     {
         _folding.Dispose();
         _ending.Dispose();
-    }
-
-    /// <summary>Makes of the partition what the next stages need.</summary>
-    private SegmentSet RunStage(PipelineCode pipeline, long tableBytes)
-    {
-        var stage = _shuffle + 1;
-        using var writer = new ShuffleWriter(pipeline.TargetsOf(stage), job.Plan.Partitions, job.Services.Blocks, job.Services.Tables, tableBytes);
-        var run = StageRun.Between(pipeline, stage, job.Plan.PartitionOf(task.Attempt.Task), writer, task.Stopping.Token);
-        _merge.ForEach(run.Take);
-        run.Complete();
-        return writer.Complete();
     }
 
     private async Task ShuffleAsync()

@@ -1,8 +1,6 @@
 using Cluster.Data;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
-using Cluster.Silo.Data.Pipelines;
-using Cluster.Silo.Data.Results;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Files;
 using Microsoft.Extensions.Options;
@@ -24,20 +22,13 @@ internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard
         using var code = JobCode.Load(spec, build, options.Value);
         CheckOutput(spec.Output);
         guard.CheckInputs(spec.Paths, cancellationToken);
-        var pipeline = PipelineInputs.PlanOf(spec);
-        var files = pipeline is null ? InputListing.List(spec.Paths, cancellationToken) : PipelineInputs.List(pipeline, options.Value.MaxLineBytes, cancellationToken);
-        if (files.FirstOrDefault(file => file.Path == spec.Output) is not null)
-        {
-            throw new ResultException($"The output {spec.Output} is among the inputs. Give it another name or another folder.");
-        }
-
-        files = pipeline is null ? TextInspection.Inspect(files, spec.Encoding, cancellationToken) : files;
+        var files = code.ListInputs(cancellationToken);
         return job with
         {
             Files = files,
             SplitBytes = SplitPlanner.EffectiveSize(spec.SplitBytes, files.Sum(file => file.Length), silos * options.Value.Workers),
             Partitions = spec.Partitions ?? Math.Clamp(silos * PartitionsASilo, 1, MostPartitions),
-            Shuffles = code.Pipeline?.Shuffles ?? 1,
+            Shuffles = code.Shuffles,
         };
     }
 

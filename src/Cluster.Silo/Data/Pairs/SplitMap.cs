@@ -2,14 +2,13 @@ using Cluster.Data;
 using Cluster.Formats;
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Messages;
-using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
 
 namespace Cluster.Silo.Data.Pairs;
 
-/// <summary>Maps a split: reads its lines, and hands them to the mapper, whose pairs go to the output.</summary>
-internal sealed class SplitMap(Mapper mapper, ShuffleWriter output, int maxLineBytes)
+/// <summary>Reads the ranges of a split and writes pairs for the shuffles. A subclass turns the lines into pairs.</summary>
+internal abstract class SplitMap(int maxLineBytes)
 {
     private const int BufferBytes = 256 * 1024;
     private readonly List<GarbledText> _garbled = [];
@@ -19,34 +18,64 @@ internal sealed class SplitMap(Mapper mapper, ShuffleWriter output, int maxLineB
     public IReadOnlyList<GarbledText> Garbled => _garbled;
 
     /// <summary>What may be wrong with the records that a pipeline read.</summary>
-    public IReadOnlyList<string> Warnings => [.. _warnings, .. (mapper as PipelineMapper)?.Warnings ?? []];
+    public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>The output; the caller disposes of it. <paramref name="read"/> is told of bytes as they are read, the split's length in all.</summary>
     /// <exception cref="InputException">A file is not what it was when the job was planned, or cannot be read.</exception>
-    public SegmentSet Run(Split split, Action<long> read, CancellationToken cancellationToken)
+    public SegmentSet Run(Split split, ShuffleWriter output, Action<long> read, CancellationToken cancellationToken)
     {
         var combiner = output.At(0);
-        (mapper as PipelineMapper)?.WriteTo(output);
+        WriteTo(output);
         foreach (var range in split.Ranges)
         {
-            Map(range, combiner, read, cancellationToken);
+            MapRange(range, combiner, read, cancellationToken);
         }
 
-        (mapper as PipelineMapper)?.Complete();
+        Complete();
         return output.Complete();
     }
 
+    protected void Warn(string warning) => _warnings.Add(warning);
+
+    /// <summary>Maps a chunk of whole lines.</summary>
+    protected abstract void Map(ReadOnlySpan<byte> lines, Combiner combiner);
+
+    /// <summary>Called in place of <see cref="Map"/> for a range of a Parquet file.</summary>
+    protected abstract void ReadParquet(FileRange range, CancellationToken cancellationToken);
+
+    /// <summary>Called once, before the first range.</summary>
+    protected virtual void WriteTo(ShuffleWriter output)
+    {
+    }
+
+    protected virtual void BeginRange(FileRange range)
+    {
+    }
+
+    protected virtual void EndRange()
+    {
+    }
+
+    /// <summary>Called after a range that reaches the end of its text file.</summary>
+    protected virtual void EndFile(bool lastLineIsEmpty, Combiner combiner)
+    {
+    }
+
+    /// <summary>Called once, after the last range.</summary>
+    protected virtual void Complete()
+    {
+    }
+
     /// <summary>Maps a range, and names its file where the mapper fails.</summary>
-    private void Map(FileRange range, Combiner combiner, Action<long> read, CancellationToken cancellationToken)
+    private void MapRange(FileRange range, Combiner combiner, Action<long> read, CancellationToken cancellationToken)
     {
         try
         {
             if (range.File.IsParquet)
             {
-                var pipeline = (PipelineMapper)mapper;
-                pipeline.Begin(range);
-                pipeline.ReadFile(cancellationToken);
-                pipeline.End();
+                BeginRange(range);
+                ReadParquet(range, cancellationToken);
+                EndRange();
                 range.File.ThrowIfChanged();
                 read(range.Length);
             }
@@ -78,10 +107,10 @@ internal sealed class SplitMap(Mapper mapper, ShuffleWriter output, int maxLineB
         var isDecoded = range.File.Format is { IsUtf8: false };
         long before = 0;
         long garbled = 0;
-        (mapper as PipelineMapper)?.Begin(range);
+        BeginRange(range);
         while (reader.TryRead(out var lines))
         {
-            mapper.Map(lines, combiner);
+            Map(lines, combiner);
             var now = Math.Clamp(reader.BytesRead, before, range.Length);
             garbled += TextCheck.IsGarbled(lines, isDecoded) ? now - before : 0;
             read(now - before);
@@ -89,7 +118,7 @@ internal sealed class SplitMap(Mapper mapper, ShuffleWriter output, int maxLineB
             cancellationToken.ThrowIfCancellationRequested();
         }
 
-        (mapper as PipelineMapper)?.End();
+        EndRange();
         if (garbled > 0)
         {
             _garbled.Add(new GarbledText(range.File.Path, garbled));
@@ -97,10 +126,21 @@ internal sealed class SplitMap(Mapper mapper, ShuffleWriter output, int maxLineB
 
         if (range.EndsFile)
         {
-            mapper.EndFile(reader.LastLineIsEmpty(), combiner);
+            EndFile(reader.LastLineIsEmpty(), combiner);
         }
 
         read(range.Length - before);
         reader.ThrowIfChanged();
     }
+}
+
+/// <summary>Passes the lines of a split to a <see cref="Mapper"/>.</summary>
+internal sealed class LineMap(Mapper mapper, int maxLineBytes) : SplitMap(maxLineBytes)
+{
+    protected override void Map(ReadOnlySpan<byte> lines, Combiner combiner) => mapper.Map(lines, combiner);
+
+    protected override void EndFile(bool lastLineIsEmpty, Combiner combiner) => mapper.EndFile(lastLineIsEmpty, combiner);
+
+    protected override void ReadParquet(FileRange range, CancellationToken cancellationToken) =>
+        throw new InputException($"{range.File.Path} is a Parquet file, and a mapper reads text. Read it with a pipeline.");
 }

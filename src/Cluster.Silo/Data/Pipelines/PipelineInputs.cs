@@ -1,5 +1,4 @@
 using Cluster.Data.Pipelines;
-using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
 
@@ -13,9 +12,6 @@ internal static class PipelineInputs
     // Names of operators in plans.
     private const string Text = "text";
     private const string Json = "json";
-
-    /// <summary>The plan of a job that is a pipeline, or null.</summary>
-    public static PipelinePlan? PlanOf(JobSpec spec) => spec.Settings.TryGetValue(PipelinePlan.Setting, out var plan) ? PipelinePlan.Read(plan) : null;
 
     /// <summary>The files in the order of the sources, with their formats.</summary>
     /// <exception cref="InputException">An input is missing, unreadable, or no text.</exception>
@@ -64,6 +60,6 @@ internal static class PipelineInputs
         return [.. files.Values.OrderBy(file => uint.TrailingZeroCount(file.Sources!.Value)).ThenBy(file => file.Path, StringComparer.Ordinal)];
     }
 
-    /// <summary>In the order in which a <see cref="PipelineMapper"/> connects them.</summary>
+    /// <summary>In the order in which a <see cref="PipelineMap"/> connects them.</summary>
     private static IEnumerable<PlanNode> SourcesOf(PlanNode node) => node.Inputs.Count > 0 ? node.Inputs.SelectMany(SourcesOf) : [node];
 }

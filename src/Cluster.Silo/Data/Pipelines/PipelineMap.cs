@@ -1,4 +1,3 @@
-using Cluster.Data;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Files;
@@ -7,37 +6,32 @@ using Cluster.Silo.Files.Records;
 namespace Cluster.Silo.Data.Pipelines;
 
 /// <summary>Maps a split through the first stage of a pipeline: from the files to the first shuffles.</summary>
-internal sealed class PipelineMapper : Mapper
+internal sealed class PipelineMap : SplitMap
 {
     private readonly StageFlow _flow;
     private readonly List<Reading> _readings;
-    private readonly List<string> _warnings = [];
     private readonly RowWriter _part = new();
     private FileRange _range;
 
-    public PipelineMapper(PipelineCode code, int split, int maxLineBytes)
+    public PipelineMap(PipelineCode code, int split, int maxLineBytes)
+        : base(maxLineBytes)
     {
         _flow = new StageFlow(code, 0, maxLineBytes);
         _flow.ConnectOutputs();
         _readings = [.. _flow.Readers.Select(reader => new Reading(reader.Key, reader.Value.Origin, reader.Value.Reader))];
         _part.WriteNumber((ulong)split);
-        _readings.ForEach(reading => reading.Reader.Warn = _warnings.Add);
+        _readings.ForEach(reading => reading.Reader.Warn = Warn);
     }
 
-    /// <summary>What may be wrong with the records that were read.</summary>
-    public IReadOnlyList<string> Warnings => _warnings;
+    protected override void WriteTo(ShuffleWriter output) => _flow.WriteTo(output);
 
-    /// <summary>Called once, before anything else.</summary>
-    public void WriteTo(ShuffleWriter output) => _flow.WriteTo(output);
-
-    /// <summary>Called before the first chunk of a range.</summary>
-    public void Begin(FileRange range)
+    protected override void BeginRange(FileRange range)
     {
         _range = range;
         ForEachReader(reader => reader.Begin(range));
     }
 
-    public override void Map(ReadOnlySpan<byte> lines, MapOutput output)
+    protected override void Map(ReadOnlySpan<byte> lines, Combiner combiner)
     {
         foreach (var reading in _readings)
         {
@@ -50,14 +44,12 @@ internal sealed class PipelineMapper : Mapper
         }
     }
 
-    /// <summary>Called in place of <see cref="Map"/>, once, for a range of a file that is none of text.</summary>
-    public void ReadFile(CancellationToken cancellationToken) => ForEachReader(reader => reader.ReadFile(cancellationToken));
+    protected override void ReadParquet(FileRange range, CancellationToken cancellationToken) =>
+        ForEachReader(reader => reader.ReadFile(cancellationToken));
 
-    /// <summary>Called after the last chunk of a range.</summary>
-    public void End() => ForEachReader(reader => reader.End());
+    protected override void EndRange() => ForEachReader(reader => reader.End());
 
-    /// <summary>Called after the last range of the split.</summary>
-    public void Complete()
+    protected override void Complete()
     {
         foreach (var reading in _readings)
         {

@@ -1,0 +1,73 @@
+using System.Runtime.Loader;
+using Cluster.Data;
+using Cluster.Data.Pipelines;
+using Cluster.Silo.Data.Blocks;
+using Cluster.Silo.Data.Hosting;
+using Cluster.Silo.Data.Messages;
+using Cluster.Silo.Data.Pairs;
+using Cluster.Silo.Data.Uploads;
+using Cluster.Silo.Files;
+
+namespace Cluster.Silo.Data.Pipelines;
+
+/// <summary>A job that runs the stages of a pipeline. Its first stage may be a mapper that the silo has, such as the word count's.</summary>
+internal sealed class PipelineJobCode(
+    JobSpec spec, AssemblyLoadContext? context, PipelinePlan plan, PipelineCode pipeline, Type? mapper, int maxLineBytes)
+    : JobCode(spec, context)
+{
+    public override int Shuffles => pipeline.Shuffles;
+
+    public static PipelineJobCode Load(JobSpec spec, string planText, UploadedBuild? build, ClusterDataOptions options)
+    {
+        AssemblyLoadContext? context = null;
+        try
+        {
+            var plan = PipelinePlan.Read(planText);
+            (context, var assemblies) = PipelineAssemblies.Load(plan, spec.Assembly, build, options);
+            var mapper = spec.Mapper == PipelinePlan.Name ? null : Find<Mapper>(spec.Mapper, null, null);
+            var code = new PipelineJobCode(spec, context, plan, new PipelineCode(plan, assemblies), mapper, options.MaxLineBytes);
+            code.CreateMap(0);
+            return code;
+        }
+        catch (Exception e)
+        {
+            context?.Unload();
+            throw e as JobCodeException
+                ?? new JobCodeException(nameof(JobSpec.Settings), $"The pipeline cannot be made on this silo: {e.Message}", e);
+        }
+    }
+
+    public override IReadOnlyList<InputFile> ListInputs(CancellationToken cancellationToken) =>
+        RefuseOutputAmong(PipelineInputs.List(plan, maxLineBytes, cancellationToken));
+
+    public override SplitMap CreateMap(int split) =>
+        mapper is null ? new PipelineMap(pipeline, split, maxLineBytes) : new LineMap(CreateMapper(mapper), maxLineBytes);
+
+    public override IReadOnlyList<ShuffleTarget?> TargetsOf(int stage) => pipeline.TargetsOf(stage);
+
+    public override IReadOnlySet<int> StagesBefore(int shuffle) => pipeline.StagesBefore(shuffle);
+
+    public override ReduceMerge CreateMerge(int shuffle, HostServices services) =>
+        new(pipeline.CreateReducer(shuffle), services.Blocks, services.Tables, TableBytes(services), sortsByValue: false);
+
+    public override SegmentSet FinishReduce(ReduceMerge merge, HostedJob job, HostedTask task)
+    {
+        if (pipeline.IsCarried)
+        {
+            return merge.Finish();
+        }
+
+        var stage = job.Plan.ShuffleOf(task.Attempt.Task) + 1;
+        using var writer = new ShuffleWriter(
+            pipeline.TargetsOf(stage), job.Plan.Partitions, job.Services.Blocks, job.Services.Tables, TableBytes(job.Services));
+        var run = StageRun.Between(pipeline, stage, job.Plan.PartitionOf(task.Attempt.Task), writer, task.Stopping.Token);
+        merge.ForEach(run.Take);
+        run.Complete();
+        return writer.Complete();
+    }
+
+    public override WriteTask CreateWriteTask(HostedJob job, HostedTask task) => new PipelineWriteTask(job, task, pipeline);
+
+    /// <summary>A reduce task that runs a further stage shares its memory between the table it reads and the table it writes.</summary>
+    private long TableBytes(HostServices services) => pipeline.IsCarried ? services.Options.TableBytes : services.Options.TableBytes / 2;
+}
