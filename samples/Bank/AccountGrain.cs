@@ -3,7 +3,9 @@ using Orleans.Concurrency;
 
 namespace Bank;
 
-/// <remarks>Reentrant, as every grain with transactional state: a call that waits for a lock must let in the one that holds it.</remarks>
+/// <remarks>
+/// Grains with transactional state must be reentrant: a call that waits for a lock must not block the lock holder's calls.
+/// </remarks>
 [Reentrant]
 internal sealed class AccountGrain([TransactionalState("balance")] ITransactionalState<long> balance) : Grain, IAccountGrain
 {

@@ -1,11 +1,11 @@
 namespace Bank;
 
-/// <summary>An account, by its owner's name.</summary>
+/// <summary>An account, keyed by its owner's name.</summary>
 internal interface IAccountGrain : IGrainWithStringKey
 {
     Task<long> BalanceAsync();
 
-    /// <summary>Adds to the balance, or takes from it.</summary>
+    /// <summary>Adds an amount to the balance. A negative amount is a withdrawal.</summary>
     /// <exception cref="InvalidOperationException">The balance would fall below zero.</exception>
     Task AddAsync(long amount);
 }

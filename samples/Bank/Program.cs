@@ -1,4 +1,5 @@
-// A bank: accounts are grains, a transfer is a transaction over two of them. Hosts a silo of its own, since a silo runs the grains that its program has.
+// A bank: each account is a grain, and a transfer is a transaction across two of them. The sample hosts its own silo, because a silo can
+// run only the grains in its program.
 using Bank;
 using Cluster;
 using Cluster.Transactions;
@@ -11,7 +12,7 @@ string[] owners = ["alice", "bob", "carol", "dave"];
 const long Opening = 1000;
 
 var builder = Host.CreateApplicationBuilder(args);
-builder.Logging.SetMinimumLevel(LogLevel.Error); // what a person sees here is the bank
+builder.Logging.SetMinimumLevel(LogLevel.Error); // keep logs out of the sample's output
 var data = Path.Combine(builder.Configuration["data"] ?? Path.Combine(Path.GetTempPath(), "cluster-bank"), "silo");
 builder.UseOrleans(silo => silo.AddCluster().UseSqlite(data).AddOutboxHandler<Receipt, ReceiptPrinter>());
 using var host = builder.Build();
@@ -19,7 +20,7 @@ await host.StartAsync();
 var cluster = host.Services.GetRequiredService<ClusterClient>();
 var transactions = cluster.Transactions;
 
-// All accounts are opened, or none; at the second start they are there already.
+// Open all accounts atomically. On later runs, they already exist.
 await transactions.RunAsync(async _ =>
 {
     foreach (var owner in owners)
@@ -28,7 +29,8 @@ await transactions.RunAsync(async _ =>
     }
 });
 
-// One transfer, with a receipt that leaves if and only if it commits. What its code throws undoes it: bob's 5,000 are never seen, and there is no receipt for them.
+// A transfer sends its receipt if and only if it commits. An exception aborts the transfer: bob's 5,000 are never visible, and no receipt
+// is sent for them.
 await TransferAsync("alice", "bob", 30, receipt: true);
 try
 {
@@ -39,18 +41,19 @@ catch (InvalidOperationException refused)
     Console.WriteLine(refused.Message);
 }
 
-// A receipt is handed over until it is taken, a moment after the commit.
+// The outbox delivers the receipt shortly after the commit, and retries until the handler accepts it.
 var printer = host.Services.GetRequiredService<ReceiptPrinter>();
 while (printer.Printed == 0)
 {
     await Task.Delay(10);
 }
 
-// Declared, it is sent to the silo and carried out in a batch with others: for accounts that everybody wants at once.
+// A declared transaction is sent to the silo, which runs it in a batch with others. Use it for heavily contended accounts.
 var left = await transactions.RunDeclaredAsync(new Transfer(Account("alice"), Account("bob"), 10));
 Console.WriteLine($"alice has {left} left");
 
-// Many at once over few accounts. Every other one is declared; of the rest, those that collide are run again, the oldest first. Nobody sees money on its way.
+// Run many concurrent transfers over a few accounts. Half of them are declared. The others are retried when they conflict, oldest first. No
+// reader sees money in transit.
 var seconds = builder.Configuration.GetValue("seconds", 2);
 using var closing = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
 var transfers = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => WorkAsync()).Append(AuditAsync()));
@@ -64,7 +67,7 @@ return final.Sum() == owners.Length * Opening ? 0 : 1;
 
 IAccountGrain Account(string owner) => cluster.Grains.GetGrain<IAccountGrain>(owner);
 
-// The deposit first, so that there is something to undo.
+// Deposit first, so that a failed withdrawal has something to roll back.
 Task TransferAsync(string from, string to, long amount, bool receipt = false) => transactions.RunAsync(async transaction =>
 {
     if (receipt)
@@ -76,7 +79,7 @@ Task TransferAsync(string from, string to, long amount, bool receipt = false) =>
     await Account(from).AddAsync(-amount);
 });
 
-// A snapshot: all balances at one moment, and no transfer waits for it.
+// A snapshot read sees all balances at one point in time and blocks no transfer.
 Task<long[]> BalancesAsync() => transactions.ReadAsync(_ => Task.WhenAll(owners.Select(owner => Account(owner).BalanceAsync())));
 
 async Task<int> WorkAsync()
@@ -93,7 +96,7 @@ async Task<int> WorkAsync()
         }
         catch (InvalidOperationException)
         {
-            // Too little money; the next one may have more.
+            // Insufficient funds. Continue with the next transfer.
         }
     }
 

@@ -3,7 +3,9 @@ using Cluster.Sagas;
 
 namespace Bank;
 
-/// <summary>Prints each receipt once, though it may be handed one twice: the key tells. In earnest the keys are kept where the effect is.</summary>
+/// <summary>
+/// Prints each receipt once, using the key to detect duplicate deliveries. A real handler stores the keys together with its effect.
+/// </summary>
 internal sealed class ReceiptPrinter : IOutboxHandler<Receipt>
 {
     private readonly ConcurrentDictionary<string, Receipt> _printed = new();

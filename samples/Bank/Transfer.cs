@@ -2,7 +2,10 @@ using Cluster.Transactions;
 
 namespace Bank;
 
-/// <summary>A transfer that says ahead what it touches. Its states are those of <see cref="AccountGrain"/>, and it checks itself what the grain's methods would.</summary>
+/// <summary>
+/// A transfer that declares its states in advance. It accesses the states of <see cref="AccountGrain"/> directly, so it repeats the checks
+/// in the grain's methods.
+/// </summary>
 [GenerateSerializer, Immutable]
 internal sealed record Transfer([property: Id(0)] IAccountGrain From, [property: Id(1)] IAccountGrain To, [property: Id(2)] long Amount) : IDeclaredTransaction<long>
 {

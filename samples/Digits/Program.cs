@@ -1,11 +1,11 @@
-// Handwritten digits: trains a model on images, tells how good it is, and has all silos answer with it.
+// Trains a model on images of handwritten digits, prints its score, and publishes it so that every silo serves predictions.
 using Cluster;
 using Cluster.Learning;
 
 await using var cluster = await ClusterClient.ConnectAsync();
 var images = await cluster.Learning.ReadAsync(Path.Combine(AppContext.BaseDirectory, "digits.csv"));
 
-// Scikit-learn's example "Recognizing hand-written digits" learns the first half and is tested with the second. These are its very numbers.
+// Like scikit-learn's example "Recognizing hand-written digits", train on the first half and test on the second. The results are the same.
 var (train, test) = images.TrainTestSplit(testSize: 0.5, shuffle: false);
 var model = await new SVC { Gamma = 0.001 }.FitAsync(train, "target");
 var score = await model.ScoreAsync(test);

@@ -1,4 +1,4 @@
-// Locks in a program of your own. Start it twice, beside each other: one process leads, both make transfers, and neither waits for the other for ever.
+// Shows how to use locks. Run two copies at once: one becomes the leader, both make transfers, and neither waits forever for the other.
 using Cluster;
 using Cluster.Locks;
 using Cluster.Locks.Fencing;
@@ -14,30 +14,30 @@ await host.StartAsync();
 var cluster = host.Services.GetRequiredService<ClusterClient>();
 var locks = cluster.Locks;
 
-// A lock, and a file that keeps out whoever has lost it: an older token is refused, whatever its owner believes.
+// A lock with a fenced file. The file rejects older tokens, even from a process that believes it still holds the lock.
 await using (var held = await locks.AcquireAsync("sample/report"))
 {
     await new FencedFile("report.txt").WriteAsync($"written by process {Environment.ProcessId}", held.FencingToken);
     Console.WriteLine($"wrote report.txt under token {held.FencingToken}");
 }
 
-// The same with a replicated register: the cluster keeps the newest token beside the value.
+// The same with a replicated register. The cluster stores the latest token with the value.
 await using (var held = await locks.AcquireAsync("sample/runs"))
 {
     var runs = await new FencedRegister<int>(cluster.Registers, "sample/runs").UpdateAsync(now => now.Value + 1, held.FencingToken);
     Console.WriteLine($"run {runs.Value} of this sample, counted under token {runs.NewestToken}");
 }
 
-// Two locks, taken crosswise by transfers in both directions. One of two that wait for each other is told, lets go, and begins anew.
+// Opposite transfers take two locks in opposite order. The deadlock victim gets an exception, releases its lock, and retries.
 await Task.WhenAll(TransferAsync("accounts/1", "accounts/2"), TransferAsync("accounts/2", "accounts/1"));
 
-// Or all at once, in an order that cannot deadlock.
+// Alternatively, acquire all locks in one call, in an order that cannot deadlock.
 await using (var both = await locks.AcquireAllAsync(["accounts/2", "accounts/1"]))
 {
     Console.WriteLine($"closed the books of {string.Join(" and ", both.Select(held => held.Name))}");
 }
 
-// One of all processes leads; the next takes over when it resigns, or within its lease (10 s) when it is killed.
+// One process is the leader. The next takes over when the leader resigns, or within one lease (10 s) if it is killed.
 await using var leadership = await locks.LeaderElection("sample/scheduler").CampaignAsync();
 Console.WriteLine($"process {Environment.ProcessId} leads in term {leadership.Term}, for three seconds");
 await Task.Delay(TimeSpan.FromSeconds(3), leadership.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -52,7 +52,7 @@ async Task TransferAsync(string from, string to)
         try
         {
             await using var source = await locks.AcquireAsync(from);
-            await Task.Delay(100); // long enough for the other one to take its first lock
+            await Task.Delay(100); // long enough for the other transfer to take its first lock
             await using var target = await locks.AcquireAsync(to);
             Console.WriteLine($"{transfer} is done");
             return;

@@ -2,7 +2,7 @@ using Cluster.Data;
 
 namespace OwnJob;
 
-/// <summary>Keeps the greatest value of each key. Associative and commutative, as a reducer must be: it is the combiner too.</summary>
+/// <summary>Keeps the maximum value of each key. A reducer also runs as the combiner, so it must be associative and commutative.</summary>
 public sealed class GreatestReducer : Reducer
 {
     /// <inheritdoc />

@@ -3,8 +3,8 @@ using Cluster.Data;
 namespace OwnJob;
 
 /// <summary>
-/// Emits each line's length in bytes under its first letter, in lower case; lines that start with anything else are left out.
-/// Together with <see cref="GreatestReducer"/>: how long is the longest line for each letter?
+/// Emits each line's length in bytes, keyed by its first letter in lowercase. Skips lines that do not start with a letter. With
+/// <see cref="GreatestReducer"/>, it finds the length of the longest line for each letter.
 /// </summary>
 public sealed class LongestLineMapper : Mapper
 {
@@ -13,7 +13,7 @@ public sealed class LongestLineMapper : Mapper
     /// <inheritdoc />
     public override void Map(ReadOnlySpan<byte> lines, MapOutput output)
     {
-        // A chunk is whole lines; the last line of a file may lack its line feed.
+        // A chunk consists of whole lines. The last line of a file may lack its line feed.
         while (!lines.IsEmpty)
         {
             var end = lines.IndexOf(LineFeed);

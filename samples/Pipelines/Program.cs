@@ -1,4 +1,4 @@
-// The word count of Spark's first page, on the cluster of this folder: the most frequent words of a file, a folder or a glob.
+// Spark's introductory word count, on this folder's cluster: prints the most frequent words in a file, folder or glob.
 using Cluster;
 using Cluster.Data;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,4 +1,4 @@
-// One register at several levels: connects to the cluster of this folder, counts up strongly, and reads what that costs less.
+// Shows consistency levels on this folder's cluster: increments a register with strong writes, then reads it at cheaper levels.
 using Cluster;
 using Cluster.Registers;
 using Microsoft.Extensions.DependencyInjection;
@@ -13,17 +13,17 @@ await host.StartAsync();
 
 var counter = host.Services.GetRequiredService<ClusterClient>().Registers.Get<int>("samples/counter");
 
-// Linearizable: of a hundred callers at once none is lost.
+// Linearizable: none of 100 concurrent increments is lost.
 await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => counter.UpdateAsync(now => now.Value + 1).AsTask()));
 Show("strong", await counter.ReadAsync());
 
-// At most a second old, mostly without asking anybody.
+// At most one second stale, and usually without contacting other replicas.
 Show("bounded", await counter.ReadAsync(ConsistencyLevel.BoundedStaleness(TimeSpan.FromSeconds(1))));
 
-// Whatever the nearest replica has; works even when it is the only one left.
+// Reads the nearest replica. This works even if it is the only one left.
 Show("eventual", await counter.ReadAsync(ConsistencyLevel.Eventual));
 
-// A session reads its own writes, also when its token has travelled to another process.
+// A session reads its own writes, even after its token is passed to another process.
 var note = host.Services.GetRequiredService<ClusterClient>().Registers.Get<string>("samples/note");
 var session = new RegisterSession();
 await note.WriteAsync($"counted to {(await counter.ReadAsync()).Value}", ConsistencyLevel.Session(session));

@@ -1,4 +1,4 @@
-// SQL over a file, from C#: rows become records, and what stands in a hole of the query is a value and never SQL.
+// Queries a file with SQL from C#. Rows are mapped to records, and interpolated values are sent as parameters, never as SQL.
 using Cluster;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

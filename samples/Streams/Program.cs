@@ -1,4 +1,5 @@
-// The most frequent words of a text that keeps growing: write to the file while this runs. Ctrl+C stops the stream; started again, it goes on from there.
+// Shows the most frequent words in a growing file. Append to the file while this runs. Ctrl+C stops the stream, and the next run resumes
+// it.
 using Cluster;
 using Cluster.Data;
 using Cluster.Streams;

@@ -1,4 +1,4 @@
-// The tour: a client of the cluster, started last by the AppHost. Each step shows one thing that the cluster does.
+// The tour is a client that the AppHost starts last. Each step demonstrates one feature of the cluster.
 using Cluster;
 using Cluster.Data;
 using Cluster.Learning;
@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 using Trips;
 
 var builder = Host.CreateApplicationBuilder(args);
-builder.Logging.ClearProviders(); // what a person sees here is the tour
+builder.Logging.ClearProviders(); // keep logs out of the tour's output
 builder.AddServiceDefaults();
 builder.Services.AddCluster(builder.Configuration);
 using var host = builder.Build();
@@ -19,7 +19,7 @@ try
     await host.StartAsync(deadline.Token);
     var cluster = host.Services.GetRequiredService<ClusterClient>();
     await MeetTheSilosAsync(cluster, deadline.Token);
-    var growing = ReadAlongAsync(cluster, deadline.Token); // takes some seconds, in which the tour goes on
+    var growing = ReadAlongAsync(cluster, deadline.Token); // takes a few seconds, so the tour continues meanwhile
     await CountWordsAsync(cluster, deadline.Token);
     await CountInThreeLinesAsync(cluster, deadline.Token);
     await AskTheBookAsync(cluster, deadline.Token);
@@ -36,7 +36,7 @@ try
 }
 catch (Exception e) when (e is ClusterException or OperationCanceledException)
 {
-    // The AppHost and the dashboard show the last line of standard error as the cause, so the cause is the only line there.
+    // The AppHost and the dashboard report the last line of standard error as the cause, so write nothing else there.
     var cause = e is ClusterException ? e.Message.ReplaceLineEndings(" ") : "no answer within two minutes.";
     Console.Error.WriteLine($"The tour ends here: {cause}");
     if (Command is { } cluster)
@@ -56,7 +56,7 @@ static async Task MeetTheSilosAsync(ClusterClient cluster, CancellationToken can
 
 static async Task CountWordsAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
-    // Small splits, so that a small book has work for every silo.
+    // Use small splits, so that even a short book gives every silo work.
     var job = await cluster.Data.StartAsync(new WordCountOptions { Paths = [Book], SplitBytes = 64 << 10 }, cancellationToken);
     var result = await job.WaitAsync(cancellationToken);
     var status = await job.GetStatusAsync(cancellationToken);
@@ -74,7 +74,7 @@ static async Task CountWordsAsync(ClusterClient cluster, CancellationToken cance
 
 static async Task AskTheBookAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
-    // SQL over files. What stands in a hole is a value of the query and never part of its text.
+    // SQL over files. Interpolated values are sent as parameters and never become part of the SQL text.
     var people = await cluster.Sql.QueryAsync<(string Name, long Times)>(
         $"""
         SELECT name, count(*) AS times
@@ -88,7 +88,7 @@ static async Task AskTheBookAsync(ClusterClient cluster, CancellationToken cance
 
 static async Task CountInThreeLinesAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
-    // The same count as a pipeline: LINQ's operators, run by all silos.
+    // The same count as a pipeline of LINQ-style operators, run by all silos.
     var top = await cluster.Data.ReadText(Book)
         .SelectMany(line => line.Words()).CountByKey()
         .TopAsync(5, cancellationToken);
@@ -98,7 +98,7 @@ static async Task CountInThreeLinesAsync(ClusterClient cluster, CancellationToke
 
 static async Task<string> ReadAlongAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
-    // A stream: the same pipeline over a text that grows. Its view always has the newest counts, for programs and for SQL.
+    // A stream runs the same pipeline over a growing file. Its view exposes the latest counts to programs and to SQL.
     var folder = Directory.CreateTempSubdirectory("cluster-tour-");
     var (text, view) = (Path.Combine(folder.FullName, "text.txt"), $"words_{Guid.NewGuid():N}"); // several tours may run at once
     var stream = await cluster.Streams.From(new TextFiles(text))
@@ -140,7 +140,7 @@ static async Task TakeALockAsync(ClusterClient cluster, CancellationToken cancel
 
 static async Task RememberTheVisitAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
-    // A register: one value on the disks of a majority of the silos, changed by compare-and-set. It is still there at the next start.
+    // A register is a value stored on a majority of the silos' disks and updated by compare-and-set. It survives restarts.
     var visits = await cluster.Registers.Get<int>("tour/visits").UpdateAsync(now => now.Value + 1, cancellationToken);
     Console.WriteLine();
     Console.WriteLine($"The register tour/visits says {visits.Value} (version {visits.Version}, written through {visits.Replica}).");
@@ -148,7 +148,7 @@ static async Task RememberTheVisitAsync(ClusterClient cluster, CancellationToken
 
 static async Task MoveMoneyAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
-    // A transaction: both registers change at one moment, or neither does, whatever crashes in between.
+    // A transaction changes both registers atomically, even if a process crashes.
     var (alice, bob) = (cluster.Registers.Get<int>("tour/alice"), cluster.Registers.Get<int>("tour/bob"));
     var (left, right) = await cluster.Transactions.RunAsync(
         async transaction =>
@@ -165,7 +165,8 @@ static async Task MoveMoneyAsync(ClusterClient cluster, CancellationToken cancel
 
 static async Task BookTripsAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
-    // A saga: flight, then hotel and car, then payment. Who cannot pay gives everything back. The silos have to know its class.
+    // A saga books a flight, then a hotel and a car, and then pays. If the payment fails, it cancels every booking. The silos must have the
+    // saga's class.
     if (!(await cluster.Sagas.ListKindsAsync(cancellationToken)).Any(kind => kind.Name == nameof(TripSaga)))
     {
         return;
@@ -186,14 +187,14 @@ static async Task BookTripsAsync(ClusterClient cluster, CancellationToken cancel
 
 static async Task KnowPenguinsAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
-    // Machine learning: the silos read the table and train a forest, and then each of them answers with it.
+    // Machine learning: the silos read the table and train a forest, and then every silo serves predictions from it.
     var table = await cluster.Learning.ReadAsync(Penguins, cancellationToken: cancellationToken);
     var (train, test) = table.TrainTestSplit(testSize: 0.2, randomState: 42);
     var forest = new Pipeline(new SimpleImputer(), new OneHotEncoder(), new RandomForestClassifier { RandomState = 42 });
     var model = await forest.FitAsync(train, "species", cancellationToken: cancellationToken);
     var score = await model.ScoreAsync(test, cancellationToken);
 
-    // One version is enough for a tour.
+    // Delete the previous run's model, so that versions do not accumulate.
     await cluster.Models.DeleteAsync("tour-penguins", cancellationToken);
     await cluster.Models.PublishAsync("tour-penguins", model, cancellationToken);
     var penguin = await cluster.Models.PredictAsync("tour-penguins", new { island = "Torgersen", bill_length_mm = 39.1 }, cancellationToken);
@@ -227,7 +228,7 @@ static void WhatToTryNext()
     }
 }
 
-// A word for the shell.
+// Quotes a path for the shell, if necessary.
 static string Quoted(string path) =>
     path.All(character => char.IsLetterOrDigit(character) || "/._-:".Contains(character) || character == Path.DirectorySeparatorChar) ? path : $"'{path.Replace("'", @"'\''")}'";
 
@@ -237,6 +238,6 @@ internal static partial class Program
 
     private static string Penguins => Path.Combine(AppContext.BaseDirectory, "penguins.csv");
 
-    /// <summary>How the cluster command is typed here; null where the AppHost is Aspire's, which the command does not control.</summary>
+    /// <summary>The command that runs the CLI here, or null under a plain Aspire AppHost, which the CLI does not control.</summary>
     private static string? Command => Environment.GetEnvironmentVariable("CLUSTER_COMMAND");
 }

@@ -3,10 +3,10 @@ using Cluster.Sagas;
 
 namespace Trips;
 
-/// <summary>Fills the shelves.</summary>
+/// <summary>Sets up and reads the inventory of seats, rooms and cars.</summary>
 public static class Stock
 {
-    /// <summary>Sees to it that a destination has been given seats, rooms and cars, once.</summary>
+    /// <summary>Stocks a destination with seats, rooms and cars. Later calls for the same destination have no effect.</summary>
     public static Task OpenAsync(ClusterClient cluster, string destination, int flights, int hotels, int cars, CancellationToken cancellationToken = default)
     {
         var isOpen = cluster.Registers.Get<bool>($"trips/{destination}/open");
@@ -21,7 +21,7 @@ public static class Stock
                 transaction.Write(isOpen, true);
                 foreach (var (what, count) in new[] { ("flight", flights), ("hotel", hotels), ("car", cars) })
                 {
-                    // A saga that came before has left its notes here, and they must stay: its step could take effect after all.
+                    // Keep the guard records that earlier sagas left here. Without them, a delayed step could still take effect.
                     var register = cluster.Registers.Get<Guarded<int>>(TripSaga.StockOf(what, destination));
                     var shelf = (await transaction.ReadAsync(register, cancellationToken)).Value ?? new Guarded<int>();
                     if (shelf.Value == 0)
@@ -34,7 +34,7 @@ public static class Stock
             cancellationToken: cancellationToken);
     }
 
-    /// <summary>What is left of something at a destination.</summary>
+    /// <summary>Returns the remaining stock of an item at a destination.</summary>
     public static async Task<int> LeftAsync(ClusterClient cluster, string what, string destination, CancellationToken cancellationToken = default) =>
         (await cluster.Registers.Get<Guarded<int>>(TripSaga.StockOf(what, destination)).ReadAsync(cancellationToken: cancellationToken)).Value?.Value ?? 0;
 }

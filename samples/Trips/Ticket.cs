@@ -2,15 +2,15 @@ using Orleans;
 
 namespace Trips;
 
-/// <summary>What a traveller is sent.</summary>
+/// <summary>The message that is sent to a traveler after a booking.</summary>
 [GenerateSerializer, Alias("Trips.Ticket")]
 public sealed record Ticket
 {
-    /// <summary>Who travels.</summary>
+    /// <summary>The traveler's name.</summary>
     [Id(0)]
     public string Traveller { get; init; } = "";
 
-    /// <summary>Where to.</summary>
+    /// <summary>The destination.</summary>
     [Id(1)]
     public string Destination { get; init; } = "";
 }

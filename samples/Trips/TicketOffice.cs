@@ -3,10 +3,10 @@ using Cluster.Sagas;
 
 namespace Trips;
 
-/// <summary>Takes tickets and remembers which it has sent: each once, though it may be handed a ticket twice.</summary>
+/// <summary>Handles tickets and records each one once, even if it is delivered twice.</summary>
 public sealed class TicketOffice(ClusterClient cluster) : IOutboxHandler<Ticket>
 {
-    /// <summary>The register with the tickets sent to a destination: the key of each and its traveller.</summary>
+    /// <summary>Returns the name of the register that maps the keys of a destination's tickets to their travelers.</summary>
     public static string SentTo(string destination) => $"trips/{destination}/tickets";
 
     /// <inheritdoc/>

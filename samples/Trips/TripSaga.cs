@@ -3,12 +3,13 @@ using Cluster.Sagas;
 namespace Trips;
 
 /// <summary>
-/// Books a flight, then a hotel and a car side by side, and pays. If the hotel is full, the flight is given back; if the traveller cannot pay, everything is. Seats, rooms and cars are counted
-/// in replicated registers, which every step changes exactly once, whichever silo dies.
+/// Books a flight, then a hotel and a car in parallel, and then pays. If the hotel is full, the flight is canceled. If the traveler cannot
+/// pay, all bookings are canceled. Seats, rooms and cars are counted in replicated registers, which each step changes exactly once, even if
+/// a silo dies.
 /// </summary>
 public sealed class TripSaga : Saga<Trip>
 {
-    /// <summary>What a trip costs.</summary>
+    /// <summary>The price of a trip.</summary>
     public const int Price = 800;
 
     /// <inheritdoc/>
@@ -20,10 +21,10 @@ public sealed class TripSaga : Saga<Trip>
         .Pivot("payment", PayAsync)
         .Step("ticket", SendTicketAsync);
 
-    /// <summary>The register that counts what is left of something at a destination.</summary>
+    /// <summary>Returns the name of the register that counts the remaining stock of an item at a destination.</summary>
     public static string StockOf(string what, string destination) => $"trips/{destination}/{what}";
 
-    /// <summary>The register that sums up what was paid for a destination.</summary>
+    /// <summary>Returns the name of the register that totals the payments for a destination.</summary>
     public static string IncomeOf(string destination) => $"trips/{destination}/income";
 
     private static async Task BookAsync(SagaStep<Trip> step, CancellationToken cancellationToken)
@@ -41,7 +42,7 @@ public sealed class TripSaga : Saga<Trip>
 
     private static async Task PayAsync(SagaStep<Trip> step, CancellationToken cancellationToken)
     {
-        // Refused within ApplyAsync, the step is closed: after a crash nobody has to wonder whether an earlier attempt went through.
+        // Refusing inside ApplyAsync closes the step, so after a crash there is no doubt about whether an earlier attempt succeeded.
         var income = step.Cluster.Registers.Get<Guarded<int>>(IncomeOf(step.State.Destination));
         await step.ApplyAsync(
             income,

@@ -4,8 +4,8 @@ using Orleans;
 namespace Trips;
 
 /// <summary>
-/// Holds a seat while a manager decides, then gives the traveller time to change their mind. The seat is given back when the manager
-/// says no or does not answer in time.
+/// Holds a seat while a manager decides, and then gives the traveler time to cancel. The seat is released if the manager declines or does
+/// not respond in time.
 /// </summary>
 public sealed class TripWithApprovalSaga : Saga<TripRequest>
 {
@@ -42,11 +42,11 @@ public sealed record Approval(bool Approved, string Name);
 [GenerateSerializer, Alias("Trips.TripRequest")]
 public sealed record TripRequest
 {
-    /// <summary>Who travels.</summary>
+    /// <summary>The traveler's name.</summary>
     [Id(0)]
     public string Traveller { get; init; } = "";
 
-    /// <summary>Where to.</summary>
+    /// <summary>The destination.</summary>
     [Id(1)]
     public string Destination { get; init; } = "";
 
@@ -54,7 +54,7 @@ public sealed record TripRequest
     [Id(2)]
     public TimeSpan DecideWithin { get; init; } = TimeSpan.FromDays(3);
 
-    /// <summary>How long the traveller can still cancel after that.</summary>
+    /// <summary>How long the traveler can still cancel after the approval.</summary>
     [Id(3)]
     public TimeSpan CoolingOff { get; init; } = TimeSpan.FromSeconds(30);
 

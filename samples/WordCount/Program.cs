@@ -1,4 +1,4 @@
-// The smallest program of your own: connects to the cluster of this folder and counts the words of the files it is given.
+// A minimal client: connects to this folder's cluster and counts the words in the given files.
 using Cluster;
 using Cluster.Data;
 using Microsoft.Extensions.DependencyInjection;
