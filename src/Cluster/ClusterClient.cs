@@ -19,21 +19,26 @@ using Orleans.Serialization;
 namespace Cluster;
 
 /// <summary>
-/// The way into a cluster from any .NET program: <see cref="ConnectAsync"/> in a script or a console program, and in a program with a host register it with
-/// <c>services.AddCluster()</c> and take it as a dependency. Safe for use by many threads at once.
+/// The entry point to a cluster. In a script or console program, call <see cref="ConnectAsync"/>. In a hosted program, call
+/// <c>services.AddCluster()</c> and inject the client. This type is thread-safe.
 /// </summary>
 public sealed class ClusterClient : IAsyncDisposable, IDisposable
 {
     private IHost? _ownHost;
 
     /// <summary>
-    /// Connects to the cluster that environment variables or <c>appsettings.json</c> name (<c>Orleans:ClusterId</c>, <c>Orleans:Clustering:ProviderType</c> ...),
-    /// or, when they name none, to the local cluster whose <c>.cluster/client.json</c> is nearest above the working directory. Disposing the client disconnects it.
+    /// Connects to the cluster configured in environment variables or <c>appsettings.json</c> (<c>Orleans:ClusterId</c>,
+    /// <c>Orleans:Clustering:ProviderType</c> and related keys). If none is configured, connects to the local cluster described by the
+    /// nearest <c>.cluster/client.json</c> in or above the working directory. Dispose the client to disconnect.
     /// </summary>
-    /// <param name="configure">Sets options, over what the configuration says.</param>
-    /// <param name="cancellationToken">Gives up connecting.</param>
-    /// <exception cref="ClusterException">No cluster is configured and none was found, or what is configured is incomplete; the message says what is missing.</exception>
-    /// <exception cref="ClusterUnreachableException">No silo answered within <see cref="ClusterClientOptions.ConnectTimeout"/>.</exception>
+    /// <param name="configure">Sets options, overriding the configuration.</param>
+    /// <param name="cancellationToken">Cancels the connection attempt.</param>
+    /// <exception cref="ClusterException">
+    /// No cluster is configured or found, or the configuration is incomplete. The message names what is missing.
+    /// </exception>
+    /// <exception cref="ClusterUnreachableException">
+    /// No silo responded within <see cref="ClusterClientOptions.ConnectTimeout"/>.
+    /// </exception>
     public static async Task<ClusterClient> ConnectAsync(Action<ClusterClientOptions>? configure = null, CancellationToken cancellationToken = default)
     {
         var host = ClientHost.Build(configure);
@@ -51,7 +56,7 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
         }
     }
 
-    /// <summary>Creates a client over Orleans' grain factory, in a client process or inside a silo.</summary>
+    /// <summary>Creates a client from an Orleans grain factory, in a client process or inside a silo.</summary>
     public ClusterClient(IGrainFactory grains) : this(grains, LockSession.WithDefaults(grains))
     {
     }
@@ -81,43 +86,46 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
         Transactions = new ClusterTransactions(transactions ?? new TransactionRunner(grains, registers, null, TimeProvider.System, NullLogger.Instance, locks.Id));
     }
 
-    /// <summary>Backup, restore and recovery of the cluster's state.</summary>
+    /// <summary>Gets the API for backing up, restoring and recovering the cluster's state.</summary>
     public ClusterBackups Backups { get; }
 
-    /// <summary>Partitioned data processing: word count and jobs of your own.</summary>
+    /// <summary>Gets the API for partitioned data processing: pipelines, word counts and custom jobs.</summary>
     public ClusterData Data { get; }
 
-    /// <summary>Machine learning on tables that the silos read.</summary>
+    /// <summary>Gets the API for machine learning on tables that the silos read.</summary>
     public ClusterLearning Learning { get; }
 
-    /// <summary>Locks, semaphores and reader-writer locks with fencing tokens.</summary>
+    /// <summary>Gets the API for locks, semaphores and reader-writer locks with fencing tokens.</summary>
     public ClusterLocks Locks { get; }
 
-    /// <summary>Trained models that the silos keep and answer with.</summary>
+    /// <summary>Gets the API for trained models that the silos store and serve.</summary>
     public ClusterModels Models { get; }
 
-    /// <summary>Replicated registers: linearizable reads, writes and compare-and-set on small named values.</summary>
+    /// <summary>Gets the API for replicated registers: linearizable reads, writes and compare-and-set on small named values.</summary>
     public ClusterRegisters Registers { get; }
 
-    /// <summary>Transactions over grains: all of what they write takes effect, or nothing.</summary>
+    /// <summary>Gets the API for transactions across grains, whose writes take effect atomically.</summary>
     public ClusterTransactions Transactions { get; }
 
-    /// <summary>Sagas and try-confirm-cancel: transactions in steps that are undone by compensations.</summary>
+    /// <summary>Gets the API for sagas and try-confirm-cancel: multi-step transactions that are undone by compensations.</summary>
     public ClusterSagas Sagas { get; }
 
-    /// <summary>SQL over CSV, JSON, Parquet and Excel files.</summary>
+    /// <summary>Gets the API for SQL queries over CSV, JSON, Parquet and Excel files.</summary>
     public ClusterSql Sql { get; }
 
-    /// <summary>Pipelines over inputs that do not end.</summary>
+    /// <summary>Gets the API for streams: pipelines over unbounded inputs.</summary>
     public ClusterStreams Streams { get; }
 
-    /// <summary>The silos of the cluster as membership sees them.</summary>
+    /// <summary>Gets the API for listing the cluster's silos and getting scaling advice.</summary>
     public ClusterSilos Silos { get; }
 
-    /// <summary>Orleans' own grain factory, for calling grains of your own.</summary>
+    /// <summary>Gets the Orleans grain factory, for calling your own grains.</summary>
     public IGrainFactory Grains { get; }
 
-    /// <summary>Disconnects a client that <see cref="ConnectAsync"/> gave: its locks are released. Does nothing to one that belongs to a host.</summary>
+    /// <summary>
+    /// Disconnects a client that was created by <see cref="ConnectAsync"/> and releases its locks. Has no effect on a client that belongs
+    /// to a host.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         // The host disposes what it made, this client among it, once more.

@@ -3,19 +3,21 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cluster;
 
-/// <summary>How a client waits and repeats. Bound from the section <c>Cluster:Client</c>.</summary>
+/// <summary>Options for a client's timeouts, retries and links. Bound from the <c>Cluster:Client</c> section.</summary>
 public sealed class ClusterClientOptions
 {
-    /// <summary>The configuration section of these options.</summary>
+    /// <summary>The name of the configuration section.</summary>
     public const string SectionName = "Cluster:Client";
 
     private const string OutOfRange = SectionName + ":{0} must be between {1} and {2}.";
 
     /// <summary>
-    /// How long a call of Cluster may take, repeats included, unless its method says otherwise. 100 ms to 1 hour; 10 s by default.
+    /// Gets or sets the timeout for a Cluster call, including retries, unless the method specifies its own. 100 ms to 1 hour; the default
+    /// is 10 s.
     /// </summary>
     /// <remarks>
-    /// Calls to your own grains keep Orleans' <c>ResponseTimeout</c> (30 s). Setting this option makes it the default of that one too.
+    /// Calls to your own grains use Orleans' <c>ResponseTimeout</c> (30 s). If you set this option, it also becomes the default for
+    /// <c>ResponseTimeout</c>.
     /// </remarks>
     [Range(typeof(TimeSpan), "00:00:00.1", "01:00:00", ErrorMessage = OutOfRange)]
     public TimeSpan CallTimeout
@@ -28,27 +30,35 @@ public sealed class ClusterClientOptions
     internal bool HasCallTimeout { get; private set; }
 
     /// <summary>
-    /// How long one attempt of a call that is safe to repeat may go without an answer before another is made beside it. 50 ms to 1 minute; 1 s by default.
+    /// Gets or sets how long the client waits for an attempt of an idempotent call before it starts another attempt in parallel. 50 ms to 1
+    /// minute; the default is 1 s.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:00.05", "00:01:00", ErrorMessage = OutOfRange)]
     public TimeSpan AttemptTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// How long the host's start may wait for a first silo: the cluster may be starting too. 1 s to 1 hour; 1 minute by default.
+    /// Gets or sets how long host startup waits for the first silo, since the cluster may be starting too. 1 s to 1 hour; the default is 1
+    /// minute.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:01", "01:00:00", ErrorMessage = OutOfRange)]
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// How often the client reads which gateways there are: a bound on how long it may send to a silo that membership has already declared dead.
-    /// Also how often it asks a gateway which grain types there are, and how soon it asks another one when that has died while the client starts.
-    /// 100 ms to 1 minute; 1 s by default.
+    /// Gets or sets how often the client refreshes its list of gateways. This limits how long the client may keep sending to a silo that
+    /// has been declared dead. It is also how often the client fetches the grain types from a gateway, and how soon it tries another
+    /// gateway if that one dies during client startup. 100 ms to 1 minute; the default is 1 s.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:00.1", "00:01:00", ErrorMessage = OutOfRange)]
     public TimeSpan GatewayRefreshPeriod { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Whether the messages of locks, registers and transactions go over connections of their own to silos that offer them. They cost less than grain calls. True by default.</summary>
-    /// <remarks>Guarantees are the same with and without links. Grain call filters do not see messages on links. A client that cannot open a link uses grain calls.</remarks>
+    /// <summary>
+    /// Gets or sets whether lock, register and transaction messages use links to the silos that offer them. Links are dedicated connections
+    /// that cost less than grain calls. The default is true.
+    /// </summary>
+    /// <remarks>
+    /// The guarantees are the same with and without links. Grain call filters do not see messages sent over links. A client that cannot
+    /// open a link falls back to grain calls.
+    /// </remarks>
     public bool Links { get; set; } = true;
 
     internal void Read(IConfiguration configuration)

@@ -18,22 +18,23 @@ using Orleans.Serialization;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Makes a .NET host a client of a cluster.</summary>
+/// <summary>Extension methods that connect a .NET host to a cluster.</summary>
 public static class ClusterServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds <see cref="ClusterClient"/>, a client of the cluster that the configuration names (the keys that Aspire gives an Orleans client:
-    /// <c>Orleans:ClusterId</c>, <c>Orleans:Clustering:ProviderType</c> ...), or, when it names none,
-    /// of the local cluster whose <c>.cluster/client.json</c> is nearest above the working directory.
-    /// The host connects as it starts and waits up to <see cref="ClusterClientOptions.ConnectTimeout"/> for a first silo.
+    /// Registers a <see cref="ClusterClient"/> for the configured cluster. The configuration uses the keys that Aspire gives an Orleans
+    /// client: <c>Orleans:ClusterId</c>, <c>Orleans:Clustering:ProviderType</c> and related keys. If no cluster is configured, the client
+    /// uses the nearest <c>.cluster/client.json</c> in or above the working directory. The host connects on startup and waits up to
+    /// <see cref="ClusterClientOptions.ConnectTimeout"/> for the first silo.
     /// </summary>
     /// <remarks>
-    /// Beside <c>UseOrleansClient</c>, before or after it, this uses that client and the clustering that it sets. Orleans options that the
-    /// program sets are kept. After <c>siloBuilder.AddCluster()</c> it adds nothing: the silo has a <see cref="ClusterClient"/> already.
+    /// If the program also calls <c>UseOrleansClient</c>, before or after this method, Cluster uses that client and its clustering. Orleans
+    /// options that the program sets take precedence. After <c>siloBuilder.AddCluster()</c>, this method adds no services, because the silo
+    /// already has a <see cref="ClusterClient"/>.
     /// </remarks>
     /// <exception cref="ClusterException">
-    /// What is configured is incomplete; the message says what is missing. When no cluster is configured and none was found, the host
-    /// throws this as it starts.
+    /// The configuration is incomplete. The message names what is missing. If no cluster is configured or found, the host throws this
+    /// exception on startup instead.
     /// </exception>
     public static IServiceCollection AddCluster(
         this IServiceCollection services, IConfiguration configuration, Action<ClusterClientOptions>? configure = null)

@@ -1,6 +1,6 @@
 namespace Cluster;
 
-/// <summary>No silo could be reached before the deadline, and the call surely had no effect.</summary>
+/// <summary>Thrown when no silo could be reached before the deadline. The call is guaranteed to have had no effect.</summary>
 [GenerateSerializer, Alias("Cluster.ClusterUnreachableException")]
 public sealed class ClusterUnreachableException : ClusterException
 {

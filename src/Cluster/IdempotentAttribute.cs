@@ -1,21 +1,21 @@
 namespace Cluster;
 
 /// <summary>
-/// Marks a method of a grain interface as safe to repeat: running it twice, at the same time or much later, on one silo or on two,
-/// has the effect of running it once, and each run may answer the caller. Reads are; so is "set to 5"; "add 5" is not, unless the
-/// call carries an identity that the grain remembers.
+/// Marks a grain interface method as safe to retry. Running the method twice must have the same effect as running it once, whether the runs
+/// are concurrent or far apart, on one silo or on two. Either run may supply the response. Reads and "set to 5" are idempotent; "add 5" is
+/// not, unless the call carries an ID that the grain remembers.
 /// <para>
-/// A client made by <c>services.AddCluster()</c> repeats such a call when an attempt got no answer within
-/// <see cref="ClusterClientOptions.AttemptTimeout"/>, and at once when its connection or its target silo failed. Attempts run beside each other:
-/// the first answer wins and the others go unread. An exception that the method threw is an answer and is not repeated. When nothing
-/// answered by the call's deadline the call ends with <see cref="OutcomeUnknownException"/>, or with <see cref="ClusterUnreachableException"/>
-/// when nothing could be sent.
+/// A client created by <c>services.AddCluster()</c> retries such a call when an attempt gets no response within
+/// <see cref="ClusterClientOptions.AttemptTimeout"/>, and immediately when its connection or target silo fails. Attempts run concurrently;
+/// the first response wins and the others are ignored. An exception thrown by the method counts as a response and is not retried. If no
+/// response arrives by the deadline, the call throws <see cref="OutcomeUnknownException"/>, or <see cref="ClusterUnreachableException"/> if
+/// nothing could be sent.
 /// </para>
 /// <para>
-/// Any other call is sent once. It is never repeated, and ends at its deadline with <see cref="OutcomeUnknownException"/>, or with Orleans'
-/// own exception in a program that sets clustering in code. The deadline of either kind is the method's
-/// <see cref="ResponseTimeoutAttribute"/>, or else as <see cref="ClusterClientOptions.CallTimeout"/> describes.
-/// Calls from one grain to another inside the silos are not repeated.
+/// All other calls are sent once and never retried. At the deadline they throw <see cref="OutcomeUnknownException"/>, or Orleans' own
+/// exception if the program configures clustering in code. For both kinds of call, the deadline is the method's
+/// <see cref="ResponseTimeoutAttribute"/> if it has one; otherwise, see <see cref="ClusterClientOptions.CallTimeout"/>. Grain-to-grain
+/// calls inside the silos are not retried.
 /// </para>
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]

@@ -1,8 +1,8 @@
 namespace Cluster;
 
 /// <summary>
-/// A request or its response exceeds Orleans' <c>MaxMessageBodySize</c> and was not sent. Repeating the call does not help.
-/// If it was the response, the call has taken effect.
+/// Thrown when a request or response exceeds Orleans' <c>MaxMessageBodySize</c> and was not sent. Retrying does not help. If the response
+/// was too large, the call has taken effect.
 /// </summary>
 [GenerateSerializer, Alias("Cluster.MessageTooLargeException")]
 public sealed class MessageTooLargeException : ClusterException

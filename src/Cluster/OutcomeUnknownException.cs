@@ -1,8 +1,8 @@
 namespace Cluster;
 
 /// <summary>
-/// A call got no answer before its deadline. It may have taken effect, may take effect later, or never:
-/// a time-out never means that it did not happen. Read the state before you repeat a call that is not safe to repeat.
+/// Thrown when a call gets no response before its deadline. The call may have taken effect, may take effect later, or may never take
+/// effect. Read the state before you retry a call that is not idempotent.
 /// </summary>
 [GenerateSerializer, Alias("Cluster.OutcomeUnknownException")]
 public sealed class OutcomeUnknownException : ClusterException

@@ -4,8 +4,8 @@ using Cluster.Storage;
 namespace Cluster.Backup;
 
 /// <summary>
-/// Backs up a running cluster, restores it, and recovers it from the disks that are left. With <c>Cluster:Access</c> each takes the role
-/// <c>operator</c>. All silos must be of version 0.3.0 or later.
+/// Backs up and restores a running cluster, and recovers it from the surviving disks. If <c>Cluster:Access</c> is configured, these
+/// operations require the <c>operator</c> role. All silos must run version 0.3.0 or later.
 /// </summary>
 public sealed class ClusterBackups
 {
@@ -14,13 +14,15 @@ public sealed class ClusterBackups
     internal ClusterBackups(IGrainFactory grains) => _grains = grains;
 
     /// <summary>
-    /// Writes one consistent state of the durable registers, transactions, sagas and the grain storage named <c>Default</c> to a file.
-    /// The state is one that a crash of all silos and the database during this call could have left. Writes pause for a moment.
+    /// Writes a consistent snapshot of the durable registers, transactions, sagas and the grain storage named <c>Default</c> to a file. The
+    /// snapshot is a state that a crash of all silos and the database during this call could have left. Writes pause briefly.
     /// </summary>
-    /// <param name="path">The file, on this machine. It appears when it is complete, and replaces an earlier backup of that name.</param>
+    /// <param name="path">
+    /// The path of the file on this machine. The file appears only when it is complete, and replaces an earlier backup with the same name.
+    /// </param>
     /// <param name="progress">Receives the number of bytes written so far.</param>
-    /// <param name="cancellationToken">Stops the backup and leaves no file.</param>
-    /// <exception cref="ClusterException">The backup failed, or the path names something other than a backup.</exception>
+    /// <param name="cancellationToken">Cancels the backup. No file is left behind.</param>
+    /// <exception cref="ClusterException">The backup failed, or the path refers to something other than a backup.</exception>
     public async Task<BackupSummary> CreateAsync(
         string path, IProgress<long>? progress = null, CancellationToken cancellationToken = default)
     {
@@ -47,8 +49,8 @@ public sealed class ClusterBackups
         }
     }
 
-    /// <summary>Checks a backup file against its checksum and returns what it holds. Needs no cluster.</summary>
-    /// <exception cref="ClusterException">The file is no backup, or is damaged.</exception>
+    /// <summary>Verifies a backup file's checksum and returns a summary of its contents. Does not need a cluster.</summary>
+    /// <exception cref="ClusterException">The file is not a backup, or is corrupt.</exception>
     public static async Task<BackupSummary> VerifyAsync(string path, CancellationToken cancellationToken = default)
     {
         using var file = Open(path);
@@ -56,17 +58,17 @@ public sealed class ClusterBackups
     }
 
     /// <summary>
-    /// Sends a backup to the cluster and orders it to continue from that state. <b>All silos stop</b>; the state takes effect, all at once,
-    /// when their supervisor has started them again. Versions and fencing tokens then are above all earlier ones.
+    /// Uploads a backup and orders the cluster to restore it. <b>All silos stop.</b> The restored state takes effect atomically when their
+    /// supervisor restarts them. After that, versions and fencing tokens are higher than all earlier ones.
     /// </summary>
-    /// <param name="path">The file, on this machine.</param>
-    /// <param name="replace">Whether data that the cluster holds may be replaced.</param>
-    /// <param name="tokensAbove">A fencing token that all later ones must exceed; 0 when none is known.</param>
+    /// <param name="path">The path of the file on this machine.</param>
+    /// <param name="replace">Whether the restore may replace existing data in the cluster.</param>
+    /// <param name="tokensAbove">A fencing token that all later tokens must exceed, or 0 if none is known.</param>
     /// <param name="progress">Receives the number of bytes sent so far.</param>
-    /// <param name="cancellationToken">Stops the restore, unless it has been ordered by then.</param>
-    /// <returns>The identity to pass to <see cref="GetStatusAsync"/>.</returns>
-    /// <exception cref="OutcomeUnknownException">The restore may have been ordered. It is safe to repeat.</exception>
-    /// <exception cref="ClusterException">The file is damaged or the cluster refused; nothing was changed.</exception>
+    /// <param name="cancellationToken">Cancels the restore, unless it has already been ordered.</param>
+    /// <returns>The ID to pass to <see cref="GetStatusAsync"/>.</returns>
+    /// <exception cref="OutcomeUnknownException">The restore may have been ordered. It is safe to retry.</exception>
+    /// <exception cref="ClusterException">The file is corrupt, or the cluster refused the restore. Nothing was changed.</exception>
     public async Task<Guid> RestoreAsync(
         string path, bool replace, long tokensAbove = 0, IProgress<long>? progress = null, CancellationToken cancellationToken = default)
     {
@@ -88,23 +90,23 @@ public sealed class ClusterBackups
         }
     }
 
-    /// <summary>Finds out what a recovery from the disks of the running silos may lose. Changes nothing.</summary>
-    /// <param name="from">Where silos hold registers of different clusters, a silo whose registers count.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
-    /// <exception cref="ClusterException">No running silo holds registers, or a silo does not answer.</exception>
+    /// <summary>Determines what a recovery from the disks of the running silos could lose. Changes nothing.</summary>
+    /// <param name="from">If the silos hold registers of different clusters, the name of a silo whose registers to keep.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ClusterException">No running silo holds registers, or a silo does not respond.</exception>
     public async Task<RecoveryPlan> PlanRecoveryAsync(string? from = null, CancellationToken cancellationToken = default) =>
         await Grain(Guid.NewGuid()).PlanRecoveryAsync(from).WaitAsync(cancellationToken).ConfigureAwait(false);
 
     /// <summary>
-    /// Gives up the disks that the plan names, and orders the cluster to continue from the others. <b>All silos stop</b>, as for a restore,
-    /// and versions and fencing tokens rise. Grain storage stays as it is.
+    /// Abandons the disks that the plan gives up, and orders the cluster to continue from the remaining ones. <b>All silos stop</b>, as in
+    /// a restore, and versions and fencing tokens increase. Grain storage is not changed.
     /// </summary>
-    /// <param name="plan">What <see cref="PlanRecoveryAsync"/> returned.</param>
-    /// <param name="tokensAbove">A fencing token that all later ones must exceed; 0 when none is known.</param>
-    /// <param name="cancellationToken">Stops the recovery, unless it has been ordered by then.</param>
-    /// <returns>The identity to pass to <see cref="GetStatusAsync"/>.</returns>
-    /// <exception cref="OutcomeUnknownException">The recovery may have been ordered. It is safe to repeat.</exception>
-    /// <exception cref="ClusterException">The plan no longer holds, or the cluster refused; nothing was changed.</exception>
+    /// <param name="plan">The plan returned by <see cref="PlanRecoveryAsync"/>.</param>
+    /// <param name="tokensAbove">A fencing token that all later tokens must exceed, or 0 if none is known.</param>
+    /// <param name="cancellationToken">Cancels the recovery, unless it has already been ordered.</param>
+    /// <returns>The ID to pass to <see cref="GetStatusAsync"/>.</returns>
+    /// <exception cref="OutcomeUnknownException">The recovery may have been ordered. It is safe to retry.</exception>
+    /// <exception cref="ClusterException">The plan is out of date, or the cluster refused the recovery. Nothing was changed.</exception>
     public async Task<Guid> RecoverAsync(RecoveryPlan plan, long tokensAbove = 0, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(plan);
@@ -114,8 +116,8 @@ public sealed class ClusterBackups
         return id;
     }
 
-    /// <summary>Tells how far a restore or a recovery is.</summary>
-    /// <exception cref="ClusterException">No silo answers, as while they restart.</exception>
+    /// <summary>Gets the progress of a restore or recovery.</summary>
+    /// <exception cref="ClusterException">No silo responds, for example because the silos are restarting.</exception>
     public async Task<RestoreStatus> GetStatusAsync(Guid restore, CancellationToken cancellationToken = default)
     {
         try

@@ -1,12 +1,12 @@
 namespace Cluster.Backup;
 
-/// <summary>The stages of a restore or a recovery.</summary>
+/// <summary>The stages of a restore or recovery.</summary>
 public enum RestoreStage
 {
-    /// <summary>The silos stop. The new state takes effect when they have started again.</summary>
+    /// <summary>The silos are stopping. The new state takes effect after they restart.</summary>
     Restarting,
 
-    /// <summary>The new state is served, and is still being copied to its replicas.</summary>
+    /// <summary>The new state is being served, and is still being copied to its replicas.</summary>
     Replicating,
 
     /// <summary>All replicas have the new state.</summary>
@@ -16,17 +16,17 @@ public enum RestoreStage
     Abandoned,
 }
 
-/// <summary>How far a restore or a recovery is.</summary>
+/// <summary>The progress of a restore or recovery.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Backup.RestoreStatus")]
 public sealed class RestoreStatus
 {
     internal RestoreStatus(RestoreStage stage, string? reason = null) => (Stage, Reason) = (stage, reason);
 
-    /// <summary>The stage.</summary>
+    /// <summary>Gets the current stage.</summary>
     [Id(0)]
     public RestoreStage Stage { get; }
 
-    /// <summary>What it waits for, or why it was abandoned; null when it is done.</summary>
+    /// <summary>Gets what the operation is waiting for or why it was abandoned, or null if it is done.</summary>
     [Id(1)]
     public string? Reason { get; }
 }

@@ -4,11 +4,11 @@ using Cluster.Data.Uploads;
 namespace Cluster.Data;
 
 /// <summary>
-/// Partitioned data processing over the silos.
+/// Runs partitioned data processing jobs on the silos.
 /// <code>
 /// var result = await cluster.Data.WordCountAsync(new WordCountOptions { Paths = ["/data/books"], Output = "/data/counts.tsv" });
 /// </code>
-/// Calls are safe to repeat and are repeated while a silo's death keeps them from an answer, so waiting for a job outlives any one silo.
+/// Calls are idempotent and are retried when a silo dies before it responds, so waiting for a job survives the loss of any one silo.
 /// </summary>
 public sealed partial class ClusterData
 {
@@ -21,20 +21,23 @@ public sealed partial class ClusterData
     private IJobIndexGrain Index => _grains.GetGrain<IJobIndexGrain>(0);
 
     /// <summary>
-    /// Starts a job. When this returns, the job is durable: it goes on and ends once, whichever silo dies and whether or not the caller lives.
+    /// Starts a job. When the task completes, the job is durable: it continues and finishes exactly once, even if a silo or the caller
+    /// dies.
     /// </summary>
-    /// <exception cref="ArgumentException">An option is out of its range; the message names it and the range.</exception>
+    /// <exception cref="ArgumentException">An option is out of range. The message names the option and its range.</exception>
     public Task<DataJob> StartAsync(JobOptions options, CancellationToken cancellationToken = default) =>
         StartAsync(Guid.CreateVersion7().ToString("N"), options, cancellationToken);
 
     /// <summary>
-    /// Starts a job under an identity of your own. With the same options, starting it again does nothing but give the handle,
-    /// so a program that crashed can say the same again without running the job twice.
+    /// Starts a job with an ID that you choose. Calling this again with the same ID and options only returns the handle, so a program can
+    /// repeat the call after a crash without running the job twice.
     /// </summary>
-    /// <param name="jobId">1 to 64 letters, digits, <c>-</c>, <c>_</c> or <c>.</c>; it is new to the cluster, or belongs to a job with the same options.</param>
-    /// <param name="options">What to run.</param>
-    /// <param name="cancellationToken">Stops the waiting for the acceptance; the job may have been accepted all the same.</param>
-    /// <exception cref="ArgumentException">An option is out of its range, or the identity belongs to a job with other options.</exception>
+    /// <param name="jobId">
+    /// The job ID: 1 to 64 letters, digits, <c>-</c>, <c>_</c> or <c>.</c>. It must be unused, or belong to a job with the same options.
+    /// </param>
+    /// <param name="options">The job to run.</param>
+    /// <param name="cancellationToken">Cancels the wait. The job may still have been accepted.</param>
+    /// <exception cref="ArgumentException">An option is out of range, or the ID belongs to a job with different options.</exception>
     public async Task<DataJob> StartAsync(string jobId, JobOptions options, CancellationToken cancellationToken = default)
     {
         JobOptionsValidation.ThrowIfInvalid(jobId, options);
@@ -43,10 +46,11 @@ public sealed partial class ClusterData
     }
 
     /// <summary>
-    /// Asks a silo what would make a job fail at its start: an input that is not there, a folder for the output that is not, a class that cannot be loaded. Null when it
-    /// finds nothing. <see cref="StartAsync(JobOptions, CancellationToken)"/> does not ask: it accepts such a job, which then fails in the same words.
+    /// Checks for problems that would fail a job as soon as it starts: a missing input, a missing output folder, or a class that cannot be
+    /// loaded. Returns null if the silo finds none. <see cref="StartAsync(JobOptions, CancellationToken)"/> does not run this check; it
+    /// accepts such a job, which then fails with the same message.
     /// </summary>
-    /// <exception cref="ArgumentException">An option is out of its range; the message names it and the range.</exception>
+    /// <exception cref="ArgumentException">An option is out of range. The message names the option and its range.</exception>
     public async Task<JobProblem?> CheckAsync(JobOptions options, CancellationToken cancellationToken = default)
     {
         JobOptionsValidation.ThrowIfInvalid(options);
@@ -65,24 +69,26 @@ public sealed partial class ClusterData
     }
 
     /// <summary>
-    /// Uploads an assembly with mappers and reducers, and those beside it that it references and the silos lack. Silos keep the upload
-    /// while a job needs it, and for a day after its last use. Pipelines and streams upload their code by themselves.
+    /// Uploads an assembly that contains mappers and reducers, along with any assemblies in the same folder that it references and the
+    /// silos lack. The silos keep an upload while a job needs it, and for one day after its last use. Pipelines and streams upload their
+    /// code automatically.
     /// </summary>
     /// <param name="assemblyFile">The path of a <c>.dll</c> on this machine, such as <c>typeof(MyMapper).Assembly.Location</c>.</param>
-    /// <param name="cancellationToken">Stops the upload.</param>
-    /// <returns>The value for <see cref="MapReduceOptions.Assembly"/>. It names exactly this build.</returns>
-    /// <exception cref="AccessDeniedException">The silos have rules for programs, and this one lacks the role developer.</exception>
-    /// <exception cref="ClusterException">The file is no assembly, or the silos take no uploads
-    /// (<c>Cluster:Data:AllowUploads</c>).</exception>
+    /// <param name="cancellationToken">Cancels the upload.</param>
+    /// <returns>The value for <see cref="MapReduceOptions.Assembly"/>. It identifies this exact build.</returns>
+    /// <exception cref="AccessDeniedException">The silos have access rules, and this program lacks the <c>developer</c> role.</exception>
+    /// <exception cref="ClusterException">
+    /// The file is not an assembly, or the silos do not accept uploads (<c>Cluster:Data:AllowUploads</c>).
+    /// </exception>
     public Task<string> UploadAsync(string assemblyFile, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(assemblyFile);
         return Uploader.UploadAsync(() => LocalAssembly.WithReferences([Path.GetFullPath(assemblyFile)]), cancellationToken);
     }
 
-    /// <summary>Counts words and waits for the result; cancelling stops the waiting and the job.</summary>
-    /// <exception cref="JobFailedException">The job failed; the message says why.</exception>
-    /// <exception cref="ArgumentException">An option is out of its range; the message names it and the range.</exception>
+    /// <summary>Counts words and waits for the result. Canceling the call also cancels the job.</summary>
+    /// <exception cref="JobFailedException">The job failed. The message gives the cause.</exception>
+    /// <exception cref="ArgumentException">An option is out of range. The message names the option and its range.</exception>
     public Task<JobResult> WordCountAsync(
         WordCountOptions options, IProgress<JobStatus>? progress = null, CancellationToken cancellationToken = default) =>
         RunAsync(options, progress, cancellationToken);
@@ -103,25 +109,27 @@ public sealed partial class ClusterData
         }
     }
 
-    /// <summary>A handle on a job by its identity; no call is made.</summary>
+    /// <summary>Gets a handle to the job with the given ID, without contacting the cluster.</summary>
     public DataJob Get(string jobId) => new(_grains, jobId);
 
     /// <summary>
-    /// The jobs that the cluster remembers (the last 1,000 by default), newest first, without their partitions and top entries; those that ended
-    /// without their stages too.
+    /// Lists the jobs in the cluster's history (the last 1,000 by default), newest first. The statuses omit partitions and top entries, and
+    /// finished jobs also omit their stages.
     /// </summary>
-    /// <param name="limit">How many at most, 1 to 10,000.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <param name="limit">The maximum number of jobs to return, from 1 to 10,000.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<JobStatus>> ListAsync(int limit = 100, CancellationToken cancellationToken = default)
     {
         ThrowIfOutOfRange(limit);
         return await GetLiveAsync(await Index.ListAsync(limit, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>The jobs that a filter asks for among those that the cluster remembers, newest first. They are looked for where they are listed, however many there are.</summary>
-    /// <param name="filter">Which jobs.</param>
-    /// <param name="limit">How many at most, 1 to 10,000.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <summary>
+    /// Finds the jobs in the cluster's history that match a filter, newest first. The cluster applies the filter to its entire history.
+    /// </summary>
+    /// <param name="filter">The conditions that a job must meet.</param>
+    /// <param name="limit">The maximum number of jobs to return, from 1 to 10,000.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<JobList> FindAsync(JobFilter filter, int limit = 100, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(filter);

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Cluster.Data;
 
-/// <summary>A handle on one job. It holds no resources; the job lives in the cluster.</summary>
+/// <summary>A handle to a job. The handle holds no resources; the job lives in the cluster.</summary>
 public sealed class DataJob
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(250);
@@ -15,22 +15,27 @@ public sealed class DataJob
         Id = id;
     }
 
-    /// <summary>The job's identity.</summary>
+    /// <summary>Gets the job ID.</summary>
     public string Id { get; }
 
     private IJobGrain Grain => _grains.GetGrain<IJobGrain>(Id);
 
-    /// <summary>The job as it stands now.</summary>
-    /// <exception cref="JobNotFoundException">The cluster knows no such job (any more).</exception>
+    /// <summary>Gets the job's current status.</summary>
+    /// <exception cref="JobNotFoundException">The job does not exist or has been removed from the history.</exception>
     public Task<JobStatus> GetStatusAsync(CancellationToken cancellationToken = default) => GetStatusAsync(TimeSpan.Zero, cancellationToken);
 
-    /// <summary>What the job was started with. <c>cluster.Data.StartAsync(await job.GetOptionsAsync())</c> runs it again, as a new job.</summary>
-    /// <exception cref="JobNotFoundException">The cluster knows no such job (any more).</exception>
+    /// <summary>
+    /// Gets the options that the job was started with. <c>cluster.Data.StartAsync(await job.GetOptionsAsync())</c> runs it again as a new
+    /// job.
+    /// </summary>
+    /// <exception cref="JobNotFoundException">The job does not exist or has been removed from the history.</exception>
     public async Task<JobOptions> GetOptionsAsync(CancellationToken cancellationToken = default) =>
         await Grain.GetOptionsAsync(cancellationToken).ConfigureAwait(false) ?? throw NotFound();
 
-    /// <summary>The job's status now and at each change (a few times a second at most), ending with the final one.</summary>
-    /// <exception cref="JobNotFoundException">The cluster knows no such job (any more).</exception>
+    /// <summary>
+    /// Yields the job's current status and then its updates, at most a few times per second, ending with the final status.
+    /// </summary>
+    /// <exception cref="JobNotFoundException">The job does not exist or has been removed from the history.</exception>
     public async IAsyncEnumerable<JobStatus> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var status = await GetStatusAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
@@ -42,12 +47,15 @@ public sealed class DataJob
         }
     }
 
-    /// <summary>Waits for the result. Cancelling stops the waiting, not the job.</summary>
-    /// <exception cref="JobFailedException">The job failed or was cancelled.</exception>
-    /// <exception cref="JobNotFoundException">The cluster knows no such job (any more).</exception>
+    /// <summary>Waits for the job's result. Canceling the wait does not cancel the job.</summary>
+    /// <exception cref="JobFailedException">The job failed or was canceled.</exception>
+    /// <exception cref="JobNotFoundException">The job does not exist or has been removed from the history.</exception>
     public Task<JobResult> WaitAsync(CancellationToken cancellationToken = default) => WaitAsync(null, cancellationToken);
 
-    /// <summary>Asks the job to stop and returns once its end is durable. Does nothing when it has ended, or when its result is being put in place.</summary>
+    /// <summary>
+    /// Cancels the job and waits until the cancellation is durable. Has no effect if the job has finished or is already committing its
+    /// result.
+    /// </summary>
     public Task CancelAsync(CancellationToken cancellationToken = default) => Grain.CancelAsync(cancellationToken);
 
     internal async Task<JobResult> WaitAsync(IProgress<JobStatus>? progress, CancellationToken cancellationToken)

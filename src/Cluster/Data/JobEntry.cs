@@ -1,7 +1,7 @@
 namespace Cluster.Data;
 
-/// <summary>One key and its value.</summary>
-/// <param name="Key">The key, decoded as UTF-8; invalid sequences show as U+FFFD.</param>
-/// <param name="Value">The reduced value: for a word count, how often the word occurs.</param>
+/// <summary>A key and its value.</summary>
+/// <param name="Key">The key, decoded as UTF-8. Invalid sequences appear as U+FFFD.</param>
+/// <param name="Value">The reduced value. For a word count, this is the number of occurrences.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.JobEntry")]
 public sealed record JobEntry([property: Id(0)] string Key, [property: Id(1)] long Value);

@@ -1,10 +1,10 @@
 namespace Cluster.Data;
 
-/// <summary>A job ended without a result. Nothing was left under its output's name.</summary>
+/// <summary>Thrown when a job finishes without a result. The job wrote nothing to its output path.</summary>
 [GenerateSerializer, Alias("Cluster.Data.JobFailedException")]
 public sealed class JobFailedException : ClusterException
 {
-    /// <summary>Creates the exception with the job's own error.</summary>
+    /// <summary>Creates the exception with the job's error message.</summary>
     public JobFailedException(string message, Exception? innerException = null) : base(message, innerException)
     {
     }

@@ -1,26 +1,28 @@
 namespace Cluster.Data;
 
-/// <summary>Which of the jobs that the cluster remembers are asked for. What is left out does not matter.</summary>
+/// <summary>Selects jobs from the cluster's history. A property that is not set matches every job.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.JobFilter")]
 public sealed record JobFilter
 {
-    /// <summary>A text in the job's identity, its kind, one of its inputs, its output or its error, in whatever case.</summary>
+    /// <summary>Gets a string to find in the job's ID, kind, inputs, output or error, ignoring case.</summary>
     [Id(0)]
     public string? Text { get; init; }
 
-    /// <summary>Where the job stands. <see cref="JobState.Planning"/> and <see cref="JobState.Running"/> both mean all jobs that have not ended.</summary>
+    /// <summary>
+    /// Gets the state to match. <see cref="JobState.Planning"/> and <see cref="JobState.Running"/> both match every unfinished job.
+    /// </summary>
     [Id(1)]
     public JobState? State { get; init; }
 
-    /// <summary>What the job runs: <c>WordCount</c>, or the full name of the mapper's class.</summary>
+    /// <summary>Gets the kind to match: <c>WordCount</c>, or the full name of the mapper class.</summary>
     [Id(2)]
     public string? Kind { get; init; }
 
-    /// <summary>Jobs that were accepted then or later.</summary>
+    /// <summary>Gets the earliest submission time to match, inclusive.</summary>
     [Id(3)]
     public DateTimeOffset? From { get; init; }
 
-    /// <summary>Jobs that were accepted before that.</summary>
+    /// <summary>Gets the latest submission time to match, exclusive.</summary>
     [Id(4)]
     public DateTimeOffset? To { get; init; }
 

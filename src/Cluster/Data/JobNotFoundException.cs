@@ -1,6 +1,6 @@
 namespace Cluster.Data;
 
-/// <summary>There is no job of that identity, or it ended so long ago that the cluster has forgotten it.</summary>
+/// <summary>Thrown when no job has the given ID, or the job has been removed from the cluster's history.</summary>
 [GenerateSerializer, Alias("Cluster.Data.JobNotFoundException")]
 public sealed class JobNotFoundException : ClusterException
 {

@@ -2,18 +2,21 @@ using System.Text.Json.Serialization;
 
 namespace Cluster.Data;
 
-/// <summary>What a job yields.</summary>
-/// <param name="Total">The sum over all values: for a word count, how many words there are (empty words left out).</param>
-/// <param name="Distinct">How many different keys there are (the empty word left out).</param>
-/// <param name="Empty">The value of the empty key: for <see cref="WordDefinition.Space"/>, how many empty words there are; else 0.</param>
-/// <param name="Top">The greatest entries, by value downwards, then by the key's bytes upwards.</param>
-/// <param name="Sha256">
-/// SHA-256, in lower-case hex, over the lines <c>key TAB value LF</c> of all entries but the empty key, sorted by the key's bytes:
-/// two results are equal if and only if their hashes are.
+/// <summary>The result of a job.</summary>
+/// <param name="Total">The sum of all values. For a word count, this is the number of words, excluding empty words.</param>
+/// <param name="Distinct">The number of distinct keys, excluding the empty key.</param>
+/// <param name="Empty">
+/// The value of the empty key. For a word count, this is the number of empty words with <see cref="WordDefinition.Space"/>, and otherwise
+/// 0.
 /// </param>
-/// <param name="Files">Files read.</param>
-/// <param name="Bytes">Bytes read.</param>
-/// <param name="Elapsed">From acceptance to the end.</param>
+/// <param name="Top">The entries with the highest values, sorted by value descending, then by key bytes ascending.</param>
+/// <param name="Sha256">
+/// The SHA-256, in lowercase hexadecimal, of the lines <c>key TAB value LF</c> for all entries except the empty key, sorted by key bytes.
+/// Two results are equal if and only if their hashes are equal.
+/// </param>
+/// <param name="Files">The number of files read.</param>
+/// <param name="Bytes">The number of bytes read.</param>
+/// <param name="Elapsed">The time from the job's acceptance to its completion.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.JobResult")]
 public sealed record JobResult(
     [property: Id(0)] long Total,
@@ -33,8 +36,8 @@ public sealed record JobResult(
     private readonly IReadOnlyList<string>? _warnings;
 
     /// <summary>
-    /// What may be wrong with the result although the job succeeded: a line for each file that is not text in the encoding it was read in,
-    /// or that has a totals row. At most 21 lines; the last one then says how many more files there are.
+    /// Gets warnings that the result may be wrong even though the job succeeded: one for each file that is not valid text in the encoding
+    /// used to read it, or that has a totals row. There are at most 21; the 21st gives the number of remaining files.
     /// </summary>
     public IReadOnlyList<string> Warnings
     {

@@ -1,20 +1,22 @@
 namespace Cluster.Data;
 
-/// <summary>Where a job stands. The last three are final.</summary>
+/// <summary>The state of a job. The last three states are final.</summary>
 public enum JobState
 {
-    /// <summary>Accepted and durable; its inputs are being listed and split.</summary>
+    /// <summary>The job is accepted and durable. Its inputs are being listed and split.</summary>
     Planning,
 
-    /// <summary>Map, shuffle, reduce or write is under way.</summary>
+    /// <summary>The map, shuffle, reduce or write stage is in progress.</summary>
     Running,
 
-    /// <summary>Done: the result is complete and, when asked for, its file stands under its name.</summary>
+    /// <summary>The result is complete, and the result file, if one was requested, is in place.</summary>
     Succeeded,
 
-    /// <summary>Ended without a result; <see cref="JobStatus.Error"/> says why. No file was left under the output's name.</summary>
+    /// <summary>
+    /// The job finished without a result and wrote nothing to its output path. <see cref="JobStatus.Error"/> gives the reason.
+    /// </summary>
     Failed,
 
-    /// <summary>Ended by request without a result.</summary>
+    /// <summary>The job was canceled and has no result.</summary>
     Cancelled,
 }

@@ -1,17 +1,19 @@
 namespace Cluster.Data;
 
-/// <summary>A job as seen at one moment.</summary>
-/// <param name="Id">The job's identity.</param>
-/// <param name="Kind">What it runs: <c>WordCount</c>, or the mapper's class.</param>
-/// <param name="State">Where it stands.</param>
-/// <param name="Error">Why it failed, or null.</param>
-/// <param name="SubmittedAt">When it was accepted (UTC).</param>
-/// <param name="FinishedAt">When it reached a final state (UTC), or null.</param>
-/// <param name="Inputs">The paths it was given.</param>
+/// <summary>A snapshot of a job's status.</summary>
+/// <param name="Id">The job ID.</param>
+/// <param name="Kind">The kind of job: <c>WordCount</c>, or the mapper class.</param>
+/// <param name="State">The job's state.</param>
+/// <param name="Error">The reason the job failed, or null.</param>
+/// <param name="SubmittedAt">The time the job was accepted (UTC).</param>
+/// <param name="FinishedAt">The time the job reached a final state (UTC), or null.</param>
+/// <param name="Inputs">The input paths.</param>
 /// <param name="Output">The result file, or null.</param>
-/// <param name="Stages">Map, shuffle, reduce, write, in this order; with nothing to do while the job is being planned.</param>
-/// <param name="Partitions">Each map split and reduce partition with the silo that runs it.</param>
-/// <param name="Result">The result once it succeeded, or null.</param>
+/// <param name="Stages">
+/// The map, shuffle, reduce and write stages, in that order. They have no tasks while the job is being planned.
+/// </param>
+/// <param name="Partitions">Each map split and reduce partition, with the silo that runs it.</param>
+/// <param name="Result">The result if the job has succeeded, or null.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.JobStatus")]
 public sealed record JobStatus(
     [property: Id(0)] string Id,
@@ -26,7 +28,7 @@ public sealed record JobStatus(
     [property: Id(9)] IReadOnlyList<PartitionStatus> Partitions,
     [property: Id(10)] JobResult? Result)
 {
-    /// <summary>True in a state that nothing will change any more.</summary>
+    /// <summary>Gets whether the job is in a final state.</summary>
     public bool IsFinal => State is JobState.Succeeded or JobState.Failed or JobState.Cancelled;
 
     /// <summary>The status as lists of jobs carry it.</summary>

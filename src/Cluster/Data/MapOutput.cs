@@ -1,11 +1,13 @@
 namespace Cluster.Data;
 
-/// <summary>Where a <see cref="Mapper"/> puts its pairs. Pairs of one key are combined at once, in the partition.</summary>
+/// <summary>
+/// Receives the pairs that a <see cref="Mapper"/> emits. Pairs with the same key are combined immediately, within the partition.
+/// </summary>
 public abstract class MapOutput
 {
     /// <summary>Whether pairs may be taken back by negating their values, so that all of them must be sums.</summary>
     internal virtual bool TakesBack => false;
 
-    /// <summary>Adds a pair. The key's bytes are copied; it may be empty and is at most 1 MiB long.</summary>
+    /// <summary>Emits a pair. The key is copied. It may be empty, and may be at most 1 MiB long.</summary>
     public abstract void Emit(ReadOnlySpan<byte> key, long value);
 }

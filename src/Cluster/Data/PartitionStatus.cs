@@ -1,14 +1,17 @@
 namespace Cluster.Data;
 
-/// <summary>One map split or reduce partition.</summary>
+/// <summary>The status of a map split or reduce partition.</summary>
 /// <param name="Stage"><c>map</c> or <c>reduce</c>.</param>
-/// <param name="Index">Its number in the stage, from 0.</param>
-/// <param name="Input">For a map split: file and byte range; for a reduce partition: null.</param>
-/// <param name="Silo">The name of the silo that runs or ran it, or null while it waits.</param>
+/// <param name="Index">The zero-based index within the stage.</param>
+/// <param name="Input">The file and byte range of a map split, or null for a reduce partition.</param>
+/// <param name="Silo">The name of the silo that runs or ran the task, or null while it is waiting.</param>
 /// <param name="State"><c>waiting</c>, <c>running</c>, <c>done</c> or <c>failed</c>.</param>
-/// <param name="Attempts">How often it was started. A driver that takes the job over counts on; of one that was killed, starts of its last second may be missing.</param>
-/// <param name="Bytes">Bytes handled by the current attempt.</param>
-/// <param name="TotalBytes">Bytes in all, or null while unknown.</param>
+/// <param name="Attempts">
+/// The number of times the task was started. A driver that takes over the job continues the count, but may miss attempts from the last
+/// second of a killed driver.
+/// </param>
+/// <param name="Bytes">The number of bytes that the current attempt has processed.</param>
+/// <param name="TotalBytes">The total number of bytes, or null if not yet known.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.PartitionStatus")]
 public sealed record PartitionStatus(
     [property: Id(0)] string Stage,

@@ -1,16 +1,16 @@
 namespace Cluster.Data;
 
 /// <summary>
-/// Folds the values of one key, in the map partition (as combiner) and in the reduce partition. It must be associative and commutative:
-/// the order and the grouping of the values are not defined.
+/// Combines the values of a key, both on the map side (as a combiner) and in the reduce partition. The operation must be associative and
+/// commutative, because the order and grouping of the values are undefined.
 /// </summary>
 public abstract class Reducer
 {
-    /// <summary>Called once before the first <see cref="Reduce"/>, with the job's settings.</summary>
+    /// <summary>Receives the job's settings. Called once, before the first call to <see cref="Reduce"/>.</summary>
     public virtual void Configure(IReadOnlyDictionary<string, string> settings)
     {
     }
 
-    /// <summary>The value that stands for both.</summary>
+    /// <summary>Combines two values of a key into one.</summary>
     public abstract long Reduce(ReadOnlySpan<byte> key, long left, long right);
 }

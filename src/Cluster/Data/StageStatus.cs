@@ -1,13 +1,13 @@
 namespace Cluster.Data;
 
-/// <summary>The progress of one stage.</summary>
+/// <summary>The progress of one stage of a job.</summary>
 /// <param name="Name"><c>map</c>, <c>shuffle</c>, <c>reduce</c> or <c>write</c>.</param>
-/// <param name="Done">Tasks finished.</param>
-/// <param name="Total">Tasks in all.</param>
-/// <param name="Bytes">Bytes handled so far.</param>
-/// <param name="TotalBytes">Bytes in all, or null while unknown.</param>
-/// <param name="StartedAt">When its first task started (UTC), or null.</param>
-/// <param name="FinishedAt">When its last task finished (UTC), or null.</param>
+/// <param name="Done">The number of finished tasks.</param>
+/// <param name="Total">The total number of tasks.</param>
+/// <param name="Bytes">The number of bytes processed so far.</param>
+/// <param name="TotalBytes">The total number of bytes, or null if not yet known.</param>
+/// <param name="StartedAt">The time the first task started (UTC), or null.</param>
+/// <param name="FinishedAt">The time the last task finished (UTC), or null.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.StageStatus")]
 public sealed record StageStatus(
     [property: Id(0)] string Name,

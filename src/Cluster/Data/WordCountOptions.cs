@@ -1,18 +1,21 @@
 namespace Cluster.Data;
 
-/// <summary>A word count: what to read, what a word is, where the result goes.</summary>
+/// <summary>Options for a word count: the input, the definition of a word, and the output.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.WordCountOptions")]
 public sealed record WordCountOptions : JobOptions
 {
-    /// <summary>What counts as a word.</summary>
+    /// <summary>Gets the rule for splitting text into words.</summary>
     [Id(0)]
     public WordDefinition Words { get; init; }
 
-    /// <summary>Folds words to lower case before they are counted: each character by Unicode's simple lower-case mapping, invariant of culture.</summary>
+    /// <summary>
+    /// Gets whether words are converted to lowercase before they are counted. Each character is converted by Unicode's simple lowercase
+    /// mapping, independent of culture.
+    /// </summary>
     [Id(1)]
     public bool FoldCase { get; init; }
 
-    /// <summary>Words that are left out, compared after folding when <see cref="FoldCase"/> is set.</summary>
+    /// <summary>Gets the words to exclude. If <see cref="FoldCase"/> is set, they are compared after case folding.</summary>
     [Id(2)]
     public IReadOnlyList<string> StopWords { get; init; } = [];
 }

@@ -1,26 +1,27 @@
 namespace Cluster.Data;
 
-/// <summary>What counts as a word.</summary>
+/// <summary>Specifies how text is split into words.</summary>
 public enum WordDefinition
 {
-    /// <summary>Maximal runs of bytes that are not ASCII white space (09-0D and 20). The default, and the fastest.</summary>
+    /// <summary>Maximal runs of bytes other than ASCII white space (09-0D and 20). This is the default and the fastest.</summary>
     Ascii,
 
     /// <summary>
-    /// Maximal runs of characters that are not Unicode white space, as Python's <c>str.split()</c> has it; the text is decoded as UTF-8
-    /// and each invalid sequence counts as U+FFFD.
+    /// Maximal runs of characters other than Unicode white space, as in Python's <c>str.split()</c>. The text is decoded as UTF-8, and each
+    /// invalid sequence counts as U+FFFD.
     /// </summary>
     Unicode,
 
     /// <summary>
-    /// <c>line.Split(' ')</c> over lines that LF separates (after the last LF comes one more line, empty or not) and that lose one CR at
-    /// their end; bytes are taken as they are. The empty words are counted, apart from the others.
+    /// The result of <c>line.Split(' ')</c> on each line, without decoding the bytes. LF separates lines, so one more line, possibly empty,
+    /// follows the last LF. One trailing CR is removed from each line. Empty words are counted separately.
     /// </summary>
     Space,
 
     /// <summary>
-    /// Words as a reader sees them, without the punctuation around them: letters, digits and marks between word boundaries of Unicode (UAX #29), so
-    /// <c>don't</c>, <c>3.14</c> and <c>snake_case</c> are a word each, and <c>e-mail</c> is two. Chinese characters and hiragana count one by one.
+    /// Natural-language words without surrounding punctuation: letters, digits and marks between Unicode word boundaries (UAX #29).
+    /// <c>don't</c>, <c>3.14</c> and <c>snake_case</c> are one word each, and <c>e-mail</c> is two. Each Chinese or hiragana character
+    /// counts as one word.
     /// </summary>
     Text,
 }

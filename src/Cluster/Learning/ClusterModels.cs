@@ -7,12 +7,13 @@ using Cluster.Messaging.Hosting;
 namespace Cluster.Learning;
 
 /// <summary>
-/// Models that the cluster keeps under a name, in versions, and that every silo answers with.
+/// Stores named, versioned models in the cluster and serves predictions from every silo.
 /// <code>
 /// await cluster.Models.PublishAsync("penguins", model);
 /// Console.WriteLine(await cluster.Models.PredictAsync("penguins", new { island = "Torgersen", bill_length_mm = 39.1 }));
 /// </code>
-/// Models outlive the silos. Those of other programs, such as scikit-learn, PyTorch and TensorFlow, come as ONNX files.
+/// Published models survive silo restarts. Models from other tools, such as scikit-learn, PyTorch and TensorFlow, are published as ONNX
+/// files.
 /// </summary>
 public sealed class ClusterModels
 {
@@ -27,11 +28,13 @@ public sealed class ClusterModels
 
     private IModelCatalogGrain Catalog => _grains.GetGrain<IModelCatalogGrain>(0);
 
-    /// <summary>Publishes a trained model as the next version of a name. When this returns, all predictions under the name come from it.</summary>
-    /// <param name="name">1 to 100 letters, digits, <c>-</c>, <c>_</c> or <c>.</c></param>
-    /// <param name="model">The model.</param>
-    /// <param name="cancellationToken">Stops the publishing.</param>
-    /// <exception cref="ClusterUnreachableException">No silo answers.</exception>
+    /// <summary>
+    /// Publishes a trained model as the next version of a name. When the task completes, all predictions for the name use this version.
+    /// </summary>
+    /// <param name="name">The model name: 1 to 100 letters, digits, <c>-</c>, <c>_</c> or <c>.</c>.</param>
+    /// <param name="model">The model to publish.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public Task<PublishedModel> PublishAsync(string name, TrainedModel model, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(model);
@@ -39,15 +42,20 @@ public sealed class ClusterModels
     }
 
     /// <summary>
-    /// Publishes an ONNX file as the next version of a name: a model that <see cref="TrainedModel.SaveOnnxAsync"/> saved, or one of another program. For the latter each silo
-    /// needs the package <c>Cluster.Learning.Onnx</c>, which the silos of <c>cluster up</c> have.
+    /// Publishes an ONNX file as the next version of a name. The file may come from <see cref="TrainedModel.SaveOnnxAsync"/> or from
+    /// another tool. For models from other tools, every silo needs the <c>Cluster.Learning.Onnx</c> package, which the silos started by
+    /// <c>cluster up</c> include.
     /// </summary>
-    /// <param name="name">1 to 100 letters, digits, <c>-</c>, <c>_</c> or <c>.</c></param>
-    /// <param name="onnxFile">A file on this machine. Files with its weights, in the same folder, are published with it.</param>
-    /// <param name="options">What the file does not say.</param>
-    /// <param name="cancellationToken">Stops the publishing.</param>
-    /// <exception cref="LearningFailedException">The file is no ONNX model, or the silos cannot run it; the message says what helps.</exception>
-    /// <exception cref="ClusterUnreachableException">No silo answers.</exception>
+    /// <param name="name">The model name: 1 to 100 letters, digits, <c>-</c>, <c>_</c> or <c>.</c>.</param>
+    /// <param name="onnxFile">
+    /// The path of the file on this machine. Its external weight files in the same folder are published with it.
+    /// </param>
+    /// <param name="options">Column and class names that the file does not contain.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="LearningFailedException">
+    /// The file is not an ONNX model, or the silos cannot run it. The message suggests a fix.
+    /// </exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public async Task<PublishedModel> PublishAsync(
         string name, string onnxFile, OnnxOptions? options = null, CancellationToken cancellationToken = default)
     {
@@ -55,7 +63,9 @@ public sealed class ClusterModels
         return await PublishAsync(name, onnx, options, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Like <see cref="PublishAsync(string, string, OnnxOptions?, CancellationToken)"/>, with the content of a file.</summary>
+    /// <summary>
+    /// Publishes the contents of an ONNX file. See <see cref="PublishAsync(string, string, OnnxOptions?, CancellationToken)"/>.
+    /// </summary>
     public async Task<PublishedModel> PublishAsync(string name, ReadOnlyMemory<byte> onnx, OnnxOptions? options = null, CancellationToken cancellationToken = default)
     {
         ModelNames.ThrowIfInvalid(name);
@@ -71,22 +81,23 @@ public sealed class ClusterModels
         return await Catalog.PublishAsync(name, upload, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Predicts one row.</summary>
+    /// <summary>Makes a prediction for one row.</summary>
     /// <param name="name">The name of the model.</param>
     /// <param name="row">
-    /// An object or a dictionary with the model's columns by name; one that is missing or null has no value. For a model of another program that takes a row of numbers, an array of these.
+    /// An object or dictionary with the model's columns by name. An absent or null column is a missing value. For a model from another tool
+    /// that takes a row of numbers, pass an array of numbers.
     /// </param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ModelNotFoundException">No model has this name.</exception>
-    /// <exception cref="LearningFailedException">The row does not fit the model; the message names the column.</exception>
-    /// <exception cref="ClusterUnreachableException">No silo answers.</exception>
+    /// <exception cref="LearningFailedException">The row does not match the model. The message names the column.</exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public async Task<ModelPrediction> PredictAsync(string name, object row, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(row);
         return (await PredictManyAsync(name, [row], cancellationToken).ConfigureAwait(false))[0];
     }
 
-    /// <summary>Like <see cref="PredictAsync"/>, for up to 100,000 rows in one call.</summary>
+    /// <summary>Makes predictions for up to 100,000 rows in one call. See <see cref="PredictAsync"/>.</summary>
     public async Task<IReadOnlyList<ModelPrediction>> PredictManyAsync(string name, IEnumerable<object> rows, CancellationToken cancellationToken = default)
     {
         ModelNames.ThrowIfInvalid(name);
@@ -97,7 +108,7 @@ public sealed class ClusterModels
             : throw new ArgumentException($"There are {all.Length:N0} rows; one call predicts up to {MostRows:N0}.", nameof(rows));
     }
 
-    /// <summary>What a model needs and gives.</summary>
+    /// <summary>Describes a model's inputs and outputs.</summary>
     /// <exception cref="ModelNotFoundException">No model has this name.</exception>
     public Task<ModelDescription> DescribeAsync(string name, CancellationToken cancellationToken = default)
     {
@@ -105,18 +116,18 @@ public sealed class ClusterModels
         return _grains.GetGrain<IModelServerGrain>(name).DescribeAsync(cancellationToken);
     }
 
-    /// <summary>All published models by name.</summary>
+    /// <summary>Lists all published models, sorted by name.</summary>
     public Task<IReadOnlyList<PublishedModel>> ListAsync(CancellationToken cancellationToken = default) => Catalog.ListAsync(cancellationToken);
 
-    /// <summary>Answers with another version from now on, such as the one before a bad one.</summary>
-    /// <exception cref="ModelNotFoundException">There is no such model or version.</exception>
+    /// <summary>Switches the version that serves predictions, for example to roll back a bad version.</summary>
+    /// <exception cref="ModelNotFoundException">The model or version does not exist.</exception>
     public Task<PublishedModel> UseVersionAsync(string name, int version, CancellationToken cancellationToken = default)
     {
         ModelNames.ThrowIfInvalid(name);
         return Catalog.UseVersionAsync(name, version, cancellationToken);
     }
 
-    /// <summary>Deletes a model with all its versions. Nothing happens if there is none.</summary>
+    /// <summary>Deletes a model and all its versions. Has no effect if the model does not exist.</summary>
     public Task DeleteAsync(string name, CancellationToken cancellationToken = default)
     {
         ModelNames.ThrowIfInvalid(name);

@@ -1,17 +1,18 @@
 namespace Cluster.Learning;
 
-/// <summary>All columns of a kind, for a <see cref="ColumnTransformer"/>.</summary>
+/// <summary>Selects all columns of one kind in a <see cref="ColumnTransformer"/>.</summary>
 public enum Columns
 {
-    /// <summary>The number columns that no other entry names.</summary>
+    /// <summary>The numeric columns that no other entry names.</summary>
     Numbers,
 
-    /// <summary>The category columns that no other entry names.</summary>
+    /// <summary>The categorical columns that no other entry names.</summary>
     Categories,
 }
 
 /// <summary>
-/// Prepares different columns in different ways. Columns without an entry are left out, as in scikit-learn; an entry without steps passes its columns through.
+/// Applies different preprocessing steps to different columns. As in scikit-learn, columns without an entry are dropped. An entry without
+/// steps passes its columns through.
 /// <code>
 /// var features = new ColumnTransformer
 /// {
@@ -20,7 +21,7 @@ public enum Columns
 ///     [Columns.Categories] = [new SimpleImputer(), new OneHotEncoder()],
 /// };
 /// </code>
-/// The features are the numbers in the order of the entries, and then the categories.
+/// The resulting features are the numeric columns in entry order, followed by the categorical columns.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ColumnTransformer")]
 public sealed record ColumnTransformer : PipelineStep
@@ -28,16 +29,18 @@ public sealed record ColumnTransformer : PipelineStep
     [Id(0)]
     internal ColumnSteps[] Entries { get; private init; } = [];
 
-    /// <summary>The steps for all columns of a kind.</summary>
-    /// <exception cref="ArgumentException">The kind has an entry already, or a step does not prepare features or stands twice.</exception>
+    /// <summary>Gets the steps for all columns of one kind.</summary>
+    /// <exception cref="ArgumentException">
+    /// The kind already has an entry, or a step is not a preprocessing step or appears twice.
+    /// </exception>
     public IReadOnlyList<PipelineStep> this[Columns kind]
     {
         get => Array.Find(Entries, entry => entry.Kind == kind)?.Steps ?? throw new KeyNotFoundException($"There is no entry for {kind}.");
         init => Entries = With(new ColumnSteps(kind, [], [.. value]));
     }
 
-    /// <summary>The steps for the columns with these names.</summary>
-    /// <exception cref="ArgumentException">A step does not prepare features or stands twice.</exception>
+    /// <summary>Gets the steps for the named columns.</summary>
+    /// <exception cref="ArgumentException">A step is not a preprocessing step or appears twice.</exception>
     public IReadOnlyList<PipelineStep> this[params string[] names]
     {
         get => Array.Find(Entries, entry => names.All(entry.Names.Contains))?.Steps ?? throw new KeyNotFoundException($"There is no entry for {string.Join(", ", names)}.");

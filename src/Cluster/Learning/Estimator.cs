@@ -1,8 +1,8 @@
 namespace Cluster.Learning;
 
 /// <summary>
-/// Describes a model to train. Names, defaults and meaning are those of scikit-learn 1.2, in C# spelling. A description holds no data: the same one can be trained
-/// on any number of tables.
+/// Describes a model to train. Names, defaults and semantics follow scikit-learn 1.2, with C# casing. An estimator holds no data, so you
+/// can train the same one on any number of tables.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.Estimator")]
 public abstract record Estimator : PipelineStep
@@ -11,14 +11,16 @@ public abstract record Estimator : PipelineStep
     {
     }
 
-    /// <summary>Trains a model where the table lies. All columns but the target are features.</summary>
-    /// <param name="train">The rows to learn from.</param>
+    /// <summary>Trains a model on the silos. Every column except the target is a feature.</summary>
+    /// <param name="train">The training rows.</param>
     /// <param name="target">The name of the column to predict.</param>
-    /// <param name="progress">Is told of each pass over the table.</param>
-    /// <param name="cancellationToken">Ends the training.</param>
+    /// <param name="progress">Receives a report for each pass over the table.</param>
+    /// <param name="cancellationToken">Cancels the training.</param>
     /// <exception cref="ArgumentException">The table has no such column.</exception>
-    /// <exception cref="LearningFailedException">The table does not fit this estimator; the message says why and what helps.</exception>
-    /// <exception cref="ClusterUnreachableException">No silo answers.</exception>
+    /// <exception cref="LearningFailedException">
+    /// The table is not suitable for the estimator. The message gives the cause and a fix.
+    /// </exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public Task<TrainedModel> FitAsync(LearningTable train, string target, IProgress<TrainingProgress>? progress = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(train);
@@ -27,17 +29,19 @@ public abstract record Estimator : PipelineStep
     }
 
     /// <summary>
-    /// Divides the rows into parts, trains on all but one, and scores on that one; each part once. The parts and the scores are those of scikit-learn's <c>cross_val_score</c>: a
-    /// classifier gets parts with as much of each class as the table has.
+    /// Cross-validates the estimator: for each fold, trains on the other folds and scores on that one. The folds and scores match
+    /// scikit-learn's <c>cross_val_score</c>, so a classifier gets stratified folds.
     /// </summary>
-    /// <param name="table">The rows.</param>
+    /// <param name="table">The rows to divide into folds.</param>
     /// <param name="target">The name of the column to predict.</param>
-    /// <param name="folds">How many parts.</param>
-    /// <param name="cancellationToken">Ends the work.</param>
-    /// <returns>The score on each part: the share of right predictions, or R².</returns>
-    /// <exception cref="ArgumentException">The table has no such column, or fewer rows than parts.</exception>
-    /// <exception cref="LearningFailedException">The table does not fit this estimator; the message says why and what helps.</exception>
-    /// <exception cref="ClusterUnreachableException">No silo answers.</exception>
+    /// <param name="folds">The number of folds.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <returns>The score of each fold: accuracy for a classifier, otherwise R².</returns>
+    /// <exception cref="ArgumentException">The table has no such column, or has fewer rows than folds.</exception>
+    /// <exception cref="LearningFailedException">
+    /// The table is not suitable for the estimator. The message gives the cause and a fix.
+    /// </exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public async Task<IReadOnlyList<double>> CrossValidateAsync(LearningTable table, string target, int folds = 5, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(table);
@@ -64,34 +68,34 @@ public abstract record Estimator : PipelineStep
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.LinearRegression")]
 public sealed record LinearRegression : Estimator
 {
-    /// <summary>Whether to fit an intercept. Without one, predictions go through zero.</summary>
+    /// <summary>Gets whether to fit an intercept. Without one, the model passes through the origin.</summary>
     [Id(0)]
     public bool FitIntercept { get; init; } = true;
 }
 
-/// <summary>Least squares with a penalty on the squares of the coefficients.</summary>
+/// <summary>Least squares with an L2 penalty on the coefficients.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.Ridge")]
 public sealed record Ridge : Estimator
 {
-    /// <summary>Strength of the penalty. Larger values give smaller coefficients.</summary>
+    /// <summary>Gets the regularization strength. Larger values give smaller coefficients.</summary>
     [Id(0)]
     public double Alpha { get; init; } = 1;
 
-    /// <summary>Whether to fit an intercept, which has no penalty.</summary>
+    /// <summary>Gets whether to fit an intercept. The intercept is not penalized.</summary>
     [Id(1)]
     public bool FitIntercept { get; init; } = true;
 }
 
 /// <summary>Logistic regression for two or more classes.</summary>
-/// <remarks>The coefficients are those of the optimum; scikit-learn's default solver stops up to a thousandth before it.</remarks>
+/// <remarks>The coefficients are those of the optimum. scikit-learn's default solver stops up to 0.001 short of it.</remarks>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.LogisticRegression")]
 public sealed record LogisticRegression : Estimator
 {
-    /// <summary>How little the squares of the coefficients count beside the errors. Smaller values give smaller coefficients.</summary>
+    /// <summary>Gets the inverse of the L2 regularization strength. Smaller values give smaller coefficients.</summary>
     [Id(0)]
     public double C { get; init; } = 1;
 
-    /// <summary>Whether to fit an intercept, which has no penalty.</summary>
+    /// <summary>Gets whether to fit an intercept. The intercept is not penalized.</summary>
     [Id(1)]
     public bool FitIntercept { get; init; } = true;
 }
@@ -100,29 +104,29 @@ public sealed record LogisticRegression : Estimator
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.LinearSVC")]
 public sealed record LinearSVC : Estimator
 {
-    /// <summary>How little the squares of the coefficients count beside the errors. Smaller values give smaller coefficients.</summary>
+    /// <summary>Gets the inverse of the L2 regularization strength. Smaller values give smaller coefficients.</summary>
     [Id(0)]
     public double C { get; init; } = 1;
 
-    /// <summary>Whether to fit an intercept.</summary>
+    /// <summary>Gets whether to fit an intercept.</summary>
     [Id(1)]
     public bool FitIntercept { get; init; } = true;
 }
 
-/// <summary>How a support vector machine compares two rows.</summary>
+/// <summary>The kernel of a support vector machine.</summary>
 public enum SupportVectorKernel
 {
-    /// <summary>exp(-gamma |x - y|^2).</summary>
+    /// <summary>The radial basis function kernel, <c>exp(-gamma |x - y|^2)</c>.</summary>
     Rbf,
 
-    /// <summary>x y.</summary>
+    /// <summary>The linear kernel: the dot product <c>x · y</c>.</summary>
     Linear,
 
-    /// <summary>(gamma x y + coef0)^degree.</summary>
+    /// <summary>The polynomial kernel, <c>(gamma x · y + coef0)^degree</c>.</summary>
     Poly,
 }
 
-/// <summary>What support vector machines have in common. The time of their training grows with the square of the number of rows.</summary>
+/// <summary>The base class of support vector machines. Their training time grows with the square of the number of rows.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.SupportVectorEstimator")]
 public abstract record SupportVectorEstimator : Estimator
 {
@@ -130,27 +134,30 @@ public abstract record SupportVectorEstimator : Estimator
     {
     }
 
-    /// <summary>The cost of errors. The larger, the closer the model follows the training rows.</summary>
+    /// <summary>Gets the penalty for errors. Larger values fit the training rows more closely.</summary>
     [Id(0)]
     public double C { get; init; } = 1;
 
-    /// <summary>How two rows are compared.</summary>
+    /// <summary>Gets the kernel.</summary>
     [Id(1)]
     public SupportVectorKernel Kernel { get; init; }
 
-    /// <summary>The parameter of the RBF and polynomial kernels. Null is scikit-learn's "scale": 1 / (number of features * variance of all their values).</summary>
+    /// <summary>
+    /// Gets the coefficient of the RBF and polynomial kernels. Null means scikit-learn's "scale": 1 / (number of features * variance of all
+    /// feature values).
+    /// </summary>
     [Id(2)]
     public double? Gamma { get; init; }
 
-    /// <summary>The degree of the polynomial kernel.</summary>
+    /// <summary>Gets the degree of the polynomial kernel.</summary>
     [Id(3)]
     public int Degree { get; init; } = 3;
 
-    /// <summary>The constant term of the polynomial kernel.</summary>
+    /// <summary>Gets the constant term of the polynomial kernel.</summary>
     [Id(4)]
     public double Coef0 { get; init; }
 
-    /// <summary>How far the result may be from the conditions of an optimum.</summary>
+    /// <summary>Gets the stopping tolerance: how far the result may violate the optimality conditions.</summary>
     [Id(5)]
     public double Tol { get; init; } = 0.001;
 }
@@ -163,13 +170,16 @@ public sealed record SVC : SupportVectorEstimator;
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.SVR")]
 public sealed record SVR : SupportVectorEstimator
 {
-    /// <summary>Errors up to this one cost nothing.</summary>
+    /// <summary>Gets the largest error that is not penalized.</summary>
     [Id(0)]
     public double Epsilon { get; init; } = 0.1;
 }
 
-/// <summary>What decision trees and forests have in common.</summary>
-/// <remarks>The trees are those that scikit-learn 1.2 grows with the same random state. Later versions may draw other random numbers.</remarks>
+/// <summary>The base class of decision trees and forests.</summary>
+/// <remarks>
+/// The trees match those that scikit-learn 1.2 grows with the same random state. Later versions of scikit-learn may draw different random
+/// numbers.
+/// </remarks>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TreeEstimator")]
 public abstract record TreeEstimator : Estimator
 {
@@ -177,21 +187,22 @@ public abstract record TreeEstimator : Estimator
     {
     }
 
-    /// <summary>The most comparisons before a leaf. Null: no limit.</summary>
+    /// <summary>Gets the maximum depth of a tree, or null for no limit.</summary>
     [Id(0)]
     public int? MaxDepth { get; init; }
 
-    /// <summary>Nodes with fewer rows are leaves. At least 2.</summary>
+    /// <summary>Gets the minimum number of rows needed to split a node. At least 2.</summary>
     [Id(1)]
     public int MinSamplesSplit { get; init; } = 2;
 
-    /// <summary>The fewest rows of a leaf.</summary>
+    /// <summary>Gets the minimum number of rows in a leaf.</summary>
     [Id(2)]
     public int MinSamplesLeaf { get; init; } = 1;
 
     /// <summary>
-    /// How many features are tried at each node: a share of them up to 1, which is all, or a count from 2 on. Null is scikit-learn's
-    /// default. A double cannot tell <c>1</c> from <c>1.0</c>, so each estimator hides this property with a <see cref="FeatureCount"/>.
+    /// Gets how many features are considered at each node: a fraction up to 1 (all features), or a count of 2 or more. Null means
+    /// scikit-learn's default. A double cannot distinguish <c>1</c> from <c>1.0</c>, so each estimator hides this property with one of type
+    /// <see cref="FeatureCount"/>.
     /// </summary>
     public double? MaxFeatures { get => Features; init => Features = value; }
 
@@ -204,13 +215,14 @@ public abstract record TreeEstimator : Estimator
         init => EncodedMaxFeatures = value?.Encoded;
     }
 
-    /// <summary>The same number gives the same trees. Null: other ones each time.</summary>
+    /// <summary>Gets the random seed. The same seed gives the same trees. Null uses a new seed each time.</summary>
     [Id(4)]
     public uint? RandomState { get; init; }
 
     /// <summary>
-    /// Into how many groups the values of a feature are put, with about as many rows in each; splits lie between groups. Null: every value counts, as in scikit-learn. With 256
-    /// large tables are learned several times faster, and trees are about as good.
+    /// Gets the number of bins for each feature's values. Bins hold about the same number of rows, and splits fall between bins. Null
+    /// considers every value, as scikit-learn does. With 256 bins, large tables train several times faster and the trees are about as
+    /// accurate.
     /// </summary>
     [Id(5)]
     public int? MaxBins { get; init; }
@@ -218,60 +230,69 @@ public abstract record TreeEstimator : Estimator
     internal override Estimator WithRandomState(uint randomState) => this with { RandomState = RandomState ?? randomState };
 }
 
-/// <summary>What makes a split of a tree good that separates classes.</summary>
+/// <summary>The measure of split quality in a classification tree.</summary>
 public enum SplitCriterion
 {
-    /// <summary>The chance that two rows of a node have different classes.</summary>
+    /// <summary>Gini impurity: the probability that two rows of a node have different classes.</summary>
     Gini,
 
-    /// <summary>The bits that name the class of a row.</summary>
+    /// <summary>Entropy: the number of bits needed to identify a row's class.</summary>
     Entropy,
 }
 
-/// <summary>Predicts classes with one tree.</summary>
+/// <summary>A decision tree classifier.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.DecisionTreeClassifier")]
 public sealed record DecisionTreeClassifier : TreeEstimator
 {
-    /// <summary>How many features are tried at each node: <c>1</c> is one, <c>0.5</c> half, <c>1.0</c> all. Null: all.</summary>
+    /// <summary>
+    /// Gets how many features are considered at each node: <c>1</c> is one, <c>0.5</c> is half, and <c>1.0</c> is all. Null means all.
+    /// </summary>
     public new FeatureCount? MaxFeatures { get => Features; init => Features = value; }
 
-    /// <summary>What makes a split good.</summary>
+    /// <summary>Gets the measure of split quality.</summary>
     [Id(0)]
     public SplitCriterion Criterion { get; init; }
 }
 
-/// <summary>Predicts numbers with one tree.</summary>
+/// <summary>A decision tree regressor.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.DecisionTreeRegressor")]
 public sealed record DecisionTreeRegressor : TreeEstimator
 {
-    /// <summary>How many features are tried at each node: <c>1</c> is one, <c>0.5</c> half, <c>1.0</c> all. Null: all.</summary>
+    /// <summary>
+    /// Gets how many features are considered at each node: <c>1</c> is one, <c>0.5</c> is half, and <c>1.0</c> is all. Null means all.
+    /// </summary>
     public new FeatureCount? MaxFeatures { get => Features; init => Features = value; }
 }
 
-/// <summary>Predicts classes with many trees, each grown from rows drawn with replacement.</summary>
+/// <summary>A random forest classifier. Each tree is grown from rows sampled with replacement.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.RandomForestClassifier")]
 public sealed record RandomForestClassifier : TreeEstimator
 {
-    /// <summary>How many features are tried at each node: <c>1</c> is one, <c>0.5</c> half, <c>1.0</c> all. Null: square root.</summary>
+    /// <summary>
+    /// Gets how many features are considered at each node: <c>1</c> is one, <c>0.5</c> is half, and <c>1.0</c> is all. Null means the
+    /// square root of the number of features.
+    /// </summary>
     public new FeatureCount? MaxFeatures { get => Features; init => Features = value; }
 
-    /// <summary>How many trees the forest has.</summary>
+    /// <summary>Gets the number of trees in the forest.</summary>
     [Id(0)]
     public int NEstimators { get; init; } = 100;
 
-    /// <summary>What makes a split good.</summary>
+    /// <summary>Gets the measure of split quality.</summary>
     [Id(1)]
     public SplitCriterion Criterion { get; init; }
 }
 
-/// <summary>Predicts numbers with many trees, each grown from rows drawn with replacement.</summary>
+/// <summary>A random forest regressor. Each tree is grown from rows sampled with replacement.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.RandomForestRegressor")]
 public sealed record RandomForestRegressor : TreeEstimator
 {
-    /// <summary>How many features are tried at each node: <c>1</c> is one, <c>0.5</c> half, <c>1.0</c> all. Null: all.</summary>
+    /// <summary>
+    /// Gets how many features are considered at each node: <c>1</c> is one, <c>0.5</c> is half, and <c>1.0</c> is all. Null means all.
+    /// </summary>
     public new FeatureCount? MaxFeatures { get => Features; init => Features = value; }
 
-    /// <summary>How many trees the forest has.</summary>
+    /// <summary>Gets the number of trees in the forest.</summary>
     [Id(0)]
     public int NEstimators { get; init; } = 100;
 }

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Cluster.Learning;
 
 /// <summary>
-/// The <c>MaxFeatures</c> of a tree or forest. As in scikit-learn, an integer counts features and a floating-point number up to
-/// 1.0 is a share of them: <c>1</c> is one feature, and <c>1.0</c> is all.
+/// The <c>MaxFeatures</c> value of a tree or forest. As in scikit-learn, an integer is a number of features and a floating-point number up
+/// to 1.0 is a fraction of them: <c>1</c> is one feature, and <c>1.0</c> is all.
 /// </summary>
 public readonly record struct FeatureCount
 {
@@ -13,15 +13,15 @@ public readonly record struct FeatureCount
     /// <summary>A share below 1, a count, or infinity for all features. Silos that take 1 for a count refuse infinity.</summary>
     internal double Encoded { get; }
 
-    /// <summary>This many features.</summary>
+    /// <summary>Converts a number of features.</summary>
     public static implicit operator FeatureCount(long count) => new(count);
 
-    /// <summary>This share of the features. A whole number above 1 is a count.</summary>
+    /// <summary>Converts a fraction of the features. An integral value above 1 is treated as a count.</summary>
     public static implicit operator FeatureCount(double share) => new(share == 1 ? double.PositiveInfinity : share);
 
-    /// <summary>The count or the share.</summary>
+    /// <summary>Returns the count or the fraction.</summary>
     public static implicit operator double(FeatureCount features) => double.IsPositiveInfinity(features.Encoded) ? 1 : features.Encoded;
 
-    /// <summary>The count or the share, as it is written in C#.</summary>
+    /// <summary>Returns the count or the fraction as a C# literal.</summary>
     public override string ToString() => double.IsPositiveInfinity(Encoded) ? "1.0" : Encoded.ToString(CultureInfo.InvariantCulture);
 }

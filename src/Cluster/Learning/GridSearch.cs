@@ -4,24 +4,24 @@ using System.Reflection;
 namespace Cluster.Learning;
 
 /// <summary>
-/// Tries all combinations of some settings by cross-validation and trains the best of them on all rows, as scikit-learn's <c>GridSearchCV</c>.
+/// Cross-validates every combination of the given settings and trains the best one on all rows, like scikit-learn's <c>GridSearchCV</c>.
 /// <code>
 /// var search = new GridSearch(new Pipeline(new StandardScaler(), new SVC())) { ["C"] = [0.1, 1, 10], ["Gamma"] = ["scale", 0.01] };
 /// var best = await search.FitAsync(train, "species");
 /// </code>
 /// </summary>
-/// <param name="estimator">The estimator or pipeline whose settings are tried.</param>
-/// <param name="folds">Into how many parts the rows are divided, see <see cref="Estimator.CrossValidateAsync"/>.</param>
+/// <param name="estimator">The estimator or pipeline to tune.</param>
+/// <param name="folds">The number of folds. See <see cref="Estimator.CrossValidateAsync"/>.</param>
 public sealed class GridSearch(Estimator estimator, int folds = 5)
 {
     // In the order of their names, as scikit-learn tries them: of equally good combinations the first is taken.
     private readonly SortedDictionary<string, IReadOnlyList<object?>> _values = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// The values to try for a setting: the name of a property of the estimator, or of a step that prepares the features, such as <c>SimpleImputer.Strategy</c>. Values of
-    /// enumerations can be given by their names, and null as scikit-learn's "scale".
+    /// Gets or sets the values to try for a setting. A setting is the name of a property of the estimator or of a preprocessing step, such
+    /// as <c>SimpleImputer.Strategy</c>. Enum values may be given by name, and null may be given as scikit-learn's "scale".
     /// </summary>
-    /// <exception cref="ArgumentException">There is no such setting, or it cannot have one of the values.</exception>
+    /// <exception cref="ArgumentException">The setting does not exist, or one of the values is not valid for it.</exception>
     public IReadOnlyList<object?> this[string setting]
     {
         get => _values[setting];
@@ -42,14 +42,16 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
         }
     }
 
-    /// <summary>Tries all combinations.</summary>
-    /// <param name="train">The rows to learn from.</param>
+    /// <summary>Runs the search and trains the best combination.</summary>
+    /// <param name="train">The training rows.</param>
     /// <param name="target">The name of the column to predict.</param>
-    /// <param name="progress">Is told of each combination that was tried.</param>
-    /// <param name="cancellationToken">Ends the search.</param>
-    /// <exception cref="ArgumentException">The table has no such column, or cannot be divided into so many parts.</exception>
-    /// <exception cref="LearningFailedException">The table does not fit the estimator; the message says why and what helps.</exception>
-    /// <exception cref="ClusterUnreachableException">No silo answers.</exception>
+    /// <param name="progress">Receives each combination after it has been scored.</param>
+    /// <param name="cancellationToken">Cancels the search.</param>
+    /// <exception cref="ArgumentException">The table has no such column, or cannot be divided into that many folds.</exception>
+    /// <exception cref="LearningFailedException">
+    /// The table is not suitable for the estimator. The message gives the cause and a fix.
+    /// </exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public async Task<GridSearchResult> FitAsync(LearningTable train, string target, IProgress<GridSearchTrial>? progress = null, CancellationToken cancellationToken = default)
     {
         var trials = new List<GridSearchTrial>();
@@ -124,23 +126,23 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
     }
 }
 
-/// <summary>The best combination of settings.</summary>
-/// <param name="Model">The model that was trained with it on all rows.</param>
-/// <param name="Best">The combination with its scores.</param>
-/// <param name="Trials">All combinations in the order in which they were tried.</param>
+/// <summary>The result of a grid search.</summary>
+/// <param name="Model">The model trained on all rows with the best combination.</param>
+/// <param name="Best">The best combination and its scores.</param>
+/// <param name="Trials">All combinations, in the order in which they were tried.</param>
 public sealed record GridSearchResult(TrainedModel Model, GridSearchTrial Best, IReadOnlyList<GridSearchTrial> Trials);
 
-/// <summary>A combination of settings that was tried.</summary>
-/// <param name="Settings">Its settings by name.</param>
+/// <summary>A combination of settings that a grid search tried.</summary>
+/// <param name="Settings">The settings, by name.</param>
 /// <param name="Scores">The score of each fold.</param>
 public sealed record GridSearchTrial(IReadOnlyDictionary<string, object?> Settings, IReadOnlyList<double> Scores)
 {
-    /// <summary>The mean of the scores.</summary>
+    /// <summary>Gets the mean of the scores.</summary>
     public double Score => Scores.Sum() / Scores.Count;
 
-    /// <summary>The estimator with these settings.</summary>
+    /// <summary>Gets the estimator with these settings applied.</summary>
     public required Estimator Estimator { get; init; }
 
-    /// <summary>The settings and the mean score.</summary>
+    /// <summary>Returns the settings and the mean score.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{string.Join(", ", Settings.Select(setting => string.Create(CultureInfo.InvariantCulture, $"{setting.Key} = {setting.Value ?? "null"}")))}: {Score:0.####}");
 }

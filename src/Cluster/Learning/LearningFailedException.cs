@@ -1,10 +1,10 @@
 namespace Cluster.Learning;
 
-/// <summary>A table could not be read, or a model could not be trained or used. The message says why and what helps.</summary>
+/// <summary>Thrown when a table cannot be read, or a model cannot be trained or used. The message gives the cause and a fix.</summary>
 [GenerateSerializer, Alias("Cluster.Learning.LearningFailedException")]
 public sealed class LearningFailedException : ClusterException
 {
-    /// <summary>Creates the exception with the training's own error.</summary>
+    /// <summary>Creates the exception with the training run's error message.</summary>
     public LearningFailedException(string message, Exception? innerException = null) : base(message, innerException)
     {
     }

@@ -2,7 +2,7 @@ using Cluster.Learning.Protocol;
 
 namespace Cluster.Learning;
 
-/// <summary>A table whose rows lie in files that the silos read, or some of its rows. Rows are numbered in the order of the files' names.</summary>
+/// <summary>A table, or a subset of its rows, stored in files that the silos read. Rows are numbered in file name order.</summary>
 public sealed class LearningTable
 {
     private readonly TableRows _rows;
@@ -15,15 +15,15 @@ public sealed class LearningTable
         Rows = count;
     }
 
-    /// <summary>The columns. They were found in all rows of the files, whichever this table has.</summary>
+    /// <summary>Gets the columns. The schema describes all rows in the files, even if this table is a subset.</summary>
     public TableSchema Schema { get; }
 
-    /// <summary>How many rows the table has.</summary>
+    /// <summary>Gets the number of rows in the table.</summary>
     public long Rows { get; }
 
     /// <summary>
-    /// What may not be read as it was meant: a row of totals, other sheets of a workbook, a column whose values are all different.
-    /// The warning about a column goes away when the column is dropped.
+    /// Gets warnings about data that may not be read as intended: a totals row, other sheets in a workbook, or a column whose values are
+    /// all distinct. Dropping a column removes its warning.
     /// </summary>
     public IReadOnlyList<string> Warnings =>
         [.. Schema.FileWarnings ?? [], .. Schema.Columns.Select(column => column.Warning).OfType<string>()];
@@ -32,8 +32,10 @@ public sealed class LearningTable
 
     internal TableRows Selected => _rows;
 
-    /// <summary>The table without some columns, such as names and numbers that say nothing of the target.</summary>
-    /// <exception cref="ArgumentException">There is no such column.</exception>
+    /// <summary>
+    /// Returns the table without the given columns. Use it for columns that do not help predict the target, such as names and IDs.
+    /// </summary>
+    /// <exception cref="ArgumentException">A column does not exist.</exception>
     public LearningTable Drop(params IReadOnlyList<string> columns)
     {
         ArgumentNullException.ThrowIfNull(columns);
@@ -42,9 +44,11 @@ public sealed class LearningTable
         return new LearningTable(Work, _rows with { Dropped = [.. _rows.Dropped, .. names] }, schema, Rows);
     }
 
-    /// <summary>The rows that have a value in a column. A column to predict must have one in each row.</summary>
-    /// <exception cref="ArgumentException">There is no such column, or no row has a value in it.</exception>
-    /// <exception cref="InvalidOperationException">The table has only some of the rows of its files. Do this before dividing it.</exception>
+    /// <summary>Returns the rows that have a value in the given column. A target column must have a value in every row.</summary>
+    /// <exception cref="ArgumentException">The column does not exist, or no row has a value in it.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The table is already a subset of its files' rows. Call this method before you split the table.
+    /// </exception>
     public LearningTable DropMissing(string column)
     {
         var found = Schema.Find(column);
@@ -63,11 +67,14 @@ public sealed class LearningTable
             : new LearningTable(Work, _rows with { Selections = [new RowSelection(0, 0, false, found.Name)] }, Schema, Rows - found.Missing);
     }
 
-    /// <summary>Divides the rows into two tables, at random unless <paramref name="shuffle"/> is false. The same numbers give the very rows that scikit-learn's <c>train_test_split</c> takes.</summary>
-    /// <param name="testSize">Below 1 the share of rows to test with, else their number.</param>
-    /// <param name="randomState">The same number gives the same division. By default another one each time.</param>
-    /// <param name="shuffle">Whether rows are chosen at random. Otherwise the last ones are for the test.</param>
-    /// <exception cref="ArgumentException">A part would have no rows.</exception>
+    /// <summary>
+    /// Splits the rows into a training table and a test table, at random unless <paramref name="shuffle"/> is false. The same arguments
+    /// select exactly the same rows as scikit-learn's <c>train_test_split</c>.
+    /// </summary>
+    /// <param name="testSize">The fraction of rows to test on if below 1; otherwise, the number of rows.</param>
+    /// <param name="randomState">The random seed. The same seed gives the same split. The default is a new seed each time.</param>
+    /// <param name="shuffle">Whether to choose rows at random. If false, the last rows form the test table.</param>
+    /// <exception cref="ArgumentException">One of the tables would be empty.</exception>
     public (LearningTable Train, LearningTable Test) TrainTestSplit(double testSize = 0.25, uint? randomState = null, bool shuffle = true)
     {
         if (!(testSize > 0) || (testSize >= 1 && testSize != Math.Floor(testSize)))
@@ -89,12 +96,12 @@ public sealed class LearningTable
     }
 
     /// <summary>
-    /// Divides the rows into parts and gives for each part the other rows to train on and the part to test with: scikit-learn's <c>KFold</c>, or <c>StratifiedKFold</c> where
-    /// parts are to have as much of each class as the table.
+    /// Divides the rows into folds and returns a training table and a test table for each fold. Matches scikit-learn's <c>KFold</c>, or
+    /// <c>StratifiedKFold</c> if a class column is given.
     /// </summary>
-    /// <param name="folds">How many parts.</param>
-    /// <param name="classes">The column with the classes; null to divide the rows in their order.</param>
-    /// <exception cref="ArgumentException">There is no such column, or there are fewer rows than parts.</exception>
+    /// <param name="folds">The number of folds.</param>
+    /// <param name="classes">The class column to stratify by, or null to divide the rows in order.</param>
+    /// <exception cref="ArgumentException">The column does not exist, or there are fewer rows than folds.</exception>
     public IReadOnlyList<(LearningTable Train, LearningTable Test)> Folds(int folds = 5, string? classes = null)
     {
         if (folds < 2 || folds > Rows)

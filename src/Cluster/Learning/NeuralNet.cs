@@ -1,6 +1,6 @@
 namespace Cluster.Learning;
 
-/// <summary>How a <see cref="NeuralNet"/> follows its gradients. The rules and their other settings are PyTorch's.</summary>
+/// <summary>The optimizer of a <see cref="NeuralNet"/>. The update rules and their remaining settings follow PyTorch.</summary>
 public enum NeuralNetOptimizer
 {
     /// <summary><c>torch.optim.Adam</c>.</summary>
@@ -11,8 +11,9 @@ public enum NeuralNetOptimizer
 }
 
 /// <summary>
-/// A TorchSharp network that the silos train together. The silos know it by the name that <c>AddTorchNetwork</c> of the package <c>Cluster.Learning.Torch</c> gave it;
-/// the client needs no Torch. The model has the same bits with any number of silos, as long as their processors are alike.
+/// A TorchSharp network that the silos train together. The silos register the network by name with <c>AddTorchNetwork</c>, from the
+/// <c>Cluster.Learning.Torch</c> package; the client does not need Torch. The model is bit-for-bit identical for any number of silos, as
+/// long as they have the same kind of processor.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.NeuralNet")]
 public abstract record NeuralNet : Estimator
@@ -23,54 +24,63 @@ public abstract record NeuralNet : Estimator
         Network = network;
     }
 
-    /// <summary>The name of the network on the silos.</summary>
+    /// <summary>Gets the name under which the network is registered on the silos.</summary>
     [Id(0)]
     public string Network { get; init; }
 
-    /// <summary>How often each row is learned from; 10 by default. With 0 the model keeps the weights that it began with.</summary>
+    /// <summary>Gets the number of passes over the training rows. With 0, the model keeps its initial weights. The default is 10.</summary>
     [Id(1)]
     public int MaxEpochs { get; init; } = 10;
 
-    /// <summary>About how many rows a step takes, over all silos; 128 by default. The steps of an epoch share its rows evenly.</summary>
+    /// <summary>
+    /// Gets the approximate number of rows per step, across all silos. An epoch's rows are divided evenly among its steps. The default is
+    /// 128.
+    /// </summary>
     [Id(2)]
     public int BatchSize { get; init; } = 128;
 
-    /// <summary>Into how many shards the rows are divided, 1 to 1,024; 8 by default. So many cores can work at once. Another number gives another model.</summary>
+    /// <summary>
+    /// Gets the number of shards into which the rows are divided, which is how many cores can work at once. Changing it changes the model.
+    /// 1 to 1,024; the default is 8.
+    /// </summary>
     [Id(3)]
     public int Shards { get; init; } = 8;
 
-    /// <summary>The optimizer; Adam by default.</summary>
+    /// <summary>Gets the optimizer. The default is Adam.</summary>
     [Id(4)]
     public NeuralNetOptimizer Optimizer { get; init; }
 
-    /// <summary>The optimizer's <c>lr</c>; 0.001 by default.</summary>
+    /// <summary>Gets the optimizer's <c>lr</c>. The default is 0.001.</summary>
     [Id(5)]
     public double LearningRate { get; init; } = 0.001;
 
-    /// <summary>The <c>momentum</c> of <see cref="NeuralNetOptimizer.Sgd"/>, from 0 to below 1.</summary>
+    /// <summary>Gets the <c>momentum</c> of <see cref="NeuralNetOptimizer.Sgd"/>. At least 0 and less than 1.</summary>
     [Id(6)]
     public double Momentum { get; init; }
 
-    /// <summary>The optimizer's <c>weight_decay</c>.</summary>
+    /// <summary>Gets the optimizer's <c>weight_decay</c>.</summary>
     [Id(7)]
     public double WeightDecay { get; init; }
 
-    /// <summary>Decides the first weights, the order of the rows and dropout. By default another number each time.</summary>
+    /// <summary>Gets the seed for the initial weights, the row order and dropout. The default is a new seed each time.</summary>
     [Id(8)]
     public uint? RandomState { get; init; }
 
-    /// <summary>The weights to begin with: the content of a file that <c>torch.save(model.state_dict(), path)</c> wrote. By default they are random.</summary>
+    /// <summary>
+    /// Gets the initial weights, as the contents of a file written by <c>torch.save(model.state_dict(), path)</c>. By default, the initial
+    /// weights are random.
+    /// </summary>
     [Id(9)]
     public ReadOnlyMemory<byte> StateDict { get; init; }
 
     internal override Estimator WithRandomState(uint randomState) => this with { RandomState = RandomState ?? randomState };
 }
 
-/// <summary>A network that gives a logit for each class, trained by cross entropy.</summary>
+/// <summary>A network that outputs one logit per class, trained with cross-entropy loss.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.NeuralNetClassifier")]
 public sealed record NeuralNetClassifier : NeuralNet
 {
-    /// <summary>Describes the training of the network that the silos know by this name.</summary>
+    /// <summary>Creates an estimator for the network that the silos registered under the given name.</summary>
     public NeuralNetClassifier(string network) : base(network)
     {
     }
@@ -78,11 +88,11 @@ public sealed record NeuralNetClassifier : NeuralNet
     internal override bool IsClassifier => true;
 }
 
-/// <summary>A network that gives one number, trained by mean squared error.</summary>
+/// <summary>A network that outputs one number, trained with mean squared error loss.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.NeuralNetRegressor")]
 public sealed record NeuralNetRegressor : NeuralNet
 {
-    /// <summary>Describes the training of the network that the silos know by this name.</summary>
+    /// <summary>Creates an estimator for the network that the silos registered under the given name.</summary>
     public NeuralNetRegressor(string network) : base(network)
     {
     }

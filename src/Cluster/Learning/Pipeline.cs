@@ -1,6 +1,6 @@
 namespace Cluster.Learning;
 
-/// <summary>A step of a <see cref="Pipeline"/>: one that prepares the features, or the <see cref="Estimator"/>.</summary>
+/// <summary>A step of a <see cref="Pipeline"/>: a preprocessing step or the <see cref="Estimator"/>.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.PipelineStep")]
 public abstract record PipelineStep
 {
@@ -9,7 +9,7 @@ public abstract record PipelineStep
     }
 }
 
-/// <summary>What <see cref="SimpleImputer"/> fills missing numbers with.</summary>
+/// <summary>Specifies the value with which <see cref="SimpleImputer"/> fills missing numbers.</summary>
 public enum ImputerStrategy
 {
     /// <summary>The mean of the column.</summary>
@@ -18,53 +18,56 @@ public enum ImputerStrategy
     /// <summary>The median of the column.</summary>
     Median,
 
-    /// <summary>The most frequent value; of several the smallest.</summary>
+    /// <summary>The most frequent value of the column. In a tie, the smallest value wins.</summary>
     MostFrequent,
 }
 
 /// <summary>
-/// Fills missing values: numbers as <see cref="Strategy"/> says, categories with the most frequent one. It leaves out a column that has no
-/// value in any training row.
+/// Fills missing values: numbers according to <see cref="Strategy"/>, and categories with the most frequent category. Drops any column that
+/// has no value in any training row.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.SimpleImputer")]
 public sealed record SimpleImputer : PipelineStep
 {
-    /// <summary>What missing numbers are filled with.</summary>
+    /// <summary>Gets the strategy for filling missing numbers.</summary>
     [Id(0)]
     public ImputerStrategy Strategy { get; init; }
 }
 
-/// <summary>Subtracts the mean of each number column and divides by its standard deviation. Categories stay as they are.</summary>
+/// <summary>Subtracts the mean from each numeric column and divides by its standard deviation. Categorical columns are unchanged.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.StandardScaler")]
 public sealed record StandardScaler : PipelineStep
 {
-    /// <summary>Whether to subtract the mean.</summary>
+    /// <summary>Gets whether to subtract the mean.</summary>
     [Id(0)]
     public bool WithMean { get; init; } = true;
 
-    /// <summary>Whether to divide by the standard deviation.</summary>
+    /// <summary>Gets whether to divide by the standard deviation.</summary>
     [Id(1)]
     public bool WithStd { get; init; } = true;
 }
 
-/// <summary>Replaces each category column by a column for each category, which is 1 or 0. They come after the number columns.</summary>
+/// <summary>Replaces each categorical column with one 0-or-1 column per category. The new columns follow the numeric columns.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.OneHotEncoder")]
 public sealed record OneHotEncoder : PipelineStep
 {
-    /// <summary>Whether a category that was not seen in training gives zeros only. By default it is an error.</summary>
+    /// <summary>Gets whether a category that was not seen in training is encoded as all zeros. By default, it is an error.</summary>
     [Id(0)]
     public bool IgnoreUnknown { get; init; }
 }
 
 /// <summary>
-/// Steps that prepare the features, and last the estimator that learns from them: <c>new Pipeline(new SimpleImputer(), new StandardScaler(), new SVC())</c>.
-/// Missing values are filled first, whatever the order; there can be one step of each kind.
+/// A sequence of preprocessing steps followed by an estimator: <c>new Pipeline(new SimpleImputer(), new StandardScaler(), new SVC())</c>.
+/// Missing values are filled first, regardless of the order of the steps. A pipeline can have one step of each type.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.Pipeline")]
 public sealed record Pipeline : Estimator
 {
     /// <summary>Creates a pipeline.</summary>
-    /// <exception cref="ArgumentException">The last step is no estimator, another one is, there are two of a kind, or a <see cref="ColumnTransformer"/> stands beside other preparation.</exception>
+    /// <exception cref="ArgumentException">
+    /// The last step is not an estimator, an earlier step is an estimator, two steps have the same type, or a
+    /// <see cref="ColumnTransformer"/> is combined with other preprocessing steps.
+    /// </exception>
     public Pipeline(params IReadOnlyList<PipelineStep> steps)
     {
         ArgumentNullException.ThrowIfNull(steps);
@@ -86,7 +89,7 @@ public sealed record Pipeline : Estimator
         Steps = [.. steps];
     }
 
-    /// <summary>The steps in order, the estimator last.</summary>
+    /// <summary>Gets the steps in order. The last one is the estimator.</summary>
     [Id(0)]
     public IReadOnlyList<PipelineStep> Steps { get; private init; }
 

@@ -2,57 +2,57 @@ using System.Globalization;
 
 namespace Cluster.Learning;
 
-/// <summary>A model that the cluster keeps.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Version">The number of the version that answers.</param>
-/// <param name="Versions">All versions, the oldest first.</param>
+/// <summary>A model that is published in the cluster.</summary>
+/// <param name="Name">The model name.</param>
+/// <param name="Version">The number of the version that serves predictions.</param>
+/// <param name="Versions">All versions, oldest first.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.PublishedModel")]
 public sealed record PublishedModel([property: Id(0)] string Name, [property: Id(1)] int Version, [property: Id(2)] IReadOnlyList<ModelVersion> Versions);
 
 /// <summary>A version of a published model.</summary>
-/// <param name="Number">Its number, from 1. Numbers are not used again.</param>
-/// <param name="Kind">What the model is, such as <c>RandomForestClassifier</c>, or the program that made it.</param>
-/// <param name="Published">When it was published.</param>
-/// <param name="Bytes">The size of its file.</param>
+/// <param name="Number">The version number, starting at 1. Numbers are never reused.</param>
+/// <param name="Kind">The kind of model, such as <c>RandomForestClassifier</c>, or the tool that created it.</param>
+/// <param name="Published">The time the version was published.</param>
+/// <param name="Bytes">The size of the model file, in bytes.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelVersion")]
 public sealed record ModelVersion(
     [property: Id(0)] int Number, [property: Id(1)] string Kind, [property: Id(2)] DateTimeOffset Published, [property: Id(3)] long Bytes);
 
-/// <summary>What a published model needs and gives.</summary>
+/// <summary>Describes the inputs and outputs of a published model.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelDescription")]
 public sealed record ModelDescription
 {
-    /// <summary>The number of the version that is described.</summary>
+    /// <summary>Gets the number of the version that is described.</summary>
     [Id(0)]
     public int Version { get; init; }
 
-    /// <summary>What the model is, such as <c>RandomForestClassifier</c>, or the program that made it.</summary>
+    /// <summary>Gets the kind of model, such as <c>RandomForestClassifier</c>, or the tool that created it.</summary>
     [Id(1)]
     public required string Kind { get; init; }
 
-    /// <summary>The columns of a row.</summary>
+    /// <summary>Gets the columns of an input row.</summary>
     [Id(2)]
     public required IReadOnlyList<ModelInput> Inputs { get; init; }
 
-    /// <summary>The classes of a classifier, in the order of <see cref="ModelPrediction.Scores"/>; else empty.</summary>
+    /// <summary>Gets the classes of a classifier, in the order of <see cref="ModelPrediction.Scores"/>. Empty for other models.</summary>
     [Id(3)]
     public IReadOnlyList<string> Classes { get; init; } = [];
 
-    /// <summary>What its training found; null for a model of another program.</summary>
+    /// <summary>Gets the training report, or null for a model from another tool.</summary>
     [Id(4)]
     public ModelReport? Report { get; init; }
 }
 
-/// <summary>A column that a model needs.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Categories">The texts that it may have; empty for numbers, and for texts of any kind.</param>
-/// <param name="IsText">Whether it holds texts.</param>
-/// <param name="Numbers">How many numbers it has in each row: 1 but for models of other programs. Null if their number may vary.</param>
+/// <summary>An input column of a model.</summary>
+/// <param name="Name">The column name.</param>
+/// <param name="Categories">The allowed values. Empty for numeric columns and for columns that accept any string.</param>
+/// <param name="IsText">Whether the column holds strings.</param>
+/// <param name="Numbers">The number of numeric values per row, or null if it may vary. Always 1, except in models from other tools.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelInput")]
 public sealed record ModelInput(
     [property: Id(0)] string Name, [property: Id(1)] IReadOnlyList<string> Categories, [property: Id(2)] bool IsText = false, [property: Id(3)] int? Numbers = 1);
 
-/// <summary>What a model says of a row.</summary>
+/// <summary>A model's prediction for one row.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelPrediction")]
 public sealed record ModelPrediction
 {
@@ -60,44 +60,49 @@ public sealed record ModelPrediction
     [Id(4)]
     private readonly IReadOnlyList<string>? _warnings;
 
-    /// <summary>The predicted class; null for a model that predicts numbers.</summary>
+    /// <summary>Gets the predicted class, or null for a regressor.</summary>
     [Id(0)]
     public string? Label { get; init; }
 
-    /// <summary>The predicted number; null for a classifier.</summary>
+    /// <summary>Gets the predicted number, or null for a classifier.</summary>
     [Id(1)]
     public double? Number { get; init; }
 
-    /// <summary>The probability of each class, in the order of <see cref="ModelDescription.Classes"/>; empty where the model gives none. Of a neural network all that it gives.</summary>
+    /// <summary>
+    /// Gets the probability of each class, in the order of <see cref="ModelDescription.Classes"/>. Empty if the model provides none. For a
+    /// neural network, this holds all of its outputs.
+    /// </summary>
     [Id(2)]
     public IReadOnlyList<double> Scores { get; init; } = [];
 
-    /// <summary>The number of the version that answered.</summary>
+    /// <summary>Gets the number of the version that made the prediction.</summary>
     [Id(3)]
     public int Version { get; init; }
 
-    /// <summary>What the model could not use of the row: a sentence for each category that did not occur in training.</summary>
+    /// <summary>Gets warnings about values that the model could not use: one for each category that was not seen in training.</summary>
     public IReadOnlyList<string> Warnings { get => _warnings ?? []; init => _warnings = value; }
 
-    /// <summary>The class or the number.</summary>
+    /// <summary>Returns the predicted class or number.</summary>
     public override string ToString() =>
         Label ?? Number?.ToString("r", CultureInfo.InvariantCulture) ?? string.Join(", ", Scores.Select(score => score.ToString("r", CultureInfo.InvariantCulture)));
 }
 
-/// <summary>What an ONNX file of another program does not say.</summary>
+/// <summary>Supplies the column and class names that an ONNX file from another tool does not contain.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.OnnxOptions")]
 public sealed record OnnxOptions
 {
-    /// <summary>The names of the numbers of a row, in the order in which the model takes them. With them, rows can be given by name.</summary>
+    /// <summary>
+    /// Gets the names of the input values, in the order that the model expects. If set, callers can pass a row's values by name.
+    /// </summary>
     [Id(0)]
     public IReadOnlyList<string> Columns { get; init; } = [];
 
-    /// <summary>The names of the classes, in the order of the model's scores: the first for its smallest label.</summary>
+    /// <summary>Gets the class names, in the order of the model's scores. The first name corresponds to the smallest label.</summary>
     [Id(1)]
     public IReadOnlyList<string> Classes { get; init; } = [];
 }
 
-/// <summary>No published model has this name, or it has no such version.</summary>
+/// <summary>Thrown when no published model has the given name, or the model has no such version.</summary>
 [GenerateSerializer, Alias("Cluster.Learning.ModelNotFoundException")]
 public sealed class ModelNotFoundException : ClusterException
 {

@@ -1,38 +1,48 @@
 namespace Cluster.Learning;
 
-/// <summary>How the files of a table are written. What is not set is guessed from the first rows.</summary>
+/// <summary>Describes the format of a table's files. Options that are not set are detected from the first rows.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TableOptions")]
 public sealed record TableOptions
 {
-    /// <summary>What stands between fields: an ASCII character such as <c>;</c>. Guessed among comma, semicolon, tab and bar.</summary>
+    /// <summary>
+    /// Gets the field separator, an ASCII character such as <c>;</c>. By default, it is detected among comma, semicolon, tab and <c>|</c>.
+    /// </summary>
     [Id(0)]
     public char? Separator { get; init; }
 
-    /// <summary>The decimal sign, <c>.</c> or <c>,</c>.</summary>
+    /// <summary>Gets the decimal separator, <c>.</c> or <c>,</c>.</summary>
     [Id(1)]
     public char? DecimalSign { get; init; }
 
-    /// <summary>Whether the names of the columns come first. Columns without names are called 1, 2, 3 and so on.</summary>
+    /// <summary>Gets whether the files have a header row. Columns without a header are named 1, 2, 3 and so on.</summary>
     [Id(2)]
     public bool? HasHeader { get; init; }
 
-    /// <summary>Texts that stand for a missing value, beside the empty field, NA, N/A, NaN, null, ? and others that pandas knows.</summary>
+    /// <summary>
+    /// Gets additional strings that mean a missing value. The empty field, NA, N/A, NaN, null, ? and others that pandas recognizes always
+    /// do.
+    /// </summary>
     [Id(3)]
     public IReadOnlyList<string> MissingValues { get; init; } = [];
 
-    /// <summary>The names of columns whose numbers are categories, such as postal codes.</summary>
+    /// <summary>Gets the names of numeric columns to treat as categorical, such as postal codes.</summary>
     [Id(4)]
     public IReadOnlyList<string> Categories { get; init; } = [];
 
-    /// <summary>The encoding of files that have no byte-order mark, such as <c>windows-1252</c>. By default UTF-8, and UTF-16 where it is recognised.</summary>
+    /// <summary>
+    /// Gets the encoding of files that have no byte order mark, such as <c>windows-1252</c>. The default is UTF-8, or UTF-16 if it is
+    /// detected.
+    /// </summary>
     [Id(5)]
     public string? Encoding { get; init; }
 
-    /// <summary>Whether 01/02/2024 is 1 February (true) or 2 January (false). Needed only where no date of the table settles it.</summary>
+    /// <summary>
+    /// Gets whether 01/02/2024 means February 1 (true) or January 2 (false). Needed only if every date in the table is ambiguous.
+    /// </summary>
     [Id(6)]
     public bool? DayFirst { get; init; }
 
-    /// <summary>The sheet of Excel workbooks. By default the first visible one with data.</summary>
+    /// <summary>Gets the sheet to read from Excel workbooks. The default is the first visible sheet with data.</summary>
     [Id(7)]
     public string? Sheet { get; init; }
 

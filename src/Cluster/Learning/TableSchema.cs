@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Cluster.Learning;
 
-/// <summary>The columns of a table. Its text has a line for each.</summary>
+/// <summary>The columns of a table. <c>ToString</c> returns one line per column.</summary>
 /// <param name="Columns">The columns in order.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TableSchema")]
 public sealed record TableSchema([property: Id(0)] IReadOnlyList<TableColumn> Columns)
@@ -11,8 +11,8 @@ public sealed record TableSchema([property: Id(0)] IReadOnlyList<TableColumn> Co
     [Id(1)]
     internal IReadOnlyList<string>? FileWarnings { get; init; }
 
-    /// <summary>The column of that name. Upper and lower case count only where two names differ in nothing else.</summary>
-    /// <exception cref="ArgumentException">There is no such column.</exception>
+    /// <summary>Finds a column by name. Case is ignored unless two column names differ only in case.</summary>
+    /// <exception cref="ArgumentException">The column does not exist.</exception>
     public TableColumn Find(string name) =>
         Columns.FirstOrDefault(column => column.Name == name)
         ?? (Columns.Where(column => column.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).ToList() is [var only] ? only : null)
@@ -23,17 +23,17 @@ public sealed record TableSchema([property: Id(0)] IReadOnlyList<TableColumn> Co
 }
 
 /// <summary>A column of a table.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Kind">What it holds.</param>
-/// <param name="Missing">How many rows have no value in it.</param>
-/// <param name="Categories">The distinct texts of a category column, sorted; else empty.</param>
-/// <param name="Distinct">How many different values it has; null for more than 1,000.</param>
+/// <param name="Name">The column name.</param>
+/// <param name="Kind">The kind of values in the column.</param>
+/// <param name="Missing">The number of rows that have no value in the column.</param>
+/// <param name="Categories">The sorted, distinct values of a categorical column. Empty for other columns.</param>
+/// <param name="Distinct">The number of distinct values, or null if there are more than 1,000.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TableColumn")]
 public sealed record TableColumn(
     [property: Id(0)] string Name, [property: Id(1)] ColumnKind Kind, [property: Id(2)] long Missing, [property: Id(3)] IReadOnlyList<string> Categories,
     [property: Id(4)] int? Distinct)
 {
-    /// <summary>Whether a number of the column is no integer.</summary>
+    /// <summary>Gets whether the column contains a number that is not an integer.</summary>
     [Id(5)]
     public bool HasFractions { get; init; }
 
@@ -56,21 +56,24 @@ public sealed record TableColumn(
     }
 }
 
-/// <summary>What a column holds.</summary>
+/// <summary>The kind of values in a column.</summary>
 public enum ColumnKind
 {
-    /// <summary>Numbers; also percentages, amounts of money, and dates as the days since 1970-01-01.</summary>
+    /// <summary>Numbers, including percentages, currency amounts, and dates as days since 1970-01-01.</summary>
     Number,
 
-    /// <summary>One of up to 1,000 texts.</summary>
+    /// <summary>Strings with up to 1,000 distinct values.</summary>
     Category,
 
-    /// <summary>Too many texts for categories; in Parquet also times of day, lists and records. Such a column cannot be used.</summary>
+    /// <summary>
+    /// Strings with too many distinct values to be categories. In Parquet files, also times of day, lists and records. The column cannot be
+    /// used.
+    /// </summary>
     Text,
 
-    /// <summary>No value in any row. Such a column cannot be used.</summary>
+    /// <summary>No row has a value. The column cannot be used.</summary>
     Empty,
 
-    /// <summary>The row numbers or names that R and pandas write. They are not used.</summary>
+    /// <summary>The row numbers or row names that R and pandas write. The column is not used.</summary>
     RowNames,
 }

@@ -4,8 +4,9 @@ using Cluster.Learning.Protocol;
 namespace Cluster.Learning;
 
 /// <summary>
-/// A trained model with its preparation. It does not change, and lives in this process: silos get it when they use it. <see cref="SaveOnnxAsync"/> saves it, and
-/// <see cref="ClusterModels.PublishAsync(string, TrainedModel, CancellationToken)"/> has the silos keep it.
+/// A trained model, including its preprocessing. The model is immutable and lives in this process; it is sent to the silos when they need
+/// it. Save it with <see cref="SaveOnnxAsync"/>, or store it in the cluster with
+/// <see cref="ClusterModels.PublishAsync(string, TrainedModel, CancellationToken)"/>.
 /// </summary>
 public sealed class TrainedModel
 {
@@ -22,25 +23,27 @@ public sealed class TrainedModel
     /// <summary>The model as an ONNX file.</summary>
     internal byte[] Bytes => _model;
 
-    /// <summary>What the training found: coefficients, importances of features, classes.</summary>
+    /// <summary>Gets the training report, including coefficients, feature importances and classes.</summary>
     public ModelReport Report { get; }
 
-    /// <summary>Predicts the rows of a table and compares the predictions with its target column.</summary>
-    /// <param name="table">A table with the features and the target that the model was trained on. Columns are found by their names.</param>
-    /// <param name="cancellationToken">Ends the work.</param>
-    /// <exception cref="LearningFailedException">The table does not fit the model.</exception>
-    /// <exception cref="ClusterUnreachableException">No silo answers.</exception>
+    /// <summary>Predicts the rows of a table and scores the predictions against its target column.</summary>
+    /// <param name="table">A table with the features and target that the model was trained on. Columns are matched by name.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="LearningFailedException">The table does not match the model.</exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public async Task<ModelScore> ScoreAsync(LearningTable table, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(table);
         return (await _work.RunAsync<ScoreResult>(new ScoreTask(table.Selected, _model), null, cancellationToken).ConfigureAwait(false)).Score;
     }
 
-    /// <summary>Predicts the target of each row: a number, or for a classifier the text of a class. They are in the order of the table's rows.</summary>
-    /// <param name="table">A table with the features that the model was trained on; it needs no target. At most 5 million rows.</param>
-    /// <param name="cancellationToken">Ends the work.</param>
-    /// <exception cref="LearningFailedException">The table does not fit the model.</exception>
-    /// <exception cref="ClusterUnreachableException">No silo answers.</exception>
+    /// <summary>Predicts the target of each row, in row order. Each prediction is a number or, for a classifier, a class name.</summary>
+    /// <param name="table">
+    /// A table of at most 5 million rows with the features that the model was trained on. It does not need a target column.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="LearningFailedException">The table does not match the model.</exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public async Task<IReadOnlyList<string>> PredictAsync(LearningTable table, CancellationToken cancellationToken = default)
     {
         var values = await PredictValuesAsync(table, cancellationToken).ConfigureAwait(false);
@@ -49,7 +52,10 @@ public sealed class TrainedModel
             : [.. values.Select(value => Report.Classes[(int)value])];
     }
 
-    /// <summary>Like <see cref="PredictAsync"/>, as numbers: for a classifier the places of the classes in <see cref="ModelReport.Classes"/>.</summary>
+    /// <summary>
+    /// Predicts like <see cref="PredictAsync"/>, but returns numbers. For a classifier, they are indexes into
+    /// <see cref="ModelReport.Classes"/>.
+    /// </summary>
     public async Task<IReadOnlyList<double>> PredictValuesAsync(LearningTable table, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(table);
@@ -57,18 +63,23 @@ public sealed class TrainedModel
     }
 
     /// <summary>
-    /// Saves the model with its preparation as an ONNX file, which any program that runs ONNX can use: it has an input for each column, by name.
-    /// <see cref="ClusterLearning.LoadOnnxAsync"/> gives the same model back.
+    /// Saves the model and its preprocessing as an ONNX file that any ONNX runtime can use. The file has one named input per column.
+    /// <see cref="ClusterLearning.LoadOnnxAsync"/> loads the same model back.
     /// </summary>
-    /// <param name="path">The file. One that is there is replaced.</param>
-    /// <param name="cancellationToken">Stops the writing.</param>
+    /// <param name="path">The path of the file. An existing file is replaced.</param>
+    /// <param name="cancellationToken">Cancels the write.</param>
     public Task SaveOnnxAsync(string path, CancellationToken cancellationToken = default) => File.WriteAllBytesAsync(path, _model, cancellationToken);
 
-    /// <summary>Saves the weights of a <see cref="NeuralNet"/> for PyTorch's <c>load_state_dict(torch.load(path))</c>. The preparation of the features is not in the file.</summary>
-    /// <param name="path">The file. One that is there is replaced.</param>
-    /// <param name="cancellationToken">Stops the writing.</param>
-    /// <exception cref="LearningFailedException">The model is no network, or the silos do not have its network.</exception>
-    /// <exception cref="ClusterUnreachableException">No silo answers.</exception>
+    /// <summary>
+    /// Saves the weights of a <see cref="NeuralNet"/> for PyTorch's <c>load_state_dict(torch.load(path))</c>. The file does not include the
+    /// preprocessing.
+    /// </summary>
+    /// <param name="path">The path of the file. An existing file is replaced.</param>
+    /// <param name="cancellationToken">Cancels the write.</param>
+    /// <exception cref="LearningFailedException">
+    /// The model is not a neural network, or its network is not registered on the silos.
+    /// </exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public async Task SaveStateDictAsync(string path, CancellationToken cancellationToken = default)
     {
         var result = await _work.RunAsync<StateDictResult>(new StateDictTask(_model), null, cancellationToken).ConfigureAwait(false);

@@ -1,6 +1,6 @@
 namespace Cluster.Membership;
 
-/// <summary>Reads who is in the cluster.</summary>
+/// <summary>Reads the cluster's membership.</summary>
 public sealed class ClusterSilos
 {
     private readonly IGrainFactory _grains;
@@ -8,19 +8,21 @@ public sealed class ClusterSilos
     internal ClusterSilos(IGrainFactory grains) => _grains = grains;
 
     /// <summary>
-    /// The silos of the membership table, the dead of this cluster's life included when <paramref name="includeDead"/> is set,
-    /// ordered by name and then by start. A silo that does not answer within a second is listed with its figures null.
+    /// Lists the silos in the membership table, sorted by name and then by start time. Silos that have died during this cluster's lifetime
+    /// are included if <paramref name="includeDead"/> is true. A silo that does not respond within one second is listed with null
+    /// statistics.
     /// </summary>
     /// <exception cref="ClusterUnreachableException">No silo could be reached.</exception>
-    /// <exception cref="OutcomeUnknownException">No silo answered in time.</exception>
+    /// <exception cref="OutcomeUnknownException">No silo responded in time.</exception>
     public Task<IReadOnlyList<SiloInfo>> ListAsync(bool includeDead = false, CancellationToken cancellationToken = default) =>
         _grains.GetGrain<ISiloDirectory>(0).ListAsync(includeDead, cancellationToken);
 
     /// <summary>
-    /// How many silos the load asks for. The cluster watches its load from the first call on, for as long as it is asked: ask every 15 seconds or so, as an autoscaler does.
+    /// Recommends a number of silos for the current load. The cluster starts monitoring its load at the first call and continues for as
+    /// long as calls keep coming. Call this about every 15 seconds, as an autoscaler does.
     /// </summary>
     /// <exception cref="ClusterUnreachableException">No silo could be reached.</exception>
-    /// <exception cref="OutcomeUnknownException">No silo answered in time.</exception>
+    /// <exception cref="OutcomeUnknownException">No silo responded in time.</exception>
     public Task<ScalingAdvice> AdviseScalingAsync(CancellationToken cancellationToken = default) =>
         _grains.GetGrain<IScalingGrain>(0).AdviseAsync(cancellationToken);
 }

@@ -1,9 +1,12 @@
 namespace Cluster.Membership;
 
-/// <summary>How many silos the load asks for.</summary>
-/// <param name="WantedSilos">The number to run: never fewer than registers have replicas, one more than there are when they are overloaded, and one fewer after ten minutes in which that would have sufficed.</param>
-/// <param name="ActiveSilos">How many are active in membership now.</param>
-/// <param name="Reason">Why this number, in one sentence.</param>
+/// <summary>The recommended number of silos for the current load.</summary>
+/// <param name="WantedSilos">
+/// The number of silos to run. It is never below the number of register replicas. It is one more than the current number when the silos are
+/// overloaded, and one fewer when that would have been enough for ten minutes.
+/// </param>
+/// <param name="ActiveSilos">The number of silos that are currently active.</param>
+/// <param name="Reason">A one-sentence explanation of the recommendation.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Membership.ScalingAdvice")]
 public sealed record ScalingAdvice(
     [property: Id(0)] int WantedSilos,

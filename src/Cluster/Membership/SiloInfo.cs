@@ -1,13 +1,13 @@
 namespace Cluster.Membership;
 
-/// <summary>One silo as membership and the silo itself report it.</summary>
-/// <param name="Name">The stable name (silo-1, silo-2 ...): it outlives a restart, the address does not.</param>
-/// <param name="Address">Address and generation, as Orleans prints them.</param>
-/// <param name="State">Orleans' membership status: Joining, Active, ShuttingDown, Stopping, Dead.</param>
-/// <param name="StartedAt">When this incarnation joined (UTC).</param>
-/// <param name="Activations">Grain activations on the silo, or null when the silo did not answer.</param>
-/// <param name="CpuPercent">Processor use of the silo's process, 0 to 100 over all cores, or null when unknown.</param>
-/// <param name="MemoryBytes">Resident memory of the silo's process in bytes, or null when unknown.</param>
+/// <summary>Describes a silo, as reported by membership and by the silo itself.</summary>
+/// <param name="Name">The silo's stable name, such as silo-1. Unlike the address, it survives a restart.</param>
+/// <param name="Address">The address and generation, in Orleans' format.</param>
+/// <param name="State">The Orleans membership status: Joining, Active, ShuttingDown, Stopping or Dead.</param>
+/// <param name="StartedAt">The time this instance of the silo joined (UTC).</param>
+/// <param name="Activations">The number of grain activations on the silo, or null if the silo did not respond.</param>
+/// <param name="CpuPercent">The CPU usage of the silo's process, from 0 to 100 across all cores, or null if unknown.</param>
+/// <param name="MemoryBytes">The resident memory of the silo's process, in bytes, or null if unknown.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Membership.SiloInfo")]
 public sealed record SiloInfo(
     [property: Id(0)] string Name,

@@ -2,36 +2,38 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cluster.Security;
 
-/// <summary>Which connections a process encrypts. The order matters: each mode does what the one before it does, and more.</summary>
+/// <summary>Specifies which connections a process encrypts. The order matters: each mode goes further than the one before it.</summary>
 internal enum TlsMode
 {
-    /// <summary>None.</summary>
+    /// <summary>No connection is encrypted.</summary>
     Off,
 
-    /// <summary>Takes encrypted and clear connections, and opens clear ones.</summary>
+    /// <summary>Accepts encrypted and plaintext connections, and opens plaintext ones.</summary>
     Accept,
 
-    /// <summary>Takes encrypted and clear connections, and opens encrypted ones.</summary>
+    /// <summary>Accepts encrypted and plaintext connections, and opens encrypted ones.</summary>
     Offer,
 
-    /// <summary>Takes and opens encrypted connections only.</summary>
+    /// <summary>Accepts and opens only encrypted connections.</summary>
     Require,
 }
 
-/// <summary>How connections among silos, and between clients and silos, are encrypted: the section <c>Cluster:Tls</c>.</summary>
+/// <summary>
+/// The encryption settings for connections among silos and between clients and silos. Read from the <c>Cluster:Tls</c> section.
+/// </summary>
 /// <param name="Mode">Which connections are encrypted; never <see cref="TlsMode.Off"/>.</param>
-/// <param name="CertificateFile">The certificate with the intermediate ones below it, in PEM, or a PKCS#12 file.</param>
-/// <param name="KeyFile">The key in PEM where <paramref name="CertificateFile"/> does not contain it.</param>
-/// <param name="Password">What the key or the PKCS#12 file is encrypted with.</param>
-/// <param name="TrustedIssuers">A PEM file of the issuers whose certificates are accepted. No others are.</param>
-/// <param name="SiloName">The DNS name in the certificates of all silos, whatever their addresses are.</param>
+/// <param name="CertificateFile">A PEM file with the certificate followed by its intermediates, or a PKCS#12 file.</param>
+/// <param name="KeyFile">A PEM file with the private key, if <paramref name="CertificateFile"/> does not contain it.</param>
+/// <param name="Password">The password of the key or the PKCS#12 file.</param>
+/// <param name="TrustedIssuers">A PEM file with the only issuers whose certificates are accepted.</param>
+/// <param name="SiloName">The DNS name in the certificates of all silos, regardless of their addresses.</param>
 internal sealed record TlsSettings(TlsMode Mode, string CertificateFile, string? KeyFile, string? Password, string TrustedIssuers, string SiloName)
 {
     public const string SectionName = "Cluster:Tls";
     public const string DefaultSiloName = "silo";
 
-    /// <summary>The settings, or null when connections are not encrypted.</summary>
-    /// <exception cref="ClusterException">A setting is missing or wrong; the message names its key.</exception>
+    /// <summary>Reads the settings. Returns null if connections are not encrypted.</summary>
+    /// <exception cref="ClusterException">A setting is missing or invalid. The message names its key.</exception>
     public static TlsSettings? From(IConfiguration configuration)
     {
         var section = configuration.GetSection(SectionName);

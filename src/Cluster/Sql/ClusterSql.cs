@@ -4,14 +4,14 @@ using Orleans.Runtime;
 namespace Cluster.Sql;
 
 /// <summary>
-/// SQL over files that the silos can read: CSV, JSON, Parquet and Excel; single files, folders and globs.
+/// Runs SQL queries over CSV, JSON, Parquet and Excel files that the silos can read. A table can be a file, a folder or a glob.
 /// <code>
 /// record City(string Name, long Sales);
 /// var top = await cluster.Sql.QueryAsync&lt;City&gt;(
 ///     $"SELECT city AS name, count(*) AS sales FROM '/data/sales/*.csv' WHERE price &gt; {minimum} GROUP BY city ORDER BY sales DESC LIMIT 10");
 /// </code>
-/// Silos share a query over large files if that certainly gives its answer; otherwise one silo runs it. <see cref="SqlTable.Plan"/> says which, and why.
-/// A query only reads: when a silo dies, others do its work again.
+/// A query over large files is split across silos if that is certain to give the same result; otherwise, one silo runs it.
+/// <see cref="SqlTable.Plan"/> reports the choice and the reason. Queries are read-only, so when a silo dies, other silos redo its work.
 /// </summary>
 public sealed class ClusterSql
 {
@@ -31,24 +31,27 @@ public sealed class ClusterSql
     internal ClusterSql(IGrainFactory grains) => _grains = grains;
 
     /// <summary>
-    /// Runs a query and gives each row as a <typeparamref name="T"/>: a record or class, whose parameters and properties take the columns of the same name
-    /// (case and underscores do not matter); a tuple, which takes them in order; a <c>Dictionary&lt;string, object?&gt;</c>; or, of a single column, a
-    /// plain value such as <c>long</c> or <c>string</c>.
+    /// Runs a query and maps each row to a <typeparamref name="T"/>. For a record or class, constructor parameters and properties are
+    /// matched to columns by name, ignoring case and underscores. A tuple takes the columns in order. The type can also be
+    /// <c>Dictionary&lt;string, object?&gt;</c> or, for a single column, a scalar such as <c>long</c> or <c>string</c>.
     /// </summary>
-    /// <param name="query">An interpolated string, see <see cref="SqlQuery"/>.</param>
-    /// <param name="cancellationToken">Stops the query.</param>
-    /// <exception cref="SqlFailedException">The query was refused or failed, or a row does not fit <typeparamref name="T"/>; the message says why and where.</exception>
+    /// <param name="query">An interpolated string. See <see cref="SqlQuery"/>.</param>
+    /// <param name="cancellationToken">Cancels the query.</param>
+    /// <exception cref="SqlFailedException">
+    /// The query was rejected or failed, or a row cannot be converted to <typeparamref name="T"/>. The message gives the cause and
+    /// location.
+    /// </exception>
     public async Task<IReadOnlyList<T>> QueryAsync<T>(SqlQuery query, CancellationToken cancellationToken = default)
     {
         var table = await QueryAsync(query, cancellationToken).ConfigureAwait(false);
         return RowMapper<T>.Map(table);
     }
 
-    /// <summary>Runs a query whose columns are not known beforehand.</summary>
-    /// <param name="query">An interpolated string, see <see cref="SqlQuery"/>.</param>
-    /// <param name="cancellationToken">Stops the query.</param>
-    /// <exception cref="SqlFailedException">The query was refused or failed; the message says why and where.</exception>
-    /// <exception cref="ClusterUnreachableException">No silo answers.</exception>
+    /// <summary>Runs a query whose columns are not known in advance.</summary>
+    /// <param name="query">An interpolated string. See <see cref="SqlQuery"/>.</param>
+    /// <param name="cancellationToken">Cancels the query.</param>
+    /// <exception cref="SqlFailedException">The query was rejected or failed. The message gives the cause and location.</exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public async Task<SqlTable> QueryAsync(SqlQuery query, CancellationToken cancellationToken = default)
     {
         var (table, answer) = await RunAsync(query, asArrow: false, cancellationToken).ConfigureAwait(false);
@@ -57,11 +60,14 @@ public sealed class ClusterSql
         return result;
     }
 
-    /// <summary>Runs a query for a program that works with columns, such as one for statistics or learning: its rows come in the format of Apache Arrow.</summary>
-    /// <param name="query">An interpolated string, see <see cref="SqlQuery"/>.</param>
-    /// <param name="cancellationToken">Stops the query.</param>
-    /// <exception cref="SqlFailedException">The query was refused or failed; the message says why and where.</exception>
-    /// <exception cref="ClusterUnreachableException">No silo answers.</exception>
+    /// <summary>
+    /// Runs a query and returns the result in Apache Arrow format, for columnar consumers such as statistics and machine learning
+    /// libraries.
+    /// </summary>
+    /// <param name="query">An interpolated string. See <see cref="SqlQuery"/>.</param>
+    /// <param name="cancellationToken">Cancels the query.</param>
+    /// <exception cref="SqlFailedException">The query was rejected or failed. The message gives the cause and location.</exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public async Task<SqlArrowTable> QueryArrowAsync(SqlQuery query, CancellationToken cancellationToken = default)
     {
         var (table, answer) = await RunAsync(query, asArrow: true, cancellationToken).ConfigureAwait(false);

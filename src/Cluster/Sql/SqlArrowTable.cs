@@ -1,23 +1,26 @@
 namespace Cluster.Sql;
 
-/// <summary>The result of a query in the stream format of Apache Arrow, which programs read column by column and without converting each value.</summary>
+/// <summary>A query result in the Apache Arrow streaming format, which can be read by column without converting each value.</summary>
 public sealed class SqlArrowTable
 {
     internal SqlArrowTable(byte[] table, string silo, TimeSpan duration, SqlPlan? plan) => (Content, IsCut, Silo, Duration, Plan) = (table.AsMemory(0, table.Length - 1), table[^1] == 1, silo, duration, plan);
 
-    /// <summary>The schema and the record batches: <c>new ArrowStreamReader(table.Content)</c> of the package <c>Apache.Arrow</c> reads them.</summary>
+    /// <summary>
+    /// Gets the schema and record batches. Read them with <c>new ArrowStreamReader(table.Content)</c>, from the <c>Apache.Arrow</c>
+    /// package.
+    /// </summary>
     public ReadOnlyMemory<byte> Content { get; }
 
-    /// <summary>Whether the query gave more rows than <see cref="SqlQuery.MaxRows"/>, and the rest was left out.</summary>
+    /// <summary>Gets whether the result was truncated to <see cref="SqlQuery.MaxRows"/> rows.</summary>
     public bool IsCut { get; }
 
-    /// <summary>The name of the silo that ran the query.</summary>
+    /// <summary>Gets the name of the silo that ran the query.</summary>
     public string Silo { get; }
 
-    /// <summary>How long that silo took, without the way to it and back.</summary>
+    /// <summary>Gets how long the query took on that silo, excluding the network round trip.</summary>
     public TimeSpan Duration { get; }
 
-    /// <summary>How the silos shared the query; null when they run an older version.</summary>
+    /// <summary>Gets how the query was split across silos, or null if the silos run an older version.</summary>
     public SqlPlan? Plan { get; }
 
     /// <inheritdoc cref="SqlTable.Warnings"/>

@@ -1,19 +1,23 @@
 namespace Cluster.Sql;
 
-/// <summary>A query was refused or failed. The message says why, and where in the query or in which line of which file.</summary>
+/// <summary>
+/// Thrown when a query is rejected or fails. The message gives the cause, and the position in the query or the file and line.
+/// </summary>
 [GenerateSerializer, Alias("Cluster.Sql.SqlFailedException")]
 public sealed class SqlFailedException : ClusterException
 {
-    /// <summary>Creates the exception with the query's own error.</summary>
+    /// <summary>Creates the exception with the query's error message.</summary>
     public SqlFailedException(string message, Exception? innerException = null) : base(message, innerException)
     {
     }
 
-    /// <summary>The line of the query that the error is about, from 1; null when it is about none.</summary>
+    /// <summary>Gets the one-based line of the error in the query, or null if the error has no position.</summary>
     [Id(0)]
     public int? Line { get; init; }
 
-    /// <summary>The character in <see cref="Line"/>, from 1; null when the error is about none.</summary>
+    /// <summary>
+    /// Gets the one-based character position of the error within <see cref="Line"/>, or null if the error has no position.
+    /// </summary>
     [Id(1)]
     public int? Column { get; init; }
 }

@@ -5,11 +5,11 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Sql;
 
 /// <summary>
-/// A query, made from an interpolated string: <c>$"SELECT * FROM 'sales.csv' WHERE city = {city}"</c>. What stands in its holes travels as parameters
-/// and never becomes part of the SQL text, so it needs no quotes and cannot change the query.
+/// A query built from an interpolated string: <c>$"SELECT * FROM 'sales.csv' WHERE city = {city}"</c>. Interpolated values are sent as
+/// parameters and never become part of the SQL text, so they need no quotes and cannot alter the query.
 /// <para>
-/// A hole may hold null, a number, text, a date or time, a <see cref="Guid"/>, an enum (as its name), bytes, or a list of these (<c>WHERE id IN {ids}</c>).
-/// A file name in a hole goes through a function: <c>FROM read_csv({file})</c>.
+/// A value may be null, a number, a string, a date or time, a <see cref="Guid"/>, an enum (sent as its name), bytes, or a list of these
+/// (<c>WHERE id IN {ids}</c>). To interpolate a file name, pass it to a function: <c>FROM read_csv({file})</c>.
 /// </para>
 /// </summary>
 [InterpolatedStringHandler]
@@ -18,25 +18,31 @@ public sealed class SqlQuery
     private readonly StringBuilder _text;
     private readonly Dictionary<string, object?> _parameters = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Called by the compiler for an interpolated string.</summary>
+    /// <summary>Creates an empty query. The compiler calls this for an interpolated string.</summary>
     public SqlQuery(int literalLength, int formattedCount) => _text = new StringBuilder(literalLength + (formattedCount * 8));
 
-    /// <summary>The SQL text, with <c>$name</c> where the holes were.</summary>
+    /// <summary>Gets the SQL text, with <c>$name</c> in place of each interpolated value.</summary>
     public string Text => _text.ToString();
 
-    /// <summary>What was in the holes, by the names in <see cref="Text"/>.</summary>
+    /// <summary>Gets the parameter values, keyed by their names in <see cref="Text"/>.</summary>
     public IReadOnlyDictionary<string, object?> Parameters => _parameters;
 
-    /// <summary>How many rows are wanted at most; null (the default) for all. <see cref="SqlTable.IsCut"/> says whether there were more.</summary>
+    /// <summary>
+    /// Gets or sets the maximum number of rows to return, or null (the default) for all rows. <see cref="SqlTable.IsCut"/> reports whether
+    /// there were more.
+    /// </summary>
     public int? MaxRows { get; set; }
 
-    /// <summary>Where relative paths in the query start, as an absolute path; null (the default) for the working folder of this process.</summary>
+    /// <summary>
+    /// Gets or sets the absolute path of the folder against which the query's relative paths are resolved, or null (the default) for this
+    /// process's working directory.
+    /// </summary>
     public string? Folder { get; set; }
 
-    /// <summary>A query from a text that is SQL as a whole. Put no values from outside into it: give them as parameters.</summary>
-    /// <param name="text">The query, with <c>$name</c> where a value belongs.</param>
-    /// <param name="parameters">The values by name, without the <c>$</c>. The query must use each of them.</param>
-    /// <exception cref="ArgumentException">A name is none that SQL has, or a value is of a type that cannot be a parameter.</exception>
+    /// <summary>Creates a query from raw SQL. Do not put untrusted values in the text; pass them as parameters.</summary>
+    /// <param name="text">The SQL text, with <c>$name</c> for each parameter.</param>
+    /// <param name="parameters">The values by name, without the <c>$</c>. The query must use all of them.</param>
+    /// <exception cref="ArgumentException">A name is not a valid parameter name, or a value has an unsupported type.</exception>
     public static SqlQuery FromText(string text, IReadOnlyDictionary<string, object?>? parameters = null)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(text);
@@ -55,11 +61,14 @@ public sealed class SqlQuery
         return query;
     }
 
-    /// <summary>Called by the compiler for the text between the holes.</summary>
+    /// <summary>Appends SQL text. The compiler calls this for the literal parts of an interpolated string.</summary>
     public void AppendLiteral(string value) => _text.Append(value);
 
-    /// <summary>Called by the compiler for a hole. The parameter gets the variable's name, which errors then show.</summary>
-    /// <exception cref="ArgumentException">A value of this type cannot be a parameter.</exception>
+    /// <summary>
+    /// Appends a parameter. The compiler calls this for each interpolated value. The parameter is named after the variable, so error
+    /// messages show that name.
+    /// </summary>
+    /// <exception cref="ArgumentException">The value's type is not supported as a parameter.</exception>
     public void AppendFormatted<T>(T value, [CallerArgumentExpression(nameof(value))] string expression = "")
     {
         // The same variable twice is one parameter, unless it has changed in between.

@@ -2,12 +2,12 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Sql;
 
-/// <summary>A column of a result.</summary>
-/// <param name="Name">Its name, as the query gives it.</param>
-/// <param name="Type">DuckDB's type, such as <c>Integer</c>, <c>Varchar</c> or <c>Timestamp</c>.</param>
+/// <summary>A column of a query result.</summary>
+/// <param name="Name">The column name, as given by the query.</param>
+/// <param name="Type">The DuckDB type, such as <c>Integer</c>, <c>Varchar</c> or <c>Timestamp</c>.</param>
 public sealed record SqlColumn(string Name, string Type);
 
-/// <summary>The result of a query whose columns are not known beforehand.</summary>
+/// <summary>The result of a query whose columns are not known in advance.</summary>
 public sealed class SqlTable
 {
     private SqlTable(IReadOnlyList<SqlColumn> columns, IReadOnlyList<IReadOnlyList<object?>> rows, bool isCut)
@@ -17,31 +17,34 @@ public sealed class SqlTable
         IsCut = isCut;
     }
 
-    /// <summary>The columns in order.</summary>
+    /// <summary>Gets the columns, in order.</summary>
     public IReadOnlyList<SqlColumn> Columns { get; }
 
     /// <summary>
-    /// The rows in order, each with a value for each column: numbers in the type of the column, text, <see cref="DateTime"/>, <see cref="DateTimeOffset"/>,
-    /// <see cref="DateOnly"/>, <see cref="TimeOnly"/>, <see cref="TimeSpan"/>, <see cref="Guid"/>, bytes, null, <c>List&lt;object?&gt;</c>, and
-    /// <c>Dictionary&lt;string, object?&gt;</c> for structs and maps. Sums of integers are <see cref="System.Numerics.BigInteger"/>.
-    /// A row is decoded each time it is read: keep it if you need it again.
+    /// Gets the rows, in order, each with one value per column. A row is decoded on every access, so keep it if you need it again.
     /// </summary>
+    /// <remarks>
+    /// A value is null, a number of the column's type, a string, bytes, a <see cref="DateTime"/>, <see cref="DateTimeOffset"/>,
+    /// <see cref="DateOnly"/>, <see cref="TimeOnly"/>, <see cref="TimeSpan"/> or <see cref="Guid"/>, a <c>List&lt;object?&gt;</c>, or a
+    /// <c>Dictionary&lt;string, object?&gt;</c> for structs and maps. Sums of integers are <see cref="System.Numerics.BigInteger"/>.
+    /// </remarks>
     public IReadOnlyList<IReadOnlyList<object?>> Rows { get; }
 
-    /// <summary>Whether the query gave more rows than <see cref="SqlQuery.MaxRows"/>, and the rest was left out.</summary>
+    /// <summary>Gets whether the result was truncated to <see cref="SqlQuery.MaxRows"/> rows.</summary>
     public bool IsCut { get; }
 
-    /// <summary>The name of the silo that ran the query.</summary>
+    /// <summary>Gets the name of the silo that ran the query.</summary>
     public string Silo { get; private init; } = "";
 
-    /// <summary>How long that silo took, without the way to it and back.</summary>
+    /// <summary>Gets how long the query took on that silo, excluding the network round trip.</summary>
     public TimeSpan Duration { get; private init; }
 
-    /// <summary>How the silos shared the query; null when they run an older version.</summary>
+    /// <summary>Gets how the query was split across silos, or null if the silos run an older version.</summary>
     public SqlPlan? Plan { get; private init; }
 
     /// <summary>
-    /// What may make the result differ from the one that was meant, such as a totals row in a file. Each warning names its file.
+    /// Gets warnings that the result may not be what you intended, for example because a file has a totals row. Each warning names its
+    /// file.
     /// </summary>
     public IReadOnlyList<string> Warnings { get; internal set; } = [];
 

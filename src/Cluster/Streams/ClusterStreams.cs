@@ -7,7 +7,8 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Streams;
 
 /// <summary>
-/// Streams: pipelines over inputs that do not end. They count each event once, whichever silo dies, and go on after a restart of the whole cluster.
+/// Runs streams: pipelines over unbounded inputs. A stream counts each event exactly once, even if a silo dies, and resumes after a restart
+/// of the whole cluster.
 /// <code>
 /// await cluster.Streams.From(new TextFiles("/data/logs/*.log"))
 ///     .SelectMany(line => line.Words()).CountByKey()
@@ -24,7 +25,7 @@ public sealed class ClusterStreams
 
     private IStreamIndexGrain Index => _grains.GetGrain<IStreamIndexGrain>(0);
 
-    /// <summary>The events of a source. Nothing is read before the stream starts.</summary>
+    /// <summary>Begins a pipeline with the events of a source. Nothing is read until the stream starts.</summary>
     public EventStream<T> From<T>(StreamSource<T> source)
     {
         ArgumentNullException.ThrowIfNull(source);
@@ -33,14 +34,14 @@ public sealed class ClusterStreams
         return new(node);
     }
 
-    /// <summary>A handle on a stream by its name; no call is made.</summary>
+    /// <summary>Gets a handle to the stream with the given name, without contacting the cluster.</summary>
     public StreamJob Get(string name)
     {
         ThrowIfInvalid(name);
         return new StreamJob(_grains, name);
     }
 
-    /// <summary>All streams that were started and not forgotten, by their names.</summary>
+    /// <summary>Lists all streams that have been started and not deleted, sorted by name.</summary>
     public async Task<IReadOnlyList<StreamStatus>> ListAsync(CancellationToken cancellationToken = default)
     {
         var names = await Index.ListAsync(cancellationToken).ConfigureAwait(false);
@@ -48,10 +49,12 @@ public sealed class ClusterStreams
         return [.. found.OfType<StreamStatus>().OrderBy(status => status.Name, StringComparer.Ordinal)];
     }
 
-    /// <summary>Reads all rows of a view, in no order. <c>cluster.Sql</c> can filter and join them.</summary>
-    /// <typeparam name="T">The view's type, a type with some of its properties, or <see cref="System.Text.Json.JsonElement"/>.</typeparam>
-    /// <exception cref="StreamNotFoundException">No stream has a view of this name.</exception>
-    /// <exception cref="ClusterException">The view has more than 64 MiB of rows, or one of its functions threw.</exception>
+    /// <summary>Reads all rows of a view, in no particular order. To filter or join them, use <c>cluster.Sql</c>.</summary>
+    /// <typeparam name="T">
+    /// The view's row type, a type with a subset of its properties, or <see cref="System.Text.Json.JsonElement"/>.
+    /// </typeparam>
+    /// <exception cref="StreamNotFoundException">No stream has a view with this name.</exception>
+    /// <exception cref="ClusterException">The view's rows exceed 64 MiB, or one of its functions threw an exception.</exception>
     public async Task<IReadOnlyList<T>> ReadViewAsync<T>(string name, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);

@@ -7,10 +7,11 @@ using Cluster.Streams.Pipelines;
 namespace Cluster.Streams;
 
 /// <summary>
-/// Events that keep coming, worked on by all silos. Operators have LINQ's names, as those of <see cref="Dataset{T}"/>, and do nothing by themselves.
+/// An unbounded sequence of events that is processed by all silos. As in <see cref="Dataset{T}"/>, operators are named as in LINQ and are
+/// lazy.
 /// <para>
-/// Functions run on the silos. They may use local variables whose values can be sent (primitives, text, dates, Guid, enums, records, and arrays, lists, sets and
-/// dictionaries of these), as they are when the stream starts.
+/// Functions run on the silos. They may capture local variables of these types: primitives, strings, dates, Guid, enums, records, and
+/// arrays, lists, sets and dictionaries of those. The values are captured when the stream starts.
 /// </para>
 /// </summary>
 public sealed class EventStream<T>
@@ -19,16 +20,16 @@ public sealed class EventStream<T>
 
     internal Node<T> Node { get; }
 
-    /// <summary>What a function makes of each event.</summary>
+    /// <summary>Projects each event into a new form.</summary>
     public EventStream<TResult> Select<TResult>(Func<T, TResult> selector) => new(new SelectNode<T, TResult>(Parts(selector)));
 
-    /// <summary>All that a function makes of each event.</summary>
+    /// <summary>Projects each event to a sequence and flattens the sequences.</summary>
     public EventStream<TResult> SelectMany<TResult>(Func<T, IEnumerable<TResult>> selector) => new(new SelectManyNode<T, TResult>(Parts(selector)));
 
-    /// <summary>The events that a condition holds for.</summary>
+    /// <summary>Filters the events by a predicate.</summary>
     public EventStream<T> Where(Func<T, bool> predicate) => new(new WhereNode<T>(Parts(predicate)));
 
-    /// <summary>The events of both streams.</summary>
+    /// <summary>Merges the events of two streams.</summary>
     public EventStream<T> Concat(EventStream<T> other)
     {
         ArgumentNullException.ThrowIfNull(other);
@@ -36,24 +37,28 @@ public sealed class EventStream<T>
     }
 
     /// <summary>
-    /// Says when events happened, with the <see cref="Idleness"/> after <paramref name="lateness"/> or a second. A producer that pauses for
-    /// longer makes its events late, so prefer the form with a rule for idleness. An event that jumps a year into the future is set aside.
+    /// Assigns event times, and treats an input as idle after it is silent for <paramref name="lateness"/> or one second, whichever is
+    /// longer. A producer that pauses for longer makes its events late, so prefer the overload that takes an <see cref="Idleness"/>. An
+    /// event that jumps a year into the future is set aside.
     /// </summary>
-    /// <param name="selector">The time of an event.</param>
-    /// <param name="lateness">How much later than others an event may come and still be counted. None by default.</param>
+    /// <param name="selector">Returns the time of an event.</param>
+    /// <param name="lateness">How far out of order an event may be and still be counted. The default is zero.</param>
     public EventStream<T> WithTime(Func<T, DateTime> selector, TimeSpan lateness = default) => Timed(selector, new(lateness.Ticks));
 
     /// <inheritdoc cref="WithTime(Func{T, DateTime}, TimeSpan)"/>
     public EventStream<T> WithTime(Func<T, DateTimeOffset> selector, TimeSpan lateness = default) => Timed(selector, new(lateness.Ticks));
 
     /// <summary>
-    /// Says when events happened, which windows need. The time of an input is that of its latest event less <paramref name="lateness"/>.
-    /// Of several inputs, the one that is furthest behind counts, until it is idle. Local times become UTC.
+    /// Assigns event times, which windows require. Each input's clock is the time of its latest event minus <paramref name="lateness"/>.
+    /// The watermark is the earliest clock among the inputs that are not idle. Local times are converted to UTC.
     /// </summary>
-    /// <param name="selector">The time of an event.</param>
-    /// <param name="lateness">How much later than others of its input an event may come and still be counted.</param>
-    /// <param name="idleness">When a silent input stops holding time back.</param>
-    /// <param name="ahead">An event that is further ahead of the silo's clock is set aside, and moves no time. A day by default.</param>
+    /// <param name="selector">Returns the time of an event.</param>
+    /// <param name="lateness">How far out of order an event may be within its input and still be counted.</param>
+    /// <param name="idleness">Specifies when a silent input stops holding back the watermark.</param>
+    /// <param name="ahead">
+    /// How far an event may be ahead of the silo's clock. An event further ahead is set aside and does not advance event time. The default
+    /// is one day.
+    /// </param>
     public EventStream<T> WithTime(Func<T, DateTime> selector, TimeSpan lateness, Idleness idleness, TimeSpan? ahead = null) =>
         Timed(selector, Timing(lateness, idleness, ahead));
 
@@ -61,21 +66,29 @@ public sealed class EventStream<T>
     public EventStream<T> WithTime(Func<T, DateTimeOffset> selector, TimeSpan lateness, Idleness idleness, TimeSpan? ahead = null) =>
         Timed(selector, Timing(lateness, idleness, ahead));
 
-    /// <summary>Windows of equal length, one after the other. Those of hours and days begin with them.</summary>
+    /// <summary>
+    /// Divides the events into fixed-size windows that do not overlap. Hourly and daily windows start on the hour or day, in UTC.
+    /// </summary>
     /// <param name="size">The length of a window.</param>
     public WindowedStream<T> TumblingWindow(TimeSpan size) => SlidingWindow(size, size);
 
-    /// <summary>Windows by the clock of a time zone: a day runs from midnight to midnight, also when it has 23 or 25 hours.</summary>
-    /// <param name="size">The length of a window. Windows of up to an hour keep it when the clocks change.</param>
-    /// <param name="zone">A zone that the silos know by its id. Times of events without a kind count as UTC.</param>
+    /// <summary>
+    /// Divides the events into non-overlapping windows that follow the clock of a time zone. A daily window runs from midnight to midnight,
+    /// even on days with 23 or 25 hours.
+    /// </summary>
+    /// <param name="size">The length of a window. Windows of up to one hour keep their length when the clocks change.</param>
+    /// <param name="zone">A time zone that the silos can find by its ID. Event times of unspecified kind are treated as UTC.</param>
     public WindowedStream<T> TumblingWindow(TimeSpan size, TimeZoneInfo zone) => SlidingWindow(size, size, zone);
 
-    /// <summary>Windows of equal length that overlap. An event belongs to all that it lies in.</summary>
+    /// <summary>Assigns the events to fixed-size, overlapping windows. An event belongs to every window that contains its time.</summary>
     /// <param name="size">The length of a window.</param>
-    /// <param name="every">The time from the start of a window to that of the next one, at most <paramref name="size"/>.</param>
+    /// <param name="every">The interval between window starts, at most <paramref name="size"/>.</param>
     public WindowedStream<T> SlidingWindow(TimeSpan size, TimeSpan every) => Window(Sliding(size, every));
 
-    /// <summary>Overlapping windows by the clock of a time zone. See <see cref="TumblingWindow(TimeSpan, TimeZoneInfo)"/>.</summary>
+    /// <summary>
+    /// Assigns the events to overlapping windows that follow the clock of a time zone. See
+    /// <see cref="TumblingWindow(TimeSpan, TimeZoneInfo)"/>.
+    /// </summary>
     public WindowedStream<T> SlidingWindow(TimeSpan size, TimeSpan every, TimeZoneInfo zone)
     {
         ArgumentNullException.ThrowIfNull(zone);
@@ -85,8 +98,8 @@ public sealed class EventStream<T>
                 $"The silos find a zone by its id, and '{zone.Id}' is none. Use one such as Europe/Berlin.", nameof(zone));
     }
 
-    /// <summary>For each key the events between two silences.</summary>
-    /// <param name="gap">A session ends when its key had no event for so long.</param>
+    /// <summary>Groups the events of each key into sessions that are separated by gaps of inactivity.</summary>
+    /// <param name="gap">How long a key must have no events for its session to end.</param>
     public WindowedStream<T> SessionWindow(TimeSpan gap)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(gap, TimeSpan.Zero);
@@ -94,18 +107,21 @@ public sealed class EventStream<T>
     }
 
     /// <summary>
-    /// How often each event came. There is no end to wait for, so each epoch, a second by default, yields the counts that have changed in it.
+    /// Keeps a running count of each distinct event. Each epoch, one second by default, emits the counts that changed in it.
     /// </summary>
     public EventStream<KeyValuePair<T, long>> CountByKey() => new(new CountByKeyNode<T>(Parts()));
 
-    /// <summary>The events with equal keys together, from the beginning on.</summary>
+    /// <summary>Groups all events since the start of the stream by key.</summary>
     public GroupedStream<TKey, T> GroupBy<TKey>(Func<T, TKey> keySelector)
     {
         ArgumentNullException.ThrowIfNull(keySelector);
         return new(Node, keySelector);
     }
 
-    /// <summary>Writes the events to a sink, each once. The result can be started.</summary>
+    /// <summary>
+    /// Writes each event to a sink exactly once, except that a Kafka sink may repeat messages. Call <c>StartAsync</c> on the result to run
+    /// the stream.
+    /// </summary>
     public StreamOutputs To(StreamSink<T> sink)
     {
         ArgumentNullException.ThrowIfNull(sink);
@@ -113,12 +129,15 @@ public sealed class EventStream<T>
     }
 
     /// <summary>
-    /// Shows the events as a live table, for <c>cluster.Sql</c> and <see cref="ClusterStreams.ReadViewAsync"/>. Running groups have one row each. Other events, such as the results
-    /// of windows, add a row each. The result can be started.
+    /// Exposes the events as a live table for <c>cluster.Sql</c> and <see cref="ClusterStreams.ReadViewAsync"/>. Each running group has one
+    /// row. Other events, such as window results, each add a row. Call <c>StartAsync</c> on the result to run the stream.
     /// </summary>
-    /// <param name="name">The table's name in SQL: letters, digits and <c>_</c>, with a letter first.</param>
-    /// <param name="keep">How long added rows stay, in event time: a second to 100 years. For ever by default.</param>
-    /// <param name="latest">Whether readers see events before their epoch is committed: within milliseconds, but counts go back for a moment when a silo dies.</param>
+    /// <param name="name">The table name in SQL: letters, digits and <c>_</c>, starting with a letter.</param>
+    /// <param name="keep">How long added rows are retained, in event time: 1 second to 100 years. The default is forever.</param>
+    /// <param name="latest">
+    /// Whether readers see events before their epoch commits. Events are then visible within milliseconds, but counts briefly roll back
+    /// when a silo dies.
+    /// </param>
     public StreamOutputs ToView(string name, TimeSpan? keep = null, bool latest = false)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
@@ -173,7 +192,7 @@ public sealed class EventStream<T>
     }
 }
 
-/// <summary>A stream in groups that never end.</summary>
+/// <summary>A stream that is grouped by key, without windows.</summary>
 public sealed class GroupedStream<TKey, T>
 {
     private readonly Node<T> _events;
@@ -186,10 +205,9 @@ public sealed class GroupedStream<TKey, T>
     }
 
     /// <summary>
-    /// What is to be known of each group: <c>g =&gt; new { g.Key, Clicks = g.Count() }</c>. Each epoch, a second by default, yields the
-    /// groups that have changed in it, and takes their earlier
-    /// values back from later groups and from sinks with keys. The function is
-    /// also called for single events, so it should do no more than that.
+    /// Projects each group to a result: <c>g =&gt; new { g.Key, Clicks = g.Count() }</c>. Each epoch, one second by default, emits the
+    /// groups that changed in it, and retracts their previous values from downstream groups and keyed sinks. The selector is also called
+    /// for individual events, so it should have no side effects.
     /// </summary>
     public EventStream<TResult> Select<TResult>(Func<Group<TKey, T>, TResult> selector)
     {

@@ -6,7 +6,7 @@ using Cluster.Streams.Testing;
 namespace Cluster.Streams;
 
 /// <summary>
-/// Runs streams in a unit test: in memory, without a cluster, and with all that may happen to them in one.
+/// Runs a stream pipeline in a unit test. It runs in memory without a cluster, and simulates the failures that can occur in one.
 /// <code>
 /// static EventStream&lt;PageClicks&gt; PerMinute(EventStream&lt;Click&gt; clicks) => clicks
 ///     .WithTime(click => click.Time, TimeSpan.Zero, Idleness.Never)
@@ -23,16 +23,23 @@ public static class PipelineTest
     private const int MostTroubles = 12;
 
     /// <summary>
-    /// Runs a pipeline over some events again and again, each time in another order of what happens: silos die and join, drivers are replaced, messages are late, lost and repeated.
-    /// The input also waits, and pauses for less than would make it idle. Each event must be counted once: as used, late, filtered or set
-    /// aside.
-    /// Yields the results, which are the same each time: those of windows in the order of time and keys; of groups that never end, the last one of each.
+    /// Runs a pipeline over the given events repeatedly, each time under a different simulated schedule: silos die and join, drivers are
+    /// replaced, and messages are delayed, lost and duplicated. The input also stalls, and pauses for less than its idle time. Each event
+    /// must be counted exactly once, as used, late, filtered or set aside.
+    /// <para>
+    /// Returns the results, which must be the same in every run. Window results are sorted by time and key. For running groups, the last
+    /// result of each group is returned.
+    /// </para>
     /// </summary>
-    /// <param name="pipeline">The pipeline. It goes through all that it would on its way to the silos.</param>
-    /// <param name="events">The events of one input, in their order. After them time goes on until all windows have closed.</param>
-    /// <param name="seeds">How many courses to try.</param>
-    /// <exception cref="ArgumentException">A function uses what cannot be sent to the silos; the message names the variable.</exception>
-    /// <exception cref="InvalidOperationException">A function threw, or the results were not the same each time: a function depends on more than its arguments.</exception>
+    /// <param name="pipeline">Builds the pipeline. It is serialized and checked as it would be for the silos.</param>
+    /// <param name="events">The events of one input, in order. After the last event, time advances until all windows have closed.</param>
+    /// <param name="seeds">The number of schedules to try.</param>
+    /// <exception cref="ArgumentException">
+    /// A function captures a variable that cannot be sent to the silos. The message names it.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">
+    /// A function threw an exception, or the results differed between runs because a function depends on more than its arguments.
+    /// </exception>
     public static IReadOnlyList<TResult> Run<T, TResult>(Func<EventStream<T>, EventStream<TResult>> pipeline, IEnumerable<T> events, int seeds = 100)
     {
         ArgumentNullException.ThrowIfNull(pipeline);

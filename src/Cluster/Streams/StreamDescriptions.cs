@@ -1,6 +1,6 @@
 namespace Cluster.Streams;
 
-/// <summary>Says where the events of a stream come from. The silos read there, each event once.</summary>
+/// <summary>Describes where a stream's events come from. The silos read each event exactly once.</summary>
 public abstract record StreamSource<T>
 {
     // The silos make an IStreamSource<T> of a description, which travels in the plan. They know their own only.
@@ -9,7 +9,7 @@ public abstract record StreamSource<T>
     }
 }
 
-/// <summary>Says where the results of a stream go. Each stands there once.</summary>
+/// <summary>Describes where a stream's results go. Each result is written exactly once, except that Kafka may receive duplicates.</summary>
 public abstract record StreamSink<T>
 {
     private protected StreamSink()

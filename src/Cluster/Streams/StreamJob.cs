@@ -3,7 +3,7 @@ using Cluster.Streams.Pipelines;
 
 namespace Cluster.Streams;
 
-/// <summary>A handle on one stream. It holds no resources; the stream lives in the cluster.</summary>
+/// <summary>A handle to a stream. The handle holds no resources; the stream lives in the cluster.</summary>
 public sealed class StreamJob
 {
     private const int MostPushedBytes = 16 << 20;
@@ -15,23 +15,30 @@ public sealed class StreamJob
         Name = name;
     }
 
-    /// <summary>The stream's name.</summary>
+    /// <summary>Gets the stream's name.</summary>
     public string Name { get; }
 
     private IStreamGrain Grain => _grains.GetGrain<IStreamGrain>(Name);
 
-    /// <summary>The stream as it is now.</summary>
-    /// <exception cref="StreamNotFoundException">The cluster has no stream of this name.</exception>
+    /// <summary>Gets the stream's current status.</summary>
+    /// <exception cref="StreamNotFoundException">The cluster has no stream with this name.</exception>
     public async Task<StreamStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
         await Grain.GetStatusAsync(cancellationToken).ConfigureAwait(false) ?? throw NotFound();
 
-    /// <summary>Gives events to the stream's <see cref="PushedEvents{T}"/>, and returns when they are on the disks of two silos. A stopped stream reads them when it starts again.</summary>
-    /// <param name="events">Up to 16 MiB as JSON, and 1 MiB each.</param>
-    /// <param name="input">The input's name; needed when the stream has several.</param>
-    /// <param name="cancellationToken">Stops the waiting; the events may count all the same.</param>
-    /// <exception cref="ArgumentException">An event does not fit the input's type or is too large, or there is no such input. No event was taken.</exception>
-    /// <exception cref="StreamNotFoundException">The cluster has no stream of this name.</exception>
-    /// <exception cref="OutcomeUnknownException">The silo did not answer. Some or all events may count, and count twice if they are pushed again.</exception>
+    /// <summary>
+    /// Pushes events to the stream's <see cref="PushedEvents{T}"/> source. The task completes when the events are on the disks of two
+    /// silos. A stopped stream reads them when it restarts.
+    /// </summary>
+    /// <param name="events">The events. As JSON, they may be up to 1 MiB each and 16 MiB in total.</param>
+    /// <param name="input">The name of the input. Required if the stream has several.</param>
+    /// <param name="cancellationToken">Cancels the wait. The events may still be counted.</param>
+    /// <exception cref="ArgumentException">
+    /// An event does not match the input's type or is too large, or the input does not exist. No event was accepted.
+    /// </exception>
+    /// <exception cref="StreamNotFoundException">The cluster has no stream with this name.</exception>
+    /// <exception cref="OutcomeUnknownException">
+    /// The silo did not respond. Some or all events may have been accepted, and are counted twice if you push them again.
+    /// </exception>
     public async Task PushAsync<T>(IEnumerable<T> events, string? input = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(events);
@@ -52,10 +59,10 @@ public sealed class StreamJob
     }
 
     /// <summary>
-    /// Stops the stream behind what it has read, and returns when the results are published. Starting it again goes on from there. A stream that waits for a source or a sink
-    /// stops where it is, and publishes the rest when it starts again.
+    /// Stops the stream after publishing the results of everything it has already read. A restart resumes from that point. A stream that is
+    /// waiting for a source or sink stops immediately, and publishes the remaining results when it restarts.
     /// </summary>
-    /// <exception cref="StreamNotFoundException">The cluster has no stream of this name.</exception>
+    /// <exception cref="StreamNotFoundException">The cluster has no stream with this name.</exception>
     public async Task StopAsync(CancellationToken cancellationToken = default)
     {
         while (!await Grain.StopAsync(cancellationToken).ConfigureAwait(false))
@@ -66,11 +73,11 @@ public sealed class StreamJob
     }
 
     /// <summary>
-    /// Sets the one event aside that holds the stream up, and returns it. A failed stream runs again; a stopped one stays so.
+    /// Sets aside the event that is blocking the stream, and returns it. A failed stream resumes; a stopped stream stays stopped.
     /// </summary>
-    /// <exception cref="StreamNotFoundException">The cluster has no stream of this name.</exception>
-    /// <exception cref="InvalidOperationException">No event holds the stream up.</exception>
-    /// <exception cref="OutcomeUnknownException">The silo did not answer. Look at the status before you skip again.</exception>
+    /// <exception cref="StreamNotFoundException">The cluster has no stream with this name.</exception>
+    /// <exception cref="InvalidOperationException">No event is blocking the stream.</exception>
+    /// <exception cref="OutcomeUnknownException">The silo did not respond. Check the status before you skip again.</exception>
     public async Task<DeadLetter> SkipAsync(CancellationToken cancellationToken = default)
     {
         await GetStatusAsync(cancellationToken).ConfigureAwait(false);
@@ -79,12 +86,12 @@ public sealed class StreamJob
     }
 
     /// <summary>
-    /// Sets event time back, after an event with a wrong date has moved it too far. No event is read again. A window that had closed opens
-    /// again for new events, and yields a second result with those alone.
+    /// Moves event time back after an event with a wrong date has advanced it too far. No event is reread. A closed window reopens for new
+    /// events, and emits a second result that covers only those events.
     /// </summary>
-    /// <param name="time">Windows that end after it take events again.</param>
-    /// <param name="cancellationToken">Stops the waiting; time may be set back all the same.</param>
-    /// <exception cref="StreamNotFoundException">The cluster has no stream of this name.</exception>
+    /// <param name="time">The new event time. Windows that end after it accept events again.</param>
+    /// <param name="cancellationToken">Cancels the wait. Event time may still be moved back.</param>
+    /// <exception cref="StreamNotFoundException">The cluster has no stream with this name.</exception>
     public async Task RewindAsync(DateTimeOffset time, CancellationToken cancellationToken = default)
     {
         if (!await Grain.RewindAsync(time.UtcTicks, cancellationToken).ConfigureAwait(false))
@@ -94,10 +101,11 @@ public sealed class StreamJob
     }
 
     /// <summary>
-    /// Deletes a stream that does not run, with its state and its positions in the sources. Another one may have its name then, and begins anew. What was published stays.
+    /// Deletes a stream that is not running, along with its state and source positions. The name can then be reused by a new stream, which
+    /// starts from scratch. Published results are kept.
     /// </summary>
-    /// <exception cref="StreamNotFoundException">The cluster has no stream of this name.</exception>
-    /// <exception cref="InvalidOperationException">The stream runs.</exception>
+    /// <exception cref="StreamNotFoundException">The cluster has no stream with this name.</exception>
+    /// <exception cref="InvalidOperationException">The stream is running.</exception>
     public async Task ForgetAsync(CancellationToken cancellationToken = default)
     {
         if ((await GetStatusAsync(cancellationToken).ConfigureAwait(false)).State == StreamState.Running)
@@ -112,7 +120,7 @@ public sealed class StreamJob
     internal StreamNotFoundException NotFound() => new($"The cluster has no stream {Name}.");
 }
 
-/// <summary>The cluster has no stream of a name.</summary>
+/// <summary>Thrown when the cluster has no stream or view with the given name.</summary>
 public sealed class StreamNotFoundException : ClusterException
 {
     internal StreamNotFoundException(string message)

@@ -2,7 +2,9 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams;
 
-/// <summary>What a pipeline would keep of the stream that it takes over. Each entry names a source, an operator with state, a sink or a view.</summary>
+/// <summary>
+/// Describes what a pipeline would keep of the stream that it takes over. Each entry names a source, stateful operator, sink or view.
+/// </summary>
 public sealed class StreamUpgrade
 {
     private readonly Func<CancellationToken, Task<StreamJob>> _apply;
@@ -13,23 +15,27 @@ public sealed class StreamUpgrade
         _apply = apply;
     }
 
-    /// <summary>The pieces that go on as they are.</summary>
+    /// <summary>Gets the parts that continue unchanged.</summary>
     public IReadOnlyList<string> Kept { get; }
 
-    /// <summary>Operators that keep their state although their functions or inputs have changed, and sinks that get another type of row.</summary>
+    /// <summary>
+    /// Gets the operators that keep their state although their functions or inputs changed, and the sinks whose row type changes.
+    /// </summary>
     public IReadOnlyList<string> Changed { get; }
 
-    /// <summary>The pieces that begin empty. A new source is read from its beginning.</summary>
+    /// <summary>Gets the new parts, which start empty. A new source is read from its beginning.</summary>
     public IReadOnlyList<string> Added { get; }
 
-    /// <summary>The pieces that end, with their state or their positions.</summary>
+    /// <summary>Gets the parts that are removed, along with their state or positions.</summary>
     public IReadOnlyList<string> Dropped { get; }
 
-    /// <summary>Takes the stream over, and gives up what <see cref="Dropped"/> lists.</summary>
-    /// <exception cref="ArgumentException">The stream has changed since, so that more would be dropped; or the silos cannot run this build.</exception>
+    /// <summary>Takes over the stream and discards the parts listed in <see cref="Dropped"/>.</summary>
+    /// <exception cref="ArgumentException">
+    /// The stream has changed since the plan was made and more would be dropped, or the silos cannot run this build.
+    /// </exception>
     public Task<StreamJob> ApplyAsync(CancellationToken cancellationToken = default) => _apply(cancellationToken);
 
-    /// <summary>A line for each piece.</summary>
+    /// <summary>Returns one line for each part.</summary>
     public override string ToString() => string.Join(
         Environment.NewLine,
         new[] { ("kept", Kept), ("changed", Changed), ("added", Added), ("dropped", Dropped) }.SelectMany(list => list.Item2, (list, title) => $"{list.Item1,-8} {title}"));

@@ -3,7 +3,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams;
 
-/// <summary>The events with one key in one window of time, as aggregates.</summary>
+/// <summary>Exposes aggregates over the events that share a key within one time window.</summary>
 public sealed class WindowGroup<TKey, T> : Group<TKey, T>
 {
     private readonly TimeWindow _window;
@@ -12,13 +12,16 @@ public sealed class WindowGroup<TKey, T> : Group<TKey, T>
     internal WindowGroup(Group<TKey, T> group, TimeWindow window, TimeZoneInfo? zone)
         : base(group) => (_window, _zone) = (window, zone);
 
-    /// <summary>When the window begins. Its kind is that of the events' times: UTC for a DateTimeOffset, and in a time zone.</summary>
+    /// <summary>
+    /// Gets the start of the window, with the same kind as the event times. It is UTC if the times are DateTimeOffset values or the window
+    /// has a time zone.
+    /// </summary>
     public DateTime Start => _window.StartTime;
 
-    /// <summary>When the window begins, by the clock of its time zone. UTC if it has none.</summary>
+    /// <summary>Gets the start of the window in the window's time zone, or in UTC if it has none.</summary>
     public DateTimeOffset LocalStart =>
         TimeZoneInfo.ConvertTime(new DateTimeOffset(_window.Start, TimeSpan.Zero), _zone ?? TimeZoneInfo.Utc);
 
-    /// <summary>When the window ends. It has the events before.</summary>
+    /// <summary>Gets the end of the window, exclusive.</summary>
     public DateTime End => _window.EndTime;
 }

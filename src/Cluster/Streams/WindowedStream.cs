@@ -3,7 +3,7 @@ using Cluster.Streams.Pipelines;
 
 namespace Cluster.Streams;
 
-/// <summary>A stream in windows of time. A window yields its results once, when the stream's time has passed its end.</summary>
+/// <summary>A stream that is divided into time windows. A window emits its results once, when the watermark passes its end.</summary>
 public sealed class WindowedStream<T>
 {
     private readonly Node<T> _events;
@@ -17,20 +17,26 @@ public sealed class WindowedStream<T>
 
     private WindowNode<T> Node => new(new NodeParts([_events], [], _settings.Write()));
 
-    /// <summary>The events of a window with equal keys together.</summary>
+    /// <summary>Groups the events of each window by key.</summary>
     public WindowGroupedStream<TKey, T> GroupBy<TKey>(Func<T, TKey> keySelector)
     {
         ArgumentNullException.ThrowIfNull(keySelector);
         return new(Node, keySelector);
     }
 
-    /// <summary>Each different event of a window with how often it came.</summary>
+    /// <summary>Counts the occurrences of each distinct event in each window.</summary>
     public EventStream<KeyValuePair<T, long>> CountByKey() => new(new CountByKeyNode<T>(new NodeParts([Node], [])));
 
-    /// <summary>Each different event of a window once, with its earliest time. Those of a session get the time of its end.</summary>
+    /// <summary>
+    /// Returns the distinct events of each window. Each keeps its earliest event time, except in a session, where it gets the session's end
+    /// time.
+    /// </summary>
     public EventStream<T> Distinct() => new(new WindowDistinctNode<T>(new NodeParts([Node], [])));
 
-    /// <summary>What a function makes of each pair of events with equal keys that are in the same window. Both streams need the same windows; sessions cannot be joined.</summary>
+    /// <summary>
+    /// Joins events that have equal keys and fall in the same window, and projects each pair. Both streams must use the same windows.
+    /// Session windows cannot be joined.
+    /// </summary>
     public EventStream<TResult> Join<TOther, TKey, TResult>(
         WindowedStream<TOther> other, Func<T, TKey> keySelector, Func<TOther, TKey> otherKeySelector, Func<T, TOther, TResult> resultSelector)
     {
@@ -43,11 +49,14 @@ public sealed class WindowedStream<T>
             : new(new JoinNode<T, TOther, TKey, TResult>(new NodeParts([Node, other.Node], [keySelector, otherKeySelector, resultSelector])));
     }
 
-    /// <summary>The events that came too late for all their windows. They are counted in any case, and kept only where this goes.</summary>
+    /// <summary>
+    /// Returns the events that arrived too late for all their windows. Late events are always counted, but are kept only if you send this
+    /// stream to an output.
+    /// </summary>
     public EventStream<T> Late() => new(new WindowNode<T>(new NodeParts([_events], [], (_settings with { IsLate = true }).Write())));
 }
 
-/// <summary>The groups of a window.</summary>
+/// <summary>A windowed stream that is grouped by key.</summary>
 public sealed class WindowGroupedStream<TKey, T>
 {
     private readonly Node<T> _events;
@@ -60,8 +69,8 @@ public sealed class WindowGroupedStream<TKey, T>
     }
 
     /// <summary>
-    /// One result for each group of each window: <c>g =&gt; new { g.Key, g.Start, Clicks = g.Count() }</c>. The function is also called for single events, so it should do no more
-    /// than that.
+    /// Projects each group of each window to one result: <c>g =&gt; new { g.Key, g.Start, Clicks = g.Count() }</c>. The selector is also
+    /// called for individual events, so it should have no side effects.
     /// </summary>
     public EventStream<TResult> Select<TResult>(Func<WindowGroup<TKey, T>, TResult> selector)
     {

@@ -2,42 +2,45 @@ using System.Text.Json.Serialization;
 
 namespace Cluster.Data;
 
-/// <summary>How CSV files were written. What is left out is found out from the files.</summary>
+/// <summary>Describes the format of CSV files. Options that are not set are detected from the files.</summary>
 public sealed record CsvOptions
 {
-    /// <summary>See <see cref="JobOptions.Encoding"/>.</summary>
+    /// <summary>Gets the encoding of the files. See <see cref="JobOptions.Encoding"/>.</summary>
     public string? Encoding { get; init; }
 
-    /// <summary>What separates values; null (the default) for whichever of comma, semicolon, TAB and <c>|</c> gives the columns.</summary>
+    /// <summary>Gets the field separator, or null (the default) to detect it among comma, semicolon, tab and <c>|</c>.</summary>
     public char? Separator { get; init; }
 
     /// <summary>
-    /// True (the default) when columns have titles: properties find theirs by name, whatever its case, spaces and underscores, and lines above the titles are passed over.
-    /// False when the columns come in the order of the properties.
+    /// Gets whether the files have a header row. If true (the default), properties are matched to columns by name, ignoring case, spaces
+    /// and underscores, and lines above the header are skipped. If false, the columns must be in the order of the properties.
     /// </summary>
     public bool HasTitles { get; init; } = true;
 
     /// <summary>
-    /// Whether numbers are written as in 1.234,5 (true) or as in 1,234.5 (false). When it is left out, a number that may be read both ways
-    /// follows the other numbers of its file, and fails the job if they do not tell.
+    /// Gets whether numbers are written as 1.234,5 (true) or 1,234.5 (false). If not set, an ambiguous number is read like the other
+    /// numbers in its file, and the job fails if they do not settle the question.
     /// </summary>
     public bool? DecimalComma { get; init; }
 
     /// <summary>
-    /// True when values may have line breaks in them; each file is then read by one silo as a whole. Files that show it in their first mebibyte are read so anyway.
+    /// Gets whether values may contain line breaks. If true, each file is read whole by one silo. A file that has such a value in its first
+    /// MiB is read this way regardless.
     /// </summary>
     public bool HasLineBreaks { get; init; }
 
     // A stored stream knows its sources by their JSON, so the options below must not show there unless they are set.
 
     /// <summary>
-    /// Whether 01/02/2024 is the first of February (true) or the second of January (false). When it is left out, such a date follows the
-    /// other dates of its file, and fails the job if they do not tell.
+    /// Gets whether 01/02/2024 means February 1 (true) or January 2 (false). If not set, an ambiguous date is read like the other dates in
+    /// its file, and the job fails if they do not settle the question.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? DayFirst { get; init; }
 
-    /// <summary>The name of the sheet to read in Excel workbooks; null (the default) for the first visible one with data.</summary>
+    /// <summary>
+    /// Gets the name of the sheet to read from Excel workbooks, or null (the default) for the first visible sheet with data.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Sheet { get; init; }
 }

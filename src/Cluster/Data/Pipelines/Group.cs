@@ -3,8 +3,9 @@ using Cluster.Data.Pipelines;
 namespace Cluster.Data;
 
 /// <summary>
-/// The items with one key, as aggregates: they are folded where the items are read, so a group may have any number of items. All aggregates must be asked for
-/// whatever their values are: <c>g.Count() &gt; 1 ? g.Sum(...) : 0</c> fails, and works with the sum in a variable before.
+/// Exposes aggregates over the items that share a key. Aggregates are computed where the items are read, so a group can be any size.
+/// Request every aggregate unconditionally: <c>g.Count() &gt; 1 ? g.Sum(...) : 0</c> fails, but works if you first assign the sum to a
+/// variable.
 /// </summary>
 public class Group<TKey, T>
 {
@@ -21,38 +22,41 @@ public class Group<TKey, T>
     {
     }
 
-    /// <summary>What the items have in common.</summary>
+    /// <summary>Gets the key that the items share.</summary>
     public TKey Key { get; }
 
-    /// <summary>How many items there are.</summary>
+    /// <summary>Returns the number of items.</summary>
     public long Count() => _aggregates.Count(null);
 
-    /// <summary>How many items a condition holds for.</summary>
+    /// <summary>Returns the number of items that satisfy a predicate.</summary>
     public long Count(Func<T, bool> predicate) => _aggregates.Count(predicate);
 
-    /// <summary>The sum of whole numbers. One beyond 64 bits fails the job.</summary>
+    /// <summary>Computes the sum of integers. The job fails if the sum overflows 64 bits.</summary>
     public long Sum(Func<T, long> selector) => _aggregates.Sum(selector);
 
-    /// <summary>The sum of floating-point numbers: the one nearest to the exact sum, and so the same in each run.</summary>
+    /// <summary>
+    /// Computes the sum of floating-point numbers. The result is the value nearest to the exact sum, so it is the same in every run.
+    /// </summary>
     public double Sum(Func<T, double> selector) => _aggregates.Sum(selector);
 
-    /// <summary>The sum of decimals.</summary>
+    /// <summary>Computes the sum of decimals.</summary>
     public decimal Sum(Func<T, decimal> selector) => _aggregates.Sum(selector);
 
-    /// <summary>The mean of whole numbers.</summary>
+    /// <summary>Computes the mean of integers.</summary>
     public double Average(Func<T, long> selector) => (double)_aggregates.Sum(selector) / _aggregates.Count(null);
 
-    /// <summary>The mean of floating-point numbers.</summary>
+    /// <summary>Computes the mean of floating-point numbers.</summary>
     public double Average(Func<T, double> selector) => _aggregates.Sum(selector) / _aggregates.Count(null);
 
-    /// <summary>The mean of decimals.</summary>
+    /// <summary>Computes the mean of decimals.</summary>
     public decimal Average(Func<T, decimal> selector) => _aggregates.Sum(selector) / _aggregates.Count(null);
 
     /// <summary>
-    /// The least value but for null; text compares by its characters' numbers. Of numbers and dates a silo keeps one for each group, of other types each different one.
+    /// Returns the minimum value, ignoring nulls. Strings are compared by character code. For numbers and dates, a silo keeps one value per
+    /// group; for other types, it keeps every distinct value.
     /// </summary>
     public TValue Min<TValue>(Func<T, TValue> selector) => _aggregates.Extreme(selector, AggregateKind.Least);
 
-    /// <summary>The greatest value. See <see cref="Min{TValue}"/>.</summary>
+    /// <summary>Returns the maximum value. See <see cref="Min{TValue}"/>.</summary>
     public TValue Max<TValue>(Func<T, TValue> selector) => _aggregates.Extreme(selector, AggregateKind.Greatest);
 }

@@ -2,7 +2,7 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Data;
 
-/// <summary>A dataset in groups. Select what you want to know of each.</summary>
+/// <summary>A dataset that is grouped by key. Call <c>Select</c> to compute aggregates for each group.</summary>
 public sealed class GroupedDataset<TKey, T>
 {
     private readonly ClusterData _data;
@@ -17,8 +17,9 @@ public sealed class GroupedDataset<TKey, T>
     }
 
     /// <summary>
-    /// One item for each group, in the order of their keys: <c>g =&gt; new { g.Key, Sales = g.Count(), Revenue = g.Sum(sale =&gt; sale.Price) }</c>. The function is also called for
-    /// single items, so it should do no more than that.
+    /// Projects each group to one item, in key order:
+    /// <c>g =&gt; new { g.Key, Sales = g.Count(), Revenue = g.Sum(sale =&gt; sale.Price) }</c>. The selector is also called for individual
+    /// items, so it should have no side effects.
     /// </summary>
     public Dataset<TResult> Select<TResult>(Func<Group<TKey, T>, TResult> selector)
     {

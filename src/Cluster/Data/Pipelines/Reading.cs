@@ -2,26 +2,27 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Data;
 
-/// <summary>Where pipelines begin.</summary>
+/// <summary>The methods that begin a pipeline.</summary>
 public sealed partial class ClusterData
 {
     /// <summary>
-    /// The lines of text files.
+    /// Creates a dataset of the lines of text files.
     /// <code>
     /// var top = await cluster.Data.ReadText("/data/books").SelectMany(line =&gt; line.Words()).CountByKey().TopAsync(10);
     /// </code>
     /// </summary>
-    /// <param name="path">A file, a folder or a glob, as <see cref="JobOptions.Paths"/> has them.</param>
+    /// <param name="path">A file, folder or glob. See <see cref="JobOptions.Paths"/>.</param>
     /// <param name="encoding">See <see cref="JobOptions.Encoding"/>.</param>
     public Dataset<string> ReadText(string path, string? encoding = null) => new(this, new TextNode(Source(path, encoding)));
 
     /// <summary>
-    /// The records of CSV files and Excel workbooks (.xlsx), as people and spreadsheets save them. A record needs a column, or a
-    /// <c>key=value</c> folder, for each of its properties. A value that does not fit, a row with too many or too few fields, and a quote
-    /// that is not closed fail the job, which names the file and the line. An empty value is null, if the property may be.
+    /// Creates a dataset of the records in CSV files and Excel workbooks (.xlsx), including hand-edited files and spreadsheet exports. Each
+    /// property needs a matching column or <c>key=value</c> folder. An empty value becomes null if the property is nullable. A value that
+    /// cannot be converted, a row with too many or too few fields, or an unclosed quote fails the job, and the error names the file and
+    /// line.
     /// </summary>
-    /// <param name="path">A file, a folder or a glob, as <see cref="JobOptions.Paths"/> has them.</param>
-    /// <param name="options">How the files were written.</param>
+    /// <param name="path">A file, folder or glob. See <see cref="JobOptions.Paths"/>.</param>
+    /// <param name="options">The format of the files.</param>
     public Dataset<T> ReadCsv<T>(string path, CsvOptions? options = null)
     {
         options ??= new CsvOptions();
@@ -30,18 +31,18 @@ public sealed partial class ClusterData
     }
 
     /// <summary>
-    /// The records of JSON files: an object a line, or an array of objects. Properties find their fields by name, whatever its case, spaces
-    /// and underscores. A property needs a field unless it is nullable or has a default. A value that is missing or does not fit fails the
-    /// job, which names the file and the line.
+    /// Creates a dataset of the records in JSON files, which contain one object per line or an array of objects. Properties are matched to
+    /// fields by name, ignoring case, spaces and underscores. Each property needs a field unless it is nullable or has a default. A value
+    /// that is missing or cannot be converted fails the job, and the error names the file and line.
     /// </summary>
     /// <inheritdoc cref="ReadText" path="/param"/>
     public Dataset<T> ReadJson<T>(string path, string? encoding = null) => new(this, new JsonNode<T>(Source(path, encoding)));
 
     /// <summary>
-    /// The records of Parquet files. Only the columns are read that the record has properties for; they are found by name, whatever its case, spaces and underscores. A value that
-    /// does not fit fails the job, which names the file, the row and the column.
+    /// Creates a dataset of the records in Parquet files. Only columns that match a property are read. They are matched by name, ignoring
+    /// case, spaces and underscores. A value that cannot be converted fails the job, and the error names the file, row and column.
     /// </summary>
-    /// <param name="path">A file, a folder or a glob, as <see cref="JobOptions.Paths"/> has them.</param>
+    /// <param name="path">A file, folder or glob. See <see cref="JobOptions.Paths"/>.</param>
     public Dataset<T> ReadParquet<T>(string path)
     {
         JobOptionsValidation.ThrowIfInvalid(path, encoding: null);

@@ -4,12 +4,15 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Data;
 
-/// <summary>Adds any number of texts for one text, without making strings. See <see cref="DatasetExtensions.SelectMany"/>.</summary>
-/// <param name="text">The text as UTF-8. The span is valid during the call only.</param>
-/// <param name="output">Takes the texts.</param>
+/// <summary>
+/// Produces any number of output strings from one input string, as UTF-8 and without allocating strings. See
+/// <see cref="DatasetExtensions.SelectMany"/>.
+/// </summary>
+/// <param name="text">The input as UTF-8. The span is valid only during the call.</param>
+/// <param name="output">Receives the output strings.</param>
 public delegate void Utf8Selector(ReadOnlySpan<byte> text, TextOutput output);
 
-/// <summary>Takes the texts that a <see cref="Utf8Selector"/> makes. Use it during that call only.</summary>
+/// <summary>Receives the output of a <see cref="Utf8Selector"/>. It is valid only during that call.</summary>
 public sealed class TextOutput
 {
     private readonly Receiver<string> _next;
@@ -17,7 +20,9 @@ public sealed class TextOutput
 
     internal TextOutput(Receiver<string> next) => (_next, _utf8) = (next, next as IUtf8Receiver);
 
-    /// <summary>Adds a text, given as UTF-8. The bytes are copied. Each invalid sequence, such as a character that was cut, becomes U+FFFD.</summary>
+    /// <summary>
+    /// Adds a string, given as UTF-8. The bytes are copied. Each invalid sequence, such as a truncated character, becomes U+FFFD.
+    /// </summary>
     public void Add(ReadOnlySpan<byte> text)
     {
         if (_utf8 is not null && (IsShortAscii(text) || Utf8.IsValid(text)))

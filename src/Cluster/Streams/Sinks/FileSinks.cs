@@ -2,23 +2,24 @@ using System.Text.Json.Serialization;
 
 namespace Cluster.Streams;
 
-/// <summary>A text file that grows by a line for each item.</summary>
-/// <param name="Path">Absolute, and the same file on every silo.</param>
+/// <summary>A sink that appends one line per item to a text file.</summary>
+/// <param name="Path">An absolute path that refers to the same file on every silo.</param>
 public sealed record TextOutput(string Path) : StreamSink<string>;
 
-/// <summary>A CSV file that grows by a row for each item, with titles.</summary>
+/// <summary>A sink that appends one row per item to a CSV file with a header row.</summary>
 /// <param name="Path">See <see cref="TextOutput"/>.</param>
 public sealed record CsvOutput<T>(string Path) : StreamSink<T>
 {
     /// <summary>
-    /// True puts an apostrophe before each string that begins with <c>=</c>, <c>+</c>, <c>-</c>, <c>@</c>, a tab or a carriage return, so
-    /// that a spreadsheet does not run it as a formula. Numbers stay as they are.
+    /// Gets whether to prefix an apostrophe to each string that begins with <c>=</c>, <c>+</c>, <c>-</c>, <c>@</c>, a tab or a carriage
+    /// return, so that a spreadsheet does not run it as a formula. Strings of digits that a spreadsheet would alter, such as <c>007</c>,
+    /// are also prefixed. Numbers are unchanged.
     /// </summary>
     // A stored stream knows its sinks by their JSON, so a default must not show there.
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool EscapeFormulas { get; init; }
 }
 
-/// <summary>A file that grows by a line for each item, a JSON value.</summary>
+/// <summary>A sink that appends each item to a file as one line of JSON.</summary>
 /// <param name="Path">See <see cref="TextOutput"/>.</param>
 public sealed record JsonOutput<T>(string Path) : StreamSink<T>;

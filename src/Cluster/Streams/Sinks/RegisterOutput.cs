@@ -1,5 +1,5 @@
 namespace Cluster.Streams;
 
-/// <summary>Registers that get the values of items, all of an epoch at one moment.</summary>
-/// <param name="Prefix">What the registers' names begin with; the items' keys follow.</param>
+/// <summary>A sink that writes the items' values to registers. All writes of an epoch take effect atomically.</summary>
+/// <param name="Prefix">The prefix of the register names. Each item's key is appended to it.</param>
 public sealed record RegisterOutput<T>(string Prefix = "") : StreamSink<KeyValuePair<string, T>>;

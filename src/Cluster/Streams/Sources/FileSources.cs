@@ -2,17 +2,17 @@ using Cluster.Data;
 
 namespace Cluster.Streams;
 
-/// <summary>The lines of text files that grow, such as logs.</summary>
-/// <param name="Path">A file, a folder or a glob, as jobs take it. What appears there later is read, too.</param>
+/// <summary>A source that reads the lines of growing text files, such as logs.</summary>
+/// <param name="Path">A file, folder or glob, as for jobs. Files that appear later are also read.</param>
 /// <param name="Encoding">See <see cref="JobOptions.Encoding"/>.</param>
 public sealed record TextFiles(string Path, string? Encoding = null) : StreamSource<string>;
 
-/// <summary>The rows of CSV files that grow.</summary>
+/// <summary>A source that reads the rows of growing CSV files.</summary>
 /// <param name="Path">See <see cref="TextFiles"/>.</param>
-/// <param name="Options">How the files are written; null to find it out.</param>
+/// <param name="Options">The format of the files, or null to detect it.</param>
 public sealed record CsvFiles<T>(string Path, CsvOptions? Options = null) : StreamSource<T>;
 
-/// <summary>The lines of files that grow, each a JSON value.</summary>
+/// <summary>A source that reads growing files with one JSON value per line.</summary>
 /// <param name="Path">See <see cref="TextFiles"/>.</param>
 /// <param name="Encoding">See <see cref="JobOptions.Encoding"/>.</param>
 public sealed record JsonFiles<T>(string Path, string? Encoding = null) : StreamSource<T>;

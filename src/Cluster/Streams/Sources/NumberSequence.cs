@@ -1,5 +1,7 @@
 namespace Cluster.Streams;
 
-/// <summary>The numbers from 0 on, as fast as the stream takes them. Make events of them to try a pipeline under load.</summary>
-/// <param name="Count">How many there are.</param>
+/// <summary>
+/// A source that generates the integers from 0 upward, as fast as the stream consumes them. Map them to events to load test a pipeline.
+/// </summary>
+/// <param name="Count">The number of integers to generate.</param>
 public sealed record NumberSequence(long Count = long.MaxValue) : StreamSource<long>;

@@ -1,11 +1,11 @@
 namespace Cluster.Streams;
 
-/// <summary>The values that registers get.</summary>
-/// <param name="Names">The registers.</param>
+/// <summary>A source that emits an event when a register changes.</summary>
+/// <param name="Names">The names of the registers to watch.</param>
 public sealed record RegisterChanges<T>(IReadOnlyList<string> Names) : StreamSource<ChangedRegister<T>>;
 
-/// <summary>A register has another value. Of changes that follow each other quickly, the last one may stand for all.</summary>
+/// <summary>A change to a register. Changes in quick succession may be coalesced into the last one.</summary>
 /// <param name="Name">The register's name.</param>
-/// <param name="Value">Its value.</param>
-/// <param name="Exists">False when it was deleted, or was never written.</param>
+/// <param name="Value">The new value.</param>
+/// <param name="Exists">False if the register was deleted or has never been written.</param>
 public sealed record ChangedRegister<T>(string Name, T? Value, bool Exists);
