@@ -14,12 +14,12 @@ using OpenTelemetry.Trace;
 
 namespace Microsoft.Extensions.Hosting;
 
-/// <summary>What every process of a cluster adds in one line.</summary>
+/// <summary>Extension methods that add the services and endpoints common to all processes of a cluster.</summary>
 public static class ServiceDefaultsExtensions
 {
     /// <summary>
-    /// Adds telemetry (sent over OTLP when <c>OTEL_EXPORTER_OTLP_ENDPOINT</c> is set), a liveness check, service discovery, and resilience for the
-    /// HTTP clients that the process makes.
+    /// Adds telemetry, a liveness check, service discovery, and resilience for HTTP clients. Telemetry is exported over OTLP when
+    /// <c>OTEL_EXPORTER_OTLP_ENDPOINT</c> is set.
     /// </summary>
     public static TBuilder AddServiceDefaults<TBuilder>(this TBuilder builder)
         where TBuilder : IHostApplicationBuilder
@@ -37,11 +37,17 @@ public static class ServiceDefaultsExtensions
         return builder;
     }
 
-    /// <summary>
-    /// Maps <c>/health</c> (ready to serve: every check) and <c>/alive</c> (the process runs: checks tagged <c>live</c>). Both answer in JSON,
-    /// with 200 when healthy or degraded and 503 when not. <c>/settled</c> runs the checks of <c>/health</c> and answers 200 only when all are healthy:
-    /// the silo reaches a majority and its replicas are up to date. A silo may be stopped when all silos are settled.
-    /// </summary>
+    /// <summary>Maps the health endpoints <c>/health</c>, <c>/alive</c> and <c>/settled</c>.</summary>
+    /// <remarks>
+    /// <para>
+    /// <c>/health</c> reports readiness and runs every check. <c>/alive</c> reports liveness and runs the checks tagged <c>live</c>. Both
+    /// return JSON, with status 200 when healthy or degraded and 503 otherwise.
+    /// </para>
+    /// <para>
+    /// <c>/settled</c> runs the checks of <c>/health</c> but returns 200 only when all are healthy: the silo reaches a majority and its
+    /// replicas are up to date. It is safe to stop a silo when all silos are settled.
+    /// </para>
+    /// </remarks>
     public static TRoutes MapDefaultEndpoints<TRoutes>(this TRoutes routes)
         where TRoutes : IEndpointRouteBuilder
     {
@@ -64,7 +70,9 @@ public static class ServiceDefaultsExtensions
         return routes;
     }
 
-    /// <summary>Maps <c>/metrics</c> for Prometheus: the instruments of Cluster, Orleans and .NET, and the health checks.</summary>
+    /// <summary>
+    /// Maps <c>/metrics</c>, which exposes the metrics of Cluster, Orleans and .NET and the health check results to Prometheus.
+    /// </summary>
     public static IEndpointConventionBuilder MapMetrics(this IEndpointRouteBuilder routes) =>
         routes.MapGet(MetricsEndpoint.Path, context => context.RequestServices.GetRequiredService<MetricsEndpoint>().AnswerAsync(context));
 

@@ -5,17 +5,17 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Microsoft.Extensions.Hosting;
 
-/// <summary>Makes a service of an Aspire application a client of a cluster.</summary>
+/// <summary>Extension methods that connect a service of an Aspire application to a cluster.</summary>
 public static class ClusterClientBuilderExtensions
 {
     /// <summary>
-    /// Adds <see cref="Cluster.ClusterClient"/> as a singleton, with a health check, traces and metrics. The host connects when it starts.
-    /// The section <c>Cluster:Client</c> has the time-outs.
+    /// Registers <see cref="Cluster.ClusterClient"/> as a singleton, with a health check, tracing and metrics. The host connects on
+    /// startup. Timeouts are read from the <c>Cluster:Client</c> section.
     /// </summary>
-    /// <param name="builder">The host's builder.</param>
-    /// <param name="connectionName">The cluster's name in the AppHost, and so the name of its connection string.</param>
-    /// <param name="configureSettings">Changes the settings after they are read from the configuration.</param>
-    /// <exception cref="ClusterException">The configuration has no cluster of this name.</exception>
+    /// <param name="builder">The host builder.</param>
+    /// <param name="connectionName">The cluster's name in the AppHost, which is also the name of its connection string.</param>
+    /// <param name="configureSettings">Changes the settings after they are read from configuration.</param>
+    /// <exception cref="ClusterException">No cluster with this name is configured.</exception>
     public static void AddClusterClient(
         this IHostApplicationBuilder builder, string connectionName, Action<ClusterClientSettings>? configureSettings = null)
     {

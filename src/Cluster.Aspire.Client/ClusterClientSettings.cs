@@ -1,14 +1,16 @@
 namespace Cluster;
 
-/// <summary>What <c>AddClusterClient</c> adds beside the client. Bound from the section <c>Aspire:Cluster</c>.</summary>
+/// <summary>
+/// Controls the health check and telemetry that <c>AddClusterClient</c> adds. Bound from the <c>Aspire:Cluster</c> section.
+/// </summary>
 public sealed class ClusterClientSettings
 {
-    /// <summary>Whether to leave out the health check <c>cluster</c>, which fails while no silo answers.</summary>
+    /// <summary>Gets or sets whether to disable the <c>cluster</c> health check, which fails while no silo responds.</summary>
     public bool DisableHealthChecks { get; set; }
 
-    /// <summary>Whether to leave out the traces of locks, registers and transactions.</summary>
+    /// <summary>Gets or sets whether to disable tracing of locks, registers and transactions.</summary>
     public bool DisableTracing { get; set; }
 
-    /// <summary>Whether to leave out the metrics of locks, registers and transactions.</summary>
+    /// <summary>Gets or sets whether to disable the metrics of locks, registers and transactions.</summary>
     public bool DisableMetrics { get; set; }
 }

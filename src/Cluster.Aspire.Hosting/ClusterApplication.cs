@@ -11,12 +11,13 @@ using Microsoft.Extensions.Logging.Console;
 
 namespace Aspire.Hosting;
 
-/// <summary>An AppHost that is about a cluster alone, and that <c>cluster up</c> can start.</summary>
+/// <summary>The entry point of an AppHost that is dedicated to a cluster and that <c>cluster up</c> can start.</summary>
 public static class ClusterApplication
 {
     /// <summary>
-    /// Creates Aspire's builder with the options of <c>--help</c> and a console that shows the resources. <c>AddCluster</c> then takes its
-    /// storage from these options. <c>--help</c> and an option that is wrong end the process here.
+    /// Creates an Aspire builder that accepts the command-line options listed by <c>--help</c> and shows the resources on the console.
+    /// <c>AddCluster</c> then selects its storage from those options. The process exits in this method on <c>--help</c> or an invalid
+    /// option.
     /// </summary>
     public static IDistributedApplicationBuilder CreateBuilder(string[] args)
     {

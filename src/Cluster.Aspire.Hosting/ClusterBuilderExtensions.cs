@@ -5,16 +5,19 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Aspire.Hosting;
 
-/// <summary>Adds a cluster to an AppHost.</summary>
+/// <summary>Extension methods that add a cluster to an AppHost.</summary>
 public static class ClusterBuilderExtensions
 {
     private const string DataFolderKey = "Cluster:DataFolder";
 
     /// <summary>
-    /// Adds a cluster over SQLite; <c>WithSilos</c> gives it silos. Its data outlives the AppHost, in the folder that the configuration key
-    /// <c>Cluster:DataFolder</c> names, or in <c>.cluster</c> beside the AppHost's project. An AppHost can have one cluster.
+    /// Adds a cluster that stores its data in SQLite. Call <c>WithSilos</c> to add silos. The data persists across runs, in the folder
+    /// named by the <c>Cluster:DataFolder</c> configuration key, or else in <c>.cluster</c> next to the AppHost project. An AppHost can
+    /// have only one cluster.
     /// </summary>
-    /// <exception cref="DistributedApplicationException">There is a cluster already, or another AppHost uses the folder.</exception>
+    /// <exception cref="DistributedApplicationException">
+    /// The AppHost already has a cluster, or another AppHost is using the folder.
+    /// </exception>
     public static IResourceBuilder<ClusterResource> AddCluster(this IDistributedApplicationBuilder builder, [ResourceName] string name)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -54,19 +57,23 @@ public static class ClusterBuilderExtensions
         return cluster;
     }
 
-    /// <summary>Runs the silo that comes with the package. It has SQL and serves ONNX models, and cannot be published.</summary>
+    /// <summary>
+    /// Adds instances of the silo included in the package. This silo supports SQL and ONNX models. It cannot be published.
+    /// </summary>
     /// <param name="cluster">The cluster.</param>
-    /// <param name="count">How many silos start, from 1 to 32. Their resources are <c>silo-1</c>, <c>silo-2</c> and so on.</param>
+    /// <param name="count">The number of silos, from 1 to 32. The resources are named <c>silo-1</c>, <c>silo-2</c> and so on.</param>
     public static IResourceBuilder<ClusterResource> WithSilos(this IResourceBuilder<ClusterResource> cluster, int count)
     {
         ArgumentNullException.ThrowIfNull(cluster);
         return cluster.AddSilos(count, name => cluster.ApplicationBuilder.AddStockProgram(name, "Cluster.Node"));
     }
 
-    /// <summary>Runs a silo of your own: a program that calls <c>builder.UseOrleans(silo =&gt; silo.AddCluster())</c>.</summary>
+    /// <summary>Adds instances of your own silo project, which must call <c>builder.UseOrleans(silo =&gt; silo.AddCluster())</c>.</summary>
     /// <param name="cluster">The cluster.</param>
-    /// <param name="count">How many silos start, from 1 to 32. Their resources are <c>silo-1</c>, <c>silo-2</c> and so on.</param>
-    /// <param name="healthPath">The path of its health checks. Without one, a silo counts as healthy once it listens for clients.</param>
+    /// <param name="count">The number of silos, from 1 to 32. The resources are named <c>silo-1</c>, <c>silo-2</c> and so on.</param>
+    /// <param name="healthPath">
+    /// The path of the silo's health endpoint. If null, a silo is considered healthy once it listens for clients.
+    /// </param>
     public static IResourceBuilder<ClusterResource> WithSilos<TProject>(
         this IResourceBuilder<ClusterResource> cluster, int count, string? healthPath = null)
         where TProject : IProjectMetadata, new()
@@ -79,7 +86,7 @@ public static class ClusterBuilderExtensions
         });
     }
 
-    /// <summary>Has the silos on this machine load the grains, sagas and outbox handlers of a class library.</summary>
+    /// <summary>Loads the grains, sagas and outbox handlers of a class library into the silos on this machine.</summary>
     /// <exception cref="DistributedApplicationException">The application is being published.</exception>
     public static IResourceBuilder<ClusterResource> WithGrains<TProject>(this IResourceBuilder<ClusterResource> cluster)
         where TProject : IProjectMetadata, new()
@@ -95,7 +102,7 @@ public static class ClusterBuilderExtensions
         return cluster;
     }
 
-    /// <summary>Keeps membership and reminders in Redis. Silos wait for it.</summary>
+    /// <summary>Stores membership and reminders in Redis. The silos wait for Redis before they start.</summary>
     public static IResourceBuilder<ClusterResource> WithRedis(
         this IResourceBuilder<ClusterResource> cluster, IResourceBuilder<IResourceWithConnectionString> redis)
     {
@@ -105,7 +112,7 @@ public static class ClusterBuilderExtensions
         return cluster;
     }
 
-    /// <summary>Keeps grain states in a PostgreSQL database, where the silos create their tables. Silos wait for it.</summary>
+    /// <summary>Stores grain state in a PostgreSQL database. The silos wait for the database and create their tables in it.</summary>
     public static IResourceBuilder<ClusterResource> WithPostgres(
         this IResourceBuilder<ClusterResource> cluster, IResourceBuilder<IResourceWithConnectionString> database)
     {
@@ -115,10 +122,10 @@ public static class ClusterBuilderExtensions
         return cluster;
     }
 
-    /// <summary>Runs the dashboard that comes with the package, with its HTTP API. It cannot be published.</summary>
+    /// <summary>Adds the dashboard included in the package, with its HTTP API. This dashboard cannot be published.</summary>
     /// <param name="cluster">The cluster.</param>
-    /// <param name="port">Its port; a free one by default.</param>
-    /// <param name="name">The name of its resource.</param>
+    /// <param name="port">The dashboard's port. The default is any free port.</param>
+    /// <param name="name">The resource name.</param>
     public static IResourceBuilder<ClusterResource> WithDashboard(
         this IResourceBuilder<ClusterResource> cluster, int? port = null, [ResourceName] string name = "dashboard")
     {
@@ -126,7 +133,7 @@ public static class ClusterBuilderExtensions
         return cluster.Serve(cluster.ApplicationBuilder.AddStockProgram(name, "Cluster.Dashboard", port));
     }
 
-    /// <summary>Runs the dashboard from its project, as the resource <c>dashboard</c>.</summary>
+    /// <summary>Adds the dashboard from its project, as a resource named <c>dashboard</c>.</summary>
     public static IResourceBuilder<ClusterResource> WithDashboardProject<TProject>(
         this IResourceBuilder<ClusterResource> cluster, int? port)
         where TProject : IProjectMetadata, new()
@@ -136,8 +143,8 @@ public static class ClusterBuilderExtensions
     }
 
     /// <summary>
-    /// Makes a resource a client of the cluster: it gets the connection string under the cluster's name, and the section <c>Orleans</c>.
-    /// When the AppHost stops, the resource stops before the silos.
+    /// Makes a resource a client of the cluster. The resource receives the <c>Orleans</c> section and a connection string named after the
+    /// cluster. When the AppHost shuts down, the resource stops before the silos.
     /// </summary>
     public static IResourceBuilder<T> WithReference<T>(this IResourceBuilder<T> client, IResourceBuilder<ClusterResource> cluster)
         where T : IResourceWithEnvironment

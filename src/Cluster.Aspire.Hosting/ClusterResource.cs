@@ -3,7 +3,8 @@ using Cluster.AspireHosting;
 namespace Aspire.Hosting.ApplicationModel;
 
 /// <summary>
-/// A cluster. It is healthy when its silos are. Its environment variables, references and <c>WaitFor</c> apply to every silo.
+/// An Aspire resource that represents a cluster. It is healthy when its silos are healthy. Its environment variables, references and
+/// <c>WaitFor</c> calls apply to every silo.
 /// </summary>
 public sealed class ClusterResource : Resource, IResourceWithConnectionString, IResourceWithEnvironment, IResourceWithWaitSupport
 {
@@ -12,7 +13,7 @@ public sealed class ClusterResource : Resource, IResourceWithConnectionString, I
     internal ClusterResource(string name, string clusterId)
         : base(name) => ClusterId = clusterId;
 
-    /// <summary>The connection string of the store in which clients find the silos.</summary>
+    /// <summary>Gets the connection string of the membership store, which clients use to find the silos.</summary>
     public ReferenceExpression ConnectionStringExpression => Checked(Membership).ConnectionString;
 
     internal string ClusterId { get; }

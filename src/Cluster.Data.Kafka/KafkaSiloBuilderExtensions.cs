@@ -5,12 +5,13 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Orleans.Hosting;
 
-/// <summary>Lets a silo's streams use Kafka.</summary>
+/// <summary>Extension methods that add Kafka support to a silo's streams.</summary>
 public static class KafkaSiloBuilderExtensions
 {
     /// <summary>
-    /// Adds <see cref="KafkaTopic{T}"/> and <see cref="KafkaOutput{T}"/>; call it on all silos. <c>ConnectionStrings:NAME</c> lists the bootstrap servers, and the section
-    /// <c>Cluster:Kafka:NAME</c> has further settings of librdkafka.
+    /// Adds support for <see cref="KafkaTopic{T}"/> and <see cref="KafkaOutput{T}"/>. Call this on every silo.
+    /// <c>ConnectionStrings:NAME</c> lists the bootstrap servers, and the <c>Cluster:Kafka:NAME</c> section holds additional librdkafka
+    /// settings.
     /// </summary>
     public static ISiloBuilder AddKafkaStreams(this ISiloBuilder builder)
     {

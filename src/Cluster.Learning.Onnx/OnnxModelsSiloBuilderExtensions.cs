@@ -4,12 +4,12 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Orleans.Hosting;
 
-/// <summary>Lets a silo run ONNX models.</summary>
+/// <summary>Extension methods that add ONNX Runtime to a silo.</summary>
 public static class OnnxModelsSiloBuilderExtensions
 {
     /// <summary>
-    /// Lets this silo answer with published models of scikit-learn, PyTorch, TensorFlow and other programs, which ONNX Runtime runs. Models that the cluster trained need nothing
-    /// of this.
+    /// Enables this silo to serve published models from scikit-learn, PyTorch, TensorFlow and other tools, using ONNX Runtime. Models
+    /// trained by the cluster do not need this.
     /// </summary>
     public static ISiloBuilder AddOnnxModels(this ISiloBuilder builder)
     {

@@ -5,19 +5,22 @@ using static TorchSharp.torch;
 
 namespace Orleans.Hosting;
 
-/// <summary>Lets a silo train TorchSharp networks.</summary>
+/// <summary>Extension methods that add TorchSharp networks to a silo.</summary>
 public static class TorchSiloBuilderExtensions
 {
-    /// <summary>Adds a network that clients train by its name, with <c>NeuralNetClassifier</c> or <c>NeuralNetRegressor</c>. Add the same network to all silos.</summary>
+    /// <summary>
+    /// Registers a network that clients can train by name, with <c>NeuralNetClassifier</c> or <c>NeuralNetRegressor</c>. Register the same
+    /// network on every silo.
+    /// </summary>
     /// <remarks>
-    /// A training seeds Torch's random generator and sets its number of threads to one. Both belong to the process: other code that draws Torch's random numbers
-    /// at the same time changes the model's bits.
+    /// Training seeds Torch's random number generator and sets Torch's thread count to one. Both are process-wide, so other code that draws
+    /// random numbers from Torch during training changes the resulting model.
     /// </remarks>
-    /// <param name="builder">The silo.</param>
+    /// <param name="builder">The silo builder.</param>
     /// <param name="name">The network's name.</param>
     /// <param name="create">
-    /// Creates a new module on the CPU, given the numbers of features and of outputs. The module maps a <c>float32</c> tensor of rows by features to one of rows by outputs:
-    /// a logit for each class, or one number.
+    /// Creates a new module on the CPU from the number of features and the number of outputs. The module maps a <c>float32</c> tensor of
+    /// shape (rows, features) to one of shape (rows, outputs). The outputs are one logit per class, or a single number.
     /// </param>
     public static ISiloBuilder AddTorchNetwork(this ISiloBuilder builder, string name, Func<int, int, nn.Module<Tensor, Tensor>> create)
     {

@@ -7,26 +7,38 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Locks.RabbitMq;
 
 /// <summary>
-/// Locks kept by a RabbitMQ broker. Each lock is a queue that contains its newest fencing token. The broker delivers the token to one client at a time; that client stores a greater token and then
-/// holds the lock. When the holder's connection ends, the broker serves the next client.
+/// Provides locks backed by a RabbitMQ broker. Each lock is a queue that contains its latest fencing token. The broker delivers the token
+/// to one client at a time. That client stores a higher token and then holds the lock. When the holder's connection closes, the broker
+/// serves the next client.
 /// </summary>
 /// <remarks>
-/// <b>Tokens of a name rise</b>, whatever fails, as long as the broker keeps the messages that it has confirmed. docs/locks.md says which queues do.
-/// <b>At most one holder has <see cref="IFencedLockHandle.IsHeld"/></b> while clocks are wrong by less than 1%, the broker stays up, its nodes stay connected, and nobody closes connections at it.
-/// Otherwise the next client can hold the lock up to a lease before the former holder learns that it has lost it. The token tells them apart.
-/// <b>First come, first served</b> among processes, in the order in which they reached the broker. Callers of one process take turns.
+/// <para>
+/// <b>The tokens of a name increase</b> under any failure, as long as the broker keeps the messages it has confirmed. See docs/locks.md for
+/// the queue types that do.
+/// </para>
+/// <para>
+/// <b><see cref="IFencedLockHandle.IsHeld"/> is true for at most one holder</b> as long as clocks drift by less than 1%, the broker stays
+/// up, its nodes stay connected, and no connection is closed from the broker's side. Otherwise, the next client can acquire the lock up to
+/// one lease before the previous holder learns that it lost it. The fencing token distinguishes the two.
+/// </para>
+/// <para>
+/// <b>Processes are served first come, first served</b>, in the order in which they reached the broker. Callers within one process take
+/// turns.
+/// </para>
 /// </remarks>
 public sealed class RabbitMqLocks : IFencedLockProvider, IAsyncDisposable
 {
     private readonly LocalTurns _turns = new();
     private volatile bool _isDisposed;
 
-    /// <summary>Creates a provider, which connects to the broker when the first lock is requested.</summary>
-    /// <param name="broker">The address, as <c>amqp://user:password@host:5672/virtual-host</c>, or <c>amqps</c>.</param>
-    /// <param name="options">Settings, or null for the defaults.</param>
-    /// <param name="time">The clock; the system's by default.</param>
+    /// <summary>Creates a provider. It connects to the broker when the first lock is requested.</summary>
+    /// <param name="broker">
+    /// The broker's address, in the form <c>amqp://user:password@host:5672/virtual-host</c>. The scheme may also be <c>amqps</c>.
+    /// </param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="time">The time provider, or null for the system clock.</param>
     /// <param name="logger">Receives a warning when a lock is lost.</param>
-    /// <exception cref="OptionsValidationException">A setting is out of its range.</exception>
+    /// <exception cref="OptionsValidationException">An option is out of range.</exception>
     public RabbitMqLocks(Uri broker, RabbitMqLocksOptions? options = null, TimeProvider? time = null, ILogger<RabbitMqLocks>? logger = null)
     {
         ArgumentNullException.ThrowIfNull(broker);

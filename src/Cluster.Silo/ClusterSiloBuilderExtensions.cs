@@ -26,7 +26,7 @@ using Orleans.Runtime.MembershipService.SiloMetadata;
 
 namespace Orleans.Hosting;
 
-/// <summary>Makes a silo a member of a cluster.</summary>
+/// <summary>Extension methods that add Cluster to a silo.</summary>
 public static class ClusterSiloBuilderExtensions
 {
     private const string NoClustering =
@@ -34,13 +34,19 @@ public static class ClusterSiloBuilderExtensions
         + "To join a cluster that runs, start the program with its configuration: eval \"$(cluster env)\". "
         + "For silos of several machines set Orleans:Clustering and Orleans:GrainStorage:Default, as docs/node.md describes.";
 
-    /// <summary>
-    /// Adds the grains, membership settings, storage providers and health checks of Cluster to a silo that you host.
-    /// Clustering, reminders and grain storage are taken from the section <c>Orleans</c> as Aspire writes it, with the provider types
-    /// <c>Redis</c> and <c>Sqlite</c> (clustering, reminders), <c>PostgresDatabase</c> and <c>Sqlite</c> (grain storage).
-    /// Clustering and a grain storage named <c>Default</c> are needed; the silo refuses to start without them. <see cref="SqliteSiloBuilderExtensions.UseSqlite"/>
-    /// gives both in one line. Orleans options that the program sets, before or after this call, are kept.
-    /// </summary>
+    /// <summary>Adds Cluster's grains, membership settings, storage providers and health checks to a silo that you host.</summary>
+    /// <remarks>
+    /// <para>
+    /// Clustering, reminders and grain storage are configured from the <c>Orleans</c> section, in the format that Aspire writes. The
+    /// provider types are <c>Redis</c> and <c>Sqlite</c> for clustering and reminders, and <c>PostgresDatabase</c> and <c>Sqlite</c> for
+    /// grain storage.
+    /// </para>
+    /// <para>
+    /// The silo fails to start without clustering and a grain storage named <c>Default</c>.
+    /// <see cref="SqliteSiloBuilderExtensions.UseSqlite"/> configures both. Orleans options that your program sets, before or after this
+    /// call, take precedence.
+    /// </para>
+    /// </remarks>
     public static ISiloBuilder AddCluster(this ISiloBuilder builder, Action<ClusterSiloOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);

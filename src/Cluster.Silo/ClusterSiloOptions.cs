@@ -4,38 +4,42 @@ using Microsoft.Extensions.Configuration;
 namespace Cluster.Silo;
 
 /// <summary>
-/// How a silo watches its peers and how long its own calls may take. Bound from the section <c>Cluster:Silo</c>.
-/// The defaults notice a killed silo in about 1.5 s; docs/decisions/0002-membership-settings.md says why they are what they are.
+/// Options for a silo's failure detection, call timeouts and links. Bound from the <c>Cluster:Silo</c> section. With the defaults, a killed
+/// silo is detected in about 1.5 s. See docs/decisions/0002-membership-settings.md for the reasoning.
 /// </summary>
 public sealed class ClusterSiloOptions
 {
-    /// <summary>The configuration section of these options.</summary>
+    /// <summary>The name of the configuration section.</summary>
     public const string SectionName = "Cluster:Silo";
 
     private const string OutOfRange = SectionName + ":{0} must be between {1} and {2}.";
 
     /// <summary>
-    /// How long a silo waits for the answer to a probe, and how often it probes, before it knows how fast its peers answer: once it does,
-    /// between two thirds of this and twice this. 200 ms to 1 minute; 750 ms by default.
+    /// Gets or sets the initial probe timeout and probe interval. Once the silo has measured how fast its peers respond, it adapts the
+    /// value to between two thirds of this and twice this. 200 ms to 1 minute; the default is 750 ms.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:00.2", "00:01:00", ErrorMessage = OutOfRange)]
     public TimeSpan ProbeTimeout { get; set; } = TimeSpan.FromMilliseconds(750);
 
-    /// <summary>How many probes in a row a peer may miss before a silo votes it dead. 1 to 10; 3 by default.</summary>
+    /// <summary>
+    /// Gets or sets how many consecutive probes a peer may miss before this silo votes it dead. 1 to 10; the default is 3.
+    /// </summary>
     [Range(1, 10, ErrorMessage = OutOfRange)]
     public int MissedProbes { get; set; } = 3;
 
     /// <summary>
-    /// How many silos must vote before a peer is declared dead; half of the living silos suffice when there are fewer. 1 to 10; 2 by default.
+    /// Gets or sets the number of votes needed to declare a silo dead. If half of the live silos is a smaller number, that is enough. 1 to
+    /// 10; the default is 2.
     /// </summary>
     [Range(1, 10, ErrorMessage = OutOfRange)]
     public int Votes { get; set; } = 2;
 
     /// <summary>
-    /// How long a call to a grain of Cluster may take unless its method says otherwise. 100 ms to 1 hour; 10 s by default.
+    /// Gets or sets the timeout for calls to Cluster's grains, unless the method specifies its own. 100 ms to 1 hour; the default is 10 s.
     /// </summary>
     /// <remarks>
-    /// Calls to your own grains keep Orleans' <c>ResponseTimeout</c> (30 s). Setting this option makes it the default of that one too.
+    /// Calls to your own grains use Orleans' <c>ResponseTimeout</c> (30 s). If you set this option, it also becomes the default for
+    /// <c>ResponseTimeout</c>.
     /// </remarks>
     [Range(typeof(TimeSpan), "00:00:00.1", "01:00:00", ErrorMessage = OutOfRange)]
     public TimeSpan CallTimeout
@@ -47,17 +51,26 @@ public sealed class ClusterSiloOptions
     /// <summary>Whether the program or its configuration has set <see cref="CallTimeout"/>.</summary>
     internal bool HasCallTimeout { get; private set; }
 
-    /// <summary>How often the silo checks that the membership store answers. 500 ms to 1 minute; 2 s by default.</summary>
+    /// <summary>
+    /// Gets or sets how often the silo checks that the membership store responds. 500 ms to 1 minute; the default is 2 s.
+    /// </summary>
     [Range(typeof(TimeSpan), "00:00:00.5", "00:01:00", ErrorMessage = OutOfRange)]
     public TimeSpan MembershipStoreCheckPeriod { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Whether the messages of locks, registers and transactions go over connections of their own, which cost less than grain calls. Without effect where Orleans' connections have middleware other than <c>Cluster:Tls</c>. True by default.
+    /// Gets or sets whether lock, register and transaction messages use links: dedicated connections that cost less than grain calls. Has
+    /// no effect if Orleans' connections use middleware other than <c>Cluster:Tls</c>. The default is true.
     /// </summary>
-    /// <remarks>Guarantees are the same with and without links. Grain call filters do not see messages on links. The silo listens for them on <see cref="LinkPort"/>.</remarks>
+    /// <remarks>
+    /// The guarantees are the same with and without links. Grain call filters do not see messages sent over links. The silo listens for
+    /// links on <see cref="LinkPort"/>.
+    /// </remarks>
     public bool Links { get; set; } = true;
 
-    /// <summary>The port on which the silo takes <see cref="Links"/>. 0, the default, takes any free one; where others cannot reach it they use grain calls.</summary>
+    /// <summary>
+    /// Gets or sets the port on which the silo accepts <see cref="Links"/>. The default, 0, selects any free port. Peers and clients that
+    /// cannot reach the port fall back to grain calls.
+    /// </summary>
     [Range(0, 65535, ErrorMessage = OutOfRange)]
     public int LinkPort { get; set; }
 

@@ -13,17 +13,18 @@ using Orleans.Configuration;
 
 namespace Orleans.Hosting;
 
-/// <summary>Gives a silo all the storage that it needs, in one line.</summary>
+/// <summary>Extension methods that configure all of a silo's storage with SQLite.</summary>
 public static class SqliteSiloBuilderExtensions
 {
     private const string Identity = "cluster";
 
     /// <summary>
-    /// Keeps everything in one folder: membership, reminders and the states of grains in the SQLite file <c>cluster.db</c>, registers beside it. Silos of this
-    /// machine that are given the same folder are one cluster; they listen on loopback only. A silo that is given neither a name nor ports gets its own.
+    /// Stores all of the silo's data in one folder: membership, reminders and grain state in the SQLite file <c>cluster.db</c>, and
+    /// registers next to it. Silos on this machine that use the same folder form one cluster, and listen on loopback only. A silo that has
+    /// neither a name nor ports configured is assigned its own.
     /// </summary>
-    /// <param name="builder">The silo, which has or will get <c>AddCluster()</c> too.</param>
-    /// <param name="folder">The folder, made when it is not there. It is to stay as long as the data is needed.</param>
+    /// <param name="builder">The silo builder. Also call <c>AddCluster()</c> on it, before or after this method.</param>
+    /// <param name="folder">The data folder. It is created if it does not exist. Keep it for as long as you need the data.</param>
     public static ISiloBuilder UseSqlite(this ISiloBuilder builder, string folder)
     {
         ArgumentNullException.ThrowIfNull(builder);

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Hosting;
 namespace Cluster.Testing;
 
 /// <summary>
-/// A real, empty cluster in this process, for tests. It has its own temporary folder and loopback ports, so several can run at once.
-/// Disposing it stops its silos and clients and deletes its data.
+/// A real, initially empty cluster that runs in the current process, for tests. Each instance has its own temporary folder and loopback
+/// ports, so several can run at once. Disposing it stops its silos and clients and deletes its data.
 /// </summary>
 public sealed class LocalCluster : IAsyncDisposable
 {
@@ -39,19 +39,19 @@ public sealed class LocalCluster : IAsyncDisposable
         };
     }
 
-    /// <summary>A connected client.</summary>
+    /// <summary>Gets a client that is connected to the cluster.</summary>
     public ClusterClient Client { get; private set; } = null!;
 
-    /// <summary>The configuration with which <c>services.AddCluster(configuration)</c> connects a host of your own.</summary>
+    /// <summary>Gets the configuration to pass to <c>services.AddCluster(configuration)</c> to connect your own host.</summary>
     public IReadOnlyDictionary<string, string?> ClientSettings { get; }
 
-    /// <summary>The names of the silos that run, in order.</summary>
+    /// <summary>Gets the names of the running silos, sorted.</summary>
     public IReadOnlyList<string> Silos =>
         [.. _silos.Where(silo => silo.Value is not null).Select(silo => silo.Key).Order(StringComparer.Ordinal)];
 
-    /// <summary>Starts a cluster. It returns when registers have all their replicas, so the test may kill a silo at once.</summary>
+    /// <summary>Starts a cluster. The task completes when registers are fully replicated, so a test can kill a silo immediately.</summary>
     /// <param name="configure">Sets the number of silos and configures them.</param>
-    /// <param name="cancellationToken">Gives up starting.</param>
+    /// <param name="cancellationToken">Cancels the startup.</param>
     public static async Task<LocalCluster> StartAsync(
         Action<LocalClusterOptions>? configure = null, CancellationToken cancellationToken = default)
     {
@@ -75,7 +75,10 @@ public sealed class LocalCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Connects one more client, which holds and waits for locks as another process would. It ends with the cluster.</summary>
+    /// <summary>
+    /// Connects an additional client, which holds and waits for locks as a separate process would. The client is stopped when the cluster
+    /// is disposed.
+    /// </summary>
     public async Task<ClusterClient> ConnectAsync(CancellationToken cancellationToken = default)
     {
         var client = await StartHostAsync("A client", ClientSettings, ConfigureClient, cancellationToken).ConfigureAwait(false);
@@ -84,19 +87,19 @@ public sealed class LocalCluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// Ends a silo abruptly: it hands nothing over, and keeps only what it has stored. Unlike after a real crash, the other silos learn
-    /// of its end at once, and code that ignores cancellation runs on in this process.
+    /// Kills a silo. The silo hands nothing over and keeps only what it has stored. Unlike in a real crash, the other silos notice
+    /// immediately, and code that ignores cancellation keeps running in this process.
     /// </summary>
-    /// <exception cref="ArgumentException">No silo of this name runs.</exception>
+    /// <exception cref="ArgumentException">No silo with this name is running.</exception>
     public Task KillSiloAsync(string name) => _silos.GetValueOrDefault(name) is { } silo && _silos.TryUpdate(name, null, silo)
         ? silo.KillAsync()
         : throw new ArgumentException($"No silo named '{name}' runs. These do: {string.Join(", ", Silos)}.", nameof(name));
 
     /// <summary>
-    /// Starts a killed silo again with its data, or adds a silo of a new name. When no other silo is down, it returns once registers have
-    /// all their replicas.
+    /// Restarts a killed silo with its data, or adds a silo if the name is new. If no other silo is down, the task completes when registers
+    /// are fully replicated.
     /// </summary>
-    /// <exception cref="ArgumentException">A silo of this name runs.</exception>
+    /// <exception cref="ArgumentException">A silo with this name is already running.</exception>
     public async Task StartSiloAsync(string name, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
@@ -107,7 +110,7 @@ public sealed class LocalCluster : IAsyncDisposable
     }
 
     /// <summary>Stops all clients and silos and deletes the data.</summary>
-    /// <exception cref="ClusterException">A silo had a fatal error, which would have ended its process.</exception>
+    /// <exception cref="ClusterException">A silo had a fatal error that would have terminated its process.</exception>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) == 1)

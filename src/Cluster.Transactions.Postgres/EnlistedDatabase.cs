@@ -2,10 +2,11 @@ using Npgsql;
 
 namespace Cluster.Transactions.Postgres;
 
-/// <summary>A database within a transaction.</summary>
+/// <summary>A PostgreSQL database that is enlisted in a transaction.</summary>
 /// <remarks>
-/// Disposing of it says that the code is done with it; the connection goes on to belong to the transaction, which commits or rolls back and then closes it. Leave <c>COMMIT</c> and <c>ROLLBACK</c> to the
-/// transaction. What PostgreSQL can't prepare makes the commit fail: temporary tables, foreign tables, <c>LISTEN</c> and <c>NOTIFY</c>, cursors with hold.
+/// Disposing this object does not close the connection. The transaction owns the connection, and closes it after it commits or rolls back.
+/// Do not issue <c>COMMIT</c> or <c>ROLLBACK</c> yourself. The commit fails if you use a feature that PostgreSQL cannot prepare: temporary
+/// tables, foreign tables, <c>LISTEN</c>, <c>NOTIFY</c>, or cursors declared <c>WITH HOLD</c>.
 /// </remarks>
 public sealed class EnlistedDatabase : IAsyncDisposable
 {
@@ -14,9 +15,9 @@ public sealed class EnlistedDatabase : IAsyncDisposable
 
     internal EnlistedDatabase(PostgresParticipant participant) => _participant = participant;
 
-    /// <summary>The connection, on which the transaction has begun.</summary>
-    /// <exception cref="InvalidOperationException">The transaction is being committed, or is over.</exception>
-    /// <exception cref="ObjectDisposedException">This was disposed of.</exception>
+    /// <summary>Gets the connection, on which the database transaction has already begun.</summary>
+    /// <exception cref="InvalidOperationException">The transaction is committing or has finished.</exception>
+    /// <exception cref="ObjectDisposedException">This object has been disposed.</exception>
     public NpgsqlConnection Connection
     {
         get
@@ -26,7 +27,7 @@ public sealed class EnlistedDatabase : IAsyncDisposable
         }
     }
 
-    /// <summary>A command on the connection.</summary>
+    /// <summary>Creates a command on the connection.</summary>
     /// <inheritdoc cref="Connection" path="/exception"/>
     public NpgsqlCommand CreateCommand(string sql) => new(sql, Connection);
 

@@ -1,14 +1,19 @@
 namespace Cluster.Transactions.Postgres;
 
-/// <summary>How what a transaction reads in PostgreSQL is kept apart from what others write there; PostgreSQL's own levels.</summary>
+/// <summary>The PostgreSQL isolation level of an enlisted database.</summary>
 public enum PostgresIsolation
 {
-    /// <summary>Each command sees what is committed when it begins. What is read <c>FOR SHARE</c> or <c>FOR UPDATE</c> stays as it is until the transaction is over.</summary>
+    /// <summary>
+    /// Each command sees the data that was committed when the command began. Rows read <c>FOR SHARE</c> or <c>FOR UPDATE</c> cannot change
+    /// until the transaction finishes.
+    /// </summary>
     ReadCommitted,
 
-    /// <summary>All commands see the same snapshot; a write over something newer fails, and the transaction is run again.</summary>
+    /// <summary>
+    /// All commands see the same snapshot. Writing a row that changed after the snapshot fails, and the transaction is retried.
+    /// </summary>
     RepeatableRead,
 
-    /// <summary>Serializable among the transactions of this database.</summary>
+    /// <summary>The transaction is serializable with respect to the other transactions of this database.</summary>
     Serializable,
 }

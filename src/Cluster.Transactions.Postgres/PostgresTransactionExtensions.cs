@@ -4,26 +4,39 @@ using Npgsql;
 
 namespace Cluster.Transactions;
 
-/// <summary>Lets PostgreSQL take part in transactions.</summary>
+/// <summary>Extension methods that enlist PostgreSQL in transactions.</summary>
 public static class PostgresTransactionExtensions
 {
     /// <summary>
-    /// Brings a database into the transaction: what is done on the connection commits together with everything else, or not at all, through PostgreSQL's <c>PREPARE TRANSACTION</c>. Called again in the same transaction it gives the same connection.
+    /// Enlists a database in the transaction. Work on the returned connection commits atomically with the rest of the transaction, using
+    /// PostgreSQL's <c>PREPARE TRANSACTION</c>. Enlisting the same data source again in the same transaction returns the same connection.
     /// </summary>
     /// <remarks>
-    /// <para>Atomic under any failure. If the process that runs the transaction dies after it has prepared, <c>services.AddPostgresTransactionRecovery(...)</c> in another finishes it.</para>
-    /// <para>Isolation: within the database as PostgreSQL's level says. What is to be in one serial order with grains, registers and other databases has to be written, or read <c>FOR SHARE</c> or <c>FOR UPDATE</c>: PostgreSQL's own levels know only what
-    /// happens within the database. Serialization failures and deadlocks there run the transaction again.</para>
+    /// <para>
+    /// The commit is atomic under any failure. If the process that runs the transaction dies after it has prepared, another process that
+    /// called <c>services.AddPostgresTransactionRecovery(...)</c> completes the transaction.
+    /// </para>
+    /// <para>
+    /// The isolation level applies only within the database. To serialize rows with grains, registers and other databases, write them, or
+    /// read them <c>FOR SHARE</c> or <c>FOR UPDATE</c>. A serialization failure or deadlock in PostgreSQL causes the transaction to be
+    /// retried.
+    /// </para>
     /// </remarks>
-    /// <param name="transaction">The transaction, where it was begun.</param>
-    /// <param name="dataSource">The database. Its server's <c>max_prepared_transactions</c> is as large as many transactions may commit at once.</param>
-    /// <param name="isolation">PostgreSQL's isolation level; counts at the first call.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
-    /// <exception cref="ArgumentException">The data source multiplexes: its commands may run on any connection. Leave <c>Multiplexing</c> out of the connection string.</exception>
-    /// <exception cref="ClusterException">The server takes no prepared transactions; the message says what to set.</exception>
-    /// <exception cref="NpgsqlException">The database can't be reached.</exception>
-    /// <exception cref="QuorumUnreachableException">The cluster's identity can't be read.</exception>
-    /// <exception cref="InvalidOperationException">The transaction can't write, is being committed, or was begun elsewhere.</exception>
+    /// <param name="transaction">The transaction. Call this method in the code that began it.</param>
+    /// <param name="dataSource">
+    /// The database. Its server's <c>max_prepared_transactions</c> must be at least the number of transactions that commit concurrently.
+    /// </param>
+    /// <param name="isolation">The PostgreSQL isolation level. Only the first call for a data source sets it.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ArgumentException">
+    /// The data source uses multiplexing, so its commands may run on any connection. Remove <c>Multiplexing</c> from the connection string.
+    /// </exception>
+    /// <exception cref="ClusterException">
+    /// The server does not allow prepared transactions. The message names the setting to change.
+    /// </exception>
+    /// <exception cref="NpgsqlException">The database is unreachable.</exception>
+    /// <exception cref="QuorumUnreachableException">The cluster's identity cannot be read.</exception>
+    /// <exception cref="InvalidOperationException">The transaction is read-only, is committing, or was begun elsewhere.</exception>
     public static async Task<EnlistedDatabase> EnlistAsync(
         this ClusterTransaction transaction, NpgsqlDataSource dataSource, PostgresIsolation isolation = PostgresIsolation.Serializable, CancellationToken cancellationToken = default)
     {

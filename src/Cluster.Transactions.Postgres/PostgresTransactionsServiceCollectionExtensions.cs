@@ -9,17 +9,19 @@ using Npgsql;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Looks after a PostgreSQL database that takes part in transactions.</summary>
+/// <summary>Extension methods that add recovery for a PostgreSQL database that participates in transactions.</summary>
 public static class PostgresTransactionsServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds a hosted service that finishes prepared transactions whose coordinators are gone, configured by the section <c>Cluster:Transactions:Postgres</c>. Add it, for each database that takes part, to at least one host that
-    /// lives on, a client of the cluster or a silo; several do no harm. Without it a prepared transaction whose client was killed keeps its locks until one runs.
+    /// Adds a hosted service that completes prepared transactions whose coordinators are gone, configured from the
+    /// <c>Cluster:Transactions:Postgres</c> section. For each participating database, add it to at least one long-running client or silo.
+    /// Running several instances is safe. While none runs, a prepared transaction whose client was killed keeps its locks.
     /// </summary>
-    /// <param name="services">Services with <c>AddCluster</c>.</param>
+    /// <param name="services">The service collection, which also needs <c>AddCluster</c>.</param>
     /// <param name="configuration">The host's configuration.</param>
     /// <param name="dataSource">
-    /// The database; the service doesn't dispose it. PostgreSQL lets only the user who has prepared a transaction, or a superuser, finish it.
+    /// Returns the data source, which the service does not dispose. PostgreSQL allows only a superuser or the user who prepared a
+    /// transaction to complete it.
     /// </param>
     public static IServiceCollection AddPostgresTransactionRecovery(
         this IServiceCollection services, IConfiguration configuration, Func<IServiceProvider, NpgsqlDataSource> dataSource)

@@ -2,57 +2,65 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Dashboard.Access;
 
-/// <summary>Who may use the dashboard and its API. Bound from the section <c>Cluster:Dashboard</c>.</summary>
+/// <summary>Options that control access to the dashboard and its API. Bound from the <c>Cluster:Dashboard</c> section.</summary>
 internal sealed class AccessOptions
 {
     public const string Section = "Cluster:Dashboard";
 
     /// <summary>
-    /// A secret whose owners have every role, without a name of their own. It is shown in a browser once at the sign-in page, and by a program as a bearer token.
-    /// At least 16 characters. Without this, <see cref="Users"/> and <see cref="Oidc"/>,
-    /// only requests that come from this machine and are addressed to it are answered.
+    /// A shared secret of at least 16 characters that grants every role and has no user name. Browser users enter it once on the sign-in
+    /// page, and programs send it as a bearer token. If this, <see cref="Users"/> and <see cref="Oidc"/> are all unset, the dashboard
+    /// serves only requests that come from this machine and are addressed to it.
     /// </summary>
     public string? Token { get; set; }
 
-    /// <summary>People and programs with tokens of their own, by name.</summary>
+    /// <summary>The people and programs that have their own tokens, by name.</summary>
     public Dictionary<string, AccessUser> Users { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>A provider of OpenID Connect, besides the tokens or in their place.</summary>
+    /// <summary>An OpenID Connect provider, used in addition to the tokens or instead of them.</summary>
     public OidcOptions? Oidc { get; set; }
 
-    /// <summary>The largest file that is taken, in bytes. The dashboard holds it in memory: a quarter of what it may use, and at most 1 GiB, unless set.</summary>
+    /// <summary>
+    /// The maximum size of an uploaded file, in bytes. The dashboard holds the file in memory. The default is a quarter of the available
+    /// memory, and at most 1 GiB.
+    /// </summary>
     public long MaxUploadBytes { get; set; } = Math.Min(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4, 1 << 30);
 }
 
 /// <summary>A user of the dashboard.</summary>
 internal sealed class AccessUser
 {
-    /// <summary>The user's secret, at least 16 characters, and nobody else's.</summary>
+    /// <summary>The user's secret. It must be unique and at least 16 characters long.</summary>
     public string? Token { get; set; }
 
-    /// <summary>One or more of <see cref="AccessRoles"/>, separated by commas. Everybody with a token may look at everything, as a viewer.</summary>
+    /// <summary>One or more <see cref="AccessRoles"/>, separated by commas. Every user with a token can view everything.</summary>
     public string Roles { get; set; } = AccessRoles.Viewer;
 }
 
-/// <summary>What a user may do.</summary>
+/// <summary>The roles that a user can have.</summary>
 internal static class AccessRoles
 {
-    /// <summary>Looks at everything, and changes nothing.</summary>
+    /// <summary>Can view everything, but cannot change anything.</summary>
     public const string Viewer = "viewer";
 
-    /// <summary>Keeps the cluster running: breaks locks, resolves transactions, mends sagas, cancels jobs, starts, stops and scales resources.</summary>
+    /// <summary>
+    /// Operates the cluster: breaks locks, resolves transactions, repairs sagas, cancels jobs, and starts, stops and scales resources.
+    /// </summary>
     public const string Operator = "operator";
 
-    /// <summary>Uses the cluster: runs jobs, queries and sagas, writes registers. Jobs and queries read the files that silos can read, and may load code.</summary>
+    /// <summary>
+    /// Uses the cluster: runs jobs, queries and sagas, and writes registers. Jobs and queries can read the files that the silos can read,
+    /// and may load code.
+    /// </summary>
     public const string Developer = "developer";
 
     public static readonly string[] All = [Viewer, Operator, Developer];
 
-    /// <summary>The roles in a setting, which may be wrong.</summary>
+    /// <summary>Splits a setting into role names, without validating them.</summary>
     public static string[] Split(string roles) => roles.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 }
 
-/// <summary>Finds what is wrong before the dashboard starts.</summary>
+/// <summary>Validates the options before the dashboard starts.</summary>
 internal sealed class AccessOptionsValidator : IValidateOptions<AccessOptions>
 {
     private const int FewestCharacters = 16;

@@ -1,35 +1,40 @@
 namespace Cluster.Dashboard.Access;
 
-/// <summary>A provider of OpenID Connect whose users may use the dashboard. Bound from the section <c>Cluster:Dashboard:Oidc</c>.</summary>
+/// <summary>
+/// Options for the OpenID Connect provider whose users may use the dashboard. Bound from the <c>Cluster:Dashboard:Oidc</c> section.
+/// </summary>
 internal sealed class OidcOptions
 {
     public const string Section = AccessOptions.Section + ":Oidc";
 
-    /// <summary>The provider's address, below which <c>.well-known/openid-configuration</c> lies.</summary>
+    /// <summary>The provider's base URL, under which it serves <c>.well-known/openid-configuration</c>.</summary>
     public string? Authority { get; set; }
 
-    /// <summary>The dashboard's name at the provider. Turns on the sign-in for browsers.</summary>
+    /// <summary>The dashboard's client ID at the provider. Setting it enables browser sign-in.</summary>
     public string? ClientId { get; set; }
 
-    /// <summary>Left out for a public client.</summary>
+    /// <summary>The client secret. Omit it for a public client.</summary>
     public string? ClientSecret { get; set; }
 
-    /// <summary>The scopes to ask for besides <c>openid</c>, separated by spaces.</summary>
+    /// <summary>The scopes to request in addition to <c>openid</c>, separated by spaces.</summary>
     public string Scopes { get; set; } = "profile";
 
-    /// <summary>The audience that access tokens must have. Turns on the provider's bearer tokens for the API.</summary>
+    /// <summary>The audience that access tokens must have. Setting it enables the provider's bearer tokens for the API.</summary>
     public string? Audience { get; set; }
 
-    /// <summary>The claim with the user's name; <c>sub</c> stands in where it is missing.</summary>
+    /// <summary>The claim that contains the user's name. If it is missing, <c>sub</c> is used.</summary>
     public string NameClaim { get; set; } = "preferred_username";
 
-    /// <summary>The claim with the user's roles or groups.</summary>
+    /// <summary>The claim that contains the user's roles or groups.</summary>
     public string RoleClaim { get; set; } = "roles";
 
-    /// <summary>By role, the values of <see cref="RoleClaim"/> that give it, separated by commas. By default, its own name.</summary>
+    /// <summary>
+    /// Maps each role to the comma-separated values of <see cref="RoleClaim"/> that grant it. If the map is empty, each role is granted by
+    /// its own name.
+    /// </summary>
     public Dictionary<string, string> Roles { get; } = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>What is wrong with these settings.</summary>
+    /// <summary>Returns the problems with these settings.</summary>
     public IEnumerable<string> Problems()
     {
         // Whoever can change the provider's keys on their way can sign in as anybody.
@@ -50,6 +55,6 @@ internal sealed class OidcOptions
         }
     }
 
-    /// <summary>The values of <see cref="RoleClaim"/> that give a role.</summary>
+    /// <summary>Returns the values of <see cref="RoleClaim"/> that grant a role.</summary>
     public string[] ValuesFor(string role) => Roles.Count == 0 ? [role] : AccessRoles.Split(Roles.GetValueOrDefault(role, ""));
 }

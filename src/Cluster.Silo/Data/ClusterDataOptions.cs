@@ -2,52 +2,61 @@ using System.ComponentModel.DataAnnotations;
 
 namespace Cluster.Silo;
 
-/// <summary>How a silo takes part in data jobs. Bound from the section <c>Cluster:Data</c>.</summary>
+/// <summary>Options for data jobs on a silo. Bound from the <c>Cluster:Data</c> section.</summary>
 public sealed class ClusterDataOptions
 {
-    /// <summary>The configuration section of these options.</summary>
+    /// <summary>The name of the configuration section.</summary>
     public const string SectionName = "Cluster:Data";
 
     private const string OutOfRange = SectionName + ":{0} must be between {1} and {2}.";
 
-    /// <summary>How many map, merge and write steps run at once on this silo, 1 to 1,024; by default one per core.</summary>
+    /// <summary>
+    /// Gets or sets how many map, merge and write steps run concurrently on this silo. 1 to 1,024; the default is one per core.
+    /// </summary>
     [Range(1, 1024, ErrorMessage = OutOfRange)]
     public int Workers { get; set; } = Environment.ProcessorCount;
 
     /// <summary>
-    /// Where what does not fit into <see cref="MemoryBytes"/> is spilled, as a folder of this silo alone;
-    /// by default <c>cluster-work</c> in the system's temporary folder. Each process uses a folder of its own below it and takes it away again.
+    /// Gets or sets the folder to which this silo spills data that exceeds <see cref="MemoryBytes"/>. It is local to this silo. Each
+    /// process creates its own subfolder and removes it afterward. The default is <c>cluster-work</c> in the system's temporary folder.
     /// </summary>
     public string? WorkFolder { get; set; }
 
-    /// <summary>The memory for map outputs, reduce outputs and shuffle buffers, in bytes; what goes beyond is spilled. 16 MiB to 1 TiB; by default 1 GiB, but no more than a third of what the process may use.</summary>
+    /// <summary>
+    /// Gets or sets the memory limit for map outputs, reduce outputs and shuffle buffers, in bytes. Data beyond the limit is spilled to
+    /// disk. 16 MiB to 1 TiB; the default is 1 GiB or a third of the memory available to the process, whichever is less.
+    /// </summary>
     [Range(16d * (1 << 20), 1024d * (1 << 30), ErrorMessage = OutOfRange)]
     public long MemoryBytes { get; set; } = 1L << 30;
 
     /// <summary>
-    /// The memory for the table of one running map or reduce task, in bytes; a map task then hands its pairs on, a reduce task writes a sorted run.
-    /// 1 MiB to 1 GiB; 256 MiB by default.
+    /// Gets or sets the memory limit for the table of one running map or reduce task, in bytes. At the limit, a map task flushes its pairs
+    /// and a reduce task writes a sorted run. 1 MiB to 1 GiB; the default is 256 MiB.
     /// </summary>
     [Range(1 << 20, 1 << 30, ErrorMessage = OutOfRange)]
     public long TableBytes { get; set; } = 256L << 20;
 
-    /// <summary>The longest line that is read, in bytes: a job whose input has a longer one fails. 64 KiB to 1 GiB; 256 MiB by default.</summary>
+    /// <summary>
+    /// Gets or sets the maximum length of an input line, in bytes. A longer line fails the job. 64 KiB to 1 GiB; the default is 256 MiB.
+    /// </summary>
     [Range(64 << 10, 1 << 30, ErrorMessage = OutOfRange)]
     public int MaxLineBytes { get; set; } = 256 << 20;
 
     /// <summary>
-    /// The folder from which assemblies of jobs may be loaded, or null (the default) for none. Code in it runs with the silo's rights,
-    /// so only those you trust may write there.
+    /// Gets or sets the folder from which job assemblies may be loaded, or null (the default) for none. Code in this folder runs with the
+    /// silo's privileges, so give write access only to people you trust.
     /// </summary>
     public string? JobAssemblies { get; set; }
 
     /// <summary>
-    /// Whether this silo stores and runs assemblies that clients upload. They run with the silo's rights. Null (the default) allows them
-    /// only if the silo listens on loopback alone.
+    /// Gets or sets whether this silo stores and runs assemblies that clients upload. Uploaded code runs with the silo's privileges. Null,
+    /// the default, allows uploads only if the silo listens exclusively on loopback.
     /// </summary>
     public bool? AllowUploads { get; set; }
 
-    /// <summary>How many jobs the cluster remembers, 10 to 10,000; 1,000 by default. Jobs that run are never forgotten.</summary>
+    /// <summary>
+    /// Gets or sets how many jobs the cluster keeps in its history. Running jobs are never removed. 10 to 10,000; the default is 1,000.
+    /// </summary>
     [Range(10, 10_000, ErrorMessage = OutOfRange)]
     public int RememberedJobs { get; set; } = 1000;
 

@@ -13,12 +13,12 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Hosting;
 
-/// <summary>Lets a silo take part in data jobs.</summary>
+/// <summary>Extension methods that add data jobs to a silo.</summary>
 public static class ClusterDataSiloBuilderExtensions
 {
     /// <summary>
-    /// Adds the grains and workers of data jobs, configured by the section <c>Cluster:Data</c>. <c>AddCluster</c> does it already; call it
-    /// to change options in code.
+    /// Adds the grains and workers that run data jobs, configured from the <c>Cluster:Data</c> section. <c>AddCluster</c> already calls
+    /// this method; call it yourself to set options in code.
     /// </summary>
     public static ISiloBuilder AddClusterData(this ISiloBuilder builder, Action<ClusterDataOptions>? configure = null)
     {

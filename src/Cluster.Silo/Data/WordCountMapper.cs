@@ -6,9 +6,9 @@ using Cluster.Silo.Data.Words;
 namespace Cluster.Data;
 
 /// <summary>
-/// Emits each word with the value 1. Settings: <c>words</c> (<c>Ascii</c>, <c>Unicode</c>, <c>Space</c> or <c>Text</c>; see <see cref="WordDefinition"/>),
-/// <c>foldCase</c> (<c>true</c> or <c>false</c>) and <c>stopWords</c> (words to leave out, one a line).
-/// Empty words of <see cref="WordDefinition.Space"/> are emitted as the empty key.
+/// A mapper that emits each word with the value 1. Its settings are <c>words</c> (<c>Ascii</c>, <c>Unicode</c>, <c>Space</c> or
+/// <c>Text</c>; see <see cref="WordDefinition"/>), <c>foldCase</c> (<c>true</c> or <c>false</c>) and <c>stopWords</c> (words to exclude,
+/// one per line). With <see cref="WordDefinition.Space"/>, empty words are emitted as the empty key.
 /// </summary>
 public sealed class WordCountMapper : Mapper
 {

@@ -1,6 +1,6 @@
 namespace Cluster.Data;
 
-/// <summary>Adds the values of a key. A sum beyond 64 bits fails the job.</summary>
+/// <summary>A reducer that sums the values of a key. The job fails if a sum overflows 64 bits.</summary>
 public sealed class WordCountReducer : Reducer
 {
     /// <inheritdoc />

@@ -1,18 +1,24 @@
 namespace Cluster.Silo;
 
 /// <summary>
-/// Which files jobs, pipelines, queries, streams and trainings may use on a silo. Bound from the section <c>Cluster:Files</c>.
-/// The silo's own data, its certificates and <c>/proc</c> are closed to them whatever is set. These options do not bind users' code.
+/// Options that restrict the files that jobs, pipelines, queries, streams and training runs may use on a silo. Bound from the
+/// <c>Cluster:Files</c> section. The silo's own data, its certificates and <c>/proc</c> are always denied. These options do not restrict
+/// user code.
 /// </summary>
 public sealed class ClusterFilesOptions
 {
-    /// <summary>The configuration section of these options.</summary>
+    /// <summary>The name of the configuration section.</summary>
     public const string SectionName = "Cluster:Files";
 
-    /// <summary>The folders that may be read, with all below them. None (the default) allows all that the account can read.</summary>
+    /// <summary>
+    /// Gets the folders that may be read, including their subfolders. If empty (the default), everything that the silo's account can read
+    /// is allowed.
+    /// </summary>
     public IList<string> Folders { get; } = [];
 
-    /// <summary>The folders in which outputs may be written, with all below them. None (the default) means <see cref="Folders"/>.</summary>
+    /// <summary>
+    /// Gets the folders in which output may be written, including their subfolders. If empty (the default), <see cref="Folders"/> applies.
+    /// </summary>
     public IList<string> WritableFolders { get; } = [];
 
     /// <summary>The silo's SQLite files that were named in code, not in its configuration.</summary>

@@ -6,12 +6,12 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Hosting;
 
-/// <summary>Limits the files that work on a silo may use.</summary>
+/// <summary>Extension methods that restrict file access on a silo.</summary>
 public static class ClusterFilesSiloBuilderExtensions
 {
     /// <summary>
-    /// Adds the allowed folders, configured by the section <c>Cluster:Files</c>. <c>AddCluster</c> does it already; call it to change
-    /// options in code.
+    /// Adds the file access restrictions, configured from the <c>Cluster:Files</c> section. <c>AddCluster</c> already calls this method;
+    /// call it yourself to set options in code.
     /// </summary>
     public static ISiloBuilder AddClusterFiles(this ISiloBuilder builder, Action<ClusterFilesOptions>? configure = null)
     {

@@ -2,28 +2,31 @@ using System.ComponentModel.DataAnnotations;
 
 namespace Cluster.Silo;
 
-/// <summary>How a silo takes part in machine learning. Bound from the section <c>Cluster:Learning</c>.</summary>
+/// <summary>Options for machine learning on a silo. Bound from the <c>Cluster:Learning</c> section.</summary>
 public sealed class ClusterLearningOptions
 {
-    /// <summary>The configuration section of these options.</summary>
+    /// <summary>The name of the configuration section.</summary>
     public const string SectionName = "Cluster:Learning";
 
     private const string OutOfRange = SectionName + ":{0} must be between {1} and {2}.";
 
     /// <summary>
-    /// The memory for tables that are being learned from, in bytes, 16 MiB to 1 TiB; by default an eighth of the machine's. What does not fit is read from its files again in
-    /// each round.
+    /// Gets or sets the memory limit for cached training tables, in bytes. Data that does not fit is reread from its files in each round.
+    /// 16 MiB to 1 TiB; the default is an eighth of the available memory, and at least 256 MiB.
     /// </summary>
     [Range(16d * (1 << 20), 1024d * (1 << 30), ErrorMessage = OutOfRange)]
     public long MemoryBytes { get; set; } = Math.Max(256L << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
 
-    /// <summary>How much of a file a silo reads as one block, in bytes, 1 KiB to 1 GiB; 1 MiB by default. A table of one block is learned by one silo.</summary>
+    /// <summary>
+    /// Gets or sets the size of the blocks in which a silo reads a file, in bytes. A table of one block is processed by one silo. 1 KiB to
+    /// 1 GiB; the default is 1 MiB.
+    /// </summary>
     [Range(1 << 10, 1 << 30, ErrorMessage = OutOfRange)]
     public int BlockBytes { get; set; } = 1 << 20;
 
     /// <summary>
-    /// The size of the largest model that a training may give, in bytes, 1 MiB to 1 GiB; 1 GiB by default. The silo that drives a training
-    /// needs up to ten times its model's size in memory.
+    /// Gets or sets the maximum size of a trained model, in bytes. The silo that drives a training run needs up to ten times the model's
+    /// size in memory. 1 MiB to 1 GiB; the default is 1 GiB.
     /// </summary>
     [Range(1 << 20, 1 << 30, ErrorMessage = OutOfRange)]
     public int ModelBytes { get; set; } = 1 << 30;

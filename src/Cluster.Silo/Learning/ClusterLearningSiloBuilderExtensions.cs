@@ -9,12 +9,13 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Orleans.Hosting;
 
-/// <summary>Lets a silo take part in machine learning.</summary>
+/// <summary>Extension methods that add machine learning to a silo.</summary>
 public static class ClusterLearningSiloBuilderExtensions
 {
     /// <summary>
-    /// Adds machine learning, configured by the section <c>Cluster:Learning</c>. <c>AddCluster</c> does it already; call it to change options in code.
-    /// The work is done by the workers of <see cref="ClusterDataSiloBuilderExtensions.AddClusterData"/>, which it adds, too.
+    /// Adds machine learning, configured from the <c>Cluster:Learning</c> section. <c>AddCluster</c> already calls this method; call it
+    /// yourself to set options in code. This method also calls <see cref="ClusterDataSiloBuilderExtensions.AddClusterData"/>, whose workers
+    /// run the training.
     /// </summary>
     public static ISiloBuilder AddClusterLearning(this ISiloBuilder builder, Action<ClusterLearningOptions>? configure = null)
     {

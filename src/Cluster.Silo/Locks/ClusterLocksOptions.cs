@@ -2,33 +2,42 @@ using System.ComponentModel.DataAnnotations;
 
 namespace Cluster.Silo;
 
-/// <summary>Leases and storage of locks. Bound from the section <c>Cluster:Locks</c>; all silos should have the same.</summary>
+/// <summary>
+/// Options for lock leases and lock storage. Bound from the <c>Cluster:Locks</c> section. Use the same values on all silos.
+/// </summary>
 public sealed class ClusterLocksOptions
 {
-    /// <summary>The configuration section of these options.</summary>
+    /// <summary>The name of the configuration section.</summary>
     public const string SectionName = "Cluster:Locks";
 
     private const string OutOfRange = SectionName + ":{0} must be between {1} and {2}.";
 
     /// <summary>
-    /// How long a client may be silent before its locks are taken away: the longest time that the lock of a crashed client stays held.
-    /// A client gives its own locks up for lost a fiftieth earlier, and shows signs of life three times as often. 1 s to 1 hour; 10 s by default.
+    /// Gets or sets how long a client may be silent before its locks are revoked. This is the longest time that a crashed client's lock
+    /// stays held. A client sends three heartbeats per lease, and considers its own locks lost about 2% before the lease expires. 1 s to 1
+    /// hour; the default is 10 s.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:01", "01:00:00", ErrorMessage = OutOfRange)]
     public TimeSpan Lease { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// How long a shard of locks goes on granting and renewing after it last saw in storage that it has no successor; it looks twice as often.
-    /// When its record cannot be read for longer, nothing is granted and leases run out. 500 ms to 1 hour; 5 s by default.
+    /// Gets or sets how long a lock shard keeps granting and renewing locks after it last confirmed in storage that it has no successor.
+    /// The shard checks twice per period. If it cannot read its record for longer than this, it grants nothing and leases expire. 500 ms to
+    /// 1 hour; the default is 5 s.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:00.5", "01:00:00", ErrorMessage = OutOfRange)]
     public TimeSpan Authority { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>
-    /// Whether the records of lock shards are kept in registers. Then locks need a majority of the silos and no database, and fencing
-    /// tokens outlive the loss of either. With false on any silo they are kept in grain storage: locks need the database and one silo,
-    /// which suits a cluster of two, and silos that do not keep their names and register folders over a restart. True by default; it has
-    /// no effect without registers, with fewer than three replicas configured, or on a silo whose name Orleans drew.
-    /// </summary>
+    /// <summary>Gets or sets whether the records of lock shards are stored in registers. The default is true.</summary>
+    /// <remarks>
+    /// <para>If true, locks need a majority of the silos but no database, and fencing tokens survive the loss of either.</para>
+    /// <para>
+    /// If false on any silo, the records are kept in grain storage, and locks need the database and one silo. Use false for a cluster of
+    /// two silos, or when silos do not keep their names and register folders across restarts.
+    /// </para>
+    /// <para>
+    /// The option has no effect without registers, with fewer than three replicas configured, or on a silo whose name Orleans generated.
+    /// </para>
+    /// </remarks>
     public bool KeepInRegisters { get; set; } = true;
 }

@@ -10,13 +10,13 @@ using Orleans.Runtime;
 
 namespace Orleans.Hosting;
 
-/// <summary>Lets a silo hold locks.</summary>
+/// <summary>Extension methods that add locks to a silo.</summary>
 public static class ClusterLocksSiloBuilderExtensions
 {
     /// <summary>
-    /// Adds the grains of locks, configured by the section <c>Cluster:Locks</c>. They keep their records in the grain storage
-    /// named <c>Default</c>, and in registers where the silo has them.
-    /// <c>AddCluster</c> does it already; call it to change options in code.
+    /// Adds the lock grains, configured from the <c>Cluster:Locks</c> section. They store their records in the grain storage named
+    /// <c>Default</c>, and in registers if the silo has them. <c>AddCluster</c> already calls this method; call it yourself to set options
+    /// in code.
     /// </summary>
     public static ISiloBuilder AddClusterLocks(this ISiloBuilder builder, Action<ClusterLocksOptions>? configure = null)
     {

@@ -13,12 +13,12 @@ using Orleans.Configuration;
 
 namespace Orleans.Hosting;
 
-/// <summary>Lets a silo hold replicas of registers.</summary>
+/// <summary>Extension methods that add register replicas to a silo.</summary>
 public static class ClusterRegistersSiloBuilderExtensions
 {
     /// <summary>
-    /// Adds the replicas and proposers of registers, configured by the section <c>Cluster:Registers</c>; who replicates what is kept in the grain
-    /// storage named <c>Default</c>. <c>AddCluster</c> does it already; call it to change options in code.
+    /// Adds register replicas and proposers, configured from the <c>Cluster:Registers</c> section. Replica placement is stored in the grain
+    /// storage named <c>Default</c>. <c>AddCluster</c> already calls this method; call it yourself to set options in code.
     /// </summary>
     public static ISiloBuilder AddClusterRegisters(this ISiloBuilder builder, Action<ClusterRegistersOptions>? configure = null)
     {

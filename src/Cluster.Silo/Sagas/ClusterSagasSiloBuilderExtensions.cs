@@ -10,14 +10,14 @@ using Orleans.Serialization;
 
 namespace Orleans.Hosting;
 
-/// <summary>Lets a silo run sagas.</summary>
+/// <summary>Extension methods that add sagas to a silo.</summary>
 public static class ClusterSagasSiloBuilderExtensions
 {
     /// <summary>
-    /// Adds what runs sagas, configured by the section <c>Cluster:Sagas</c>; registers hold them, see <c>AddClusterRegisters</c>. <c>AddCluster</c> does it already;
-    /// call it to change options in code.
+    /// Adds the saga runtime, configured from the <c>Cluster:Sagas</c> section. Sagas are stored in registers; see
+    /// <c>AddClusterRegisters</c>. <c>AddCluster</c> already calls this method; call it yourself to set options in code.
     /// </summary>
-    /// <exception cref="ClusterException">An assembly that <see cref="ClusterSagasOptions.Assemblies"/> names cannot be loaded.</exception>
+    /// <exception cref="ClusterException">An assembly listed in <see cref="ClusterSagasOptions.Assemblies"/> cannot be loaded.</exception>
     public static ISiloBuilder AddClusterSagas(this ISiloBuilder builder, Action<ClusterSagasOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -40,8 +40,11 @@ public static class ClusterSagasSiloBuilderExtensions
         return builder;
     }
 
-    /// <summary>Registers a saga, so that it can be started on this silo and is driven by it. Silos of one cluster should know the same sagas.</summary>
-    /// <typeparam name="TSaga">A class derived from <see cref="Saga{TState}"/> or <see cref="TryConfirmCancel{TState}"/>; its constructor may take the silo's services.</typeparam>
+    /// <summary>Registers a saga so that this silo can start and run it. Register the same sagas on every silo of a cluster.</summary>
+    /// <typeparam name="TSaga">
+    /// A class derived from <see cref="Saga{TState}"/> or <see cref="TryConfirmCancel{TState}"/>. Its constructor may take the silo's
+    /// services.
+    /// </typeparam>
     public static ISiloBuilder AddSaga<TSaga>(this ISiloBuilder builder)
         where TSaga : Saga
     {
@@ -50,7 +53,10 @@ public static class ClusterSagasSiloBuilderExtensions
         return builder;
     }
 
-    /// <summary>Registers who takes the messages of a type that sagas and transactions send, see <see cref="SagaStep{TState}.Send"/> and <see cref="Cluster.Transactions.ClusterTransaction.Send"/>. A type has one handler.</summary>
+    /// <summary>
+    /// Registers the handler for a type of message that sagas and transactions send. Each message type has one handler. See
+    /// <see cref="SagaStep{TState}.Send"/> and <see cref="Cluster.Transactions.ClusterTransaction.Send"/>.
+    /// </summary>
     public static ISiloBuilder AddOutboxHandler<TMessage, THandler>(this ISiloBuilder builder)
         where TMessage : class
         where THandler : class, IOutboxHandler<TMessage>

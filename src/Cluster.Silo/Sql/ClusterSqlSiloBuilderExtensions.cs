@@ -9,12 +9,12 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Orleans.Hosting;
 
-/// <summary>Lets a silo answer SQL queries.</summary>
+/// <summary>Extension methods that add SQL to a silo.</summary>
 public static class ClusterSqlSiloBuilderExtensions
 {
     /// <summary>
-    /// Adds SQL queries, configured by the section <c>Cluster:Sql</c>. <c>AddCluster</c> does it already; call it to change options in code.
-    /// By default nothing is started before the first query.
+    /// Adds SQL queries, configured from the <c>Cluster:Sql</c> section. <c>AddCluster</c> already calls this method; call it yourself to
+    /// set options in code. By default, no worker starts before the first query.
     /// </summary>
     public static ISiloBuilder AddClusterSql(this ISiloBuilder builder, Action<ClusterSqlOptions>? configure = null)
     {

@@ -2,46 +2,62 @@ using System.ComponentModel.DataAnnotations;
 
 namespace Cluster.Silo;
 
-/// <summary>The patience of participants of transactions. Bound from the section <c>Cluster:Transactions</c>. No outcome rests on any of it.</summary>
+/// <summary>
+/// Options for the participants of transactions. Bound from the <c>Cluster:Transactions</c> section. Correctness does not depend on these
+/// values.
+/// </summary>
 public sealed class ClusterTransactionsOptions
 {
-    /// <summary>The configuration section of these options.</summary>
+    /// <summary>The name of the configuration section.</summary>
     public const string SectionName = "Cluster:Transactions";
 
     private const string OutOfRange = SectionName + ":{0} must be between {1} and {2}.";
 
-    /// <summary>How long a transaction that has not been asked to prepare may do nothing at a participant before it loses its locks there. 1 s to 1 day; 30 s by default.</summary>
+    /// <summary>
+    /// Gets or sets how long a transaction that has not been asked to prepare may be idle at a participant before it loses its locks there.
+    /// 1 s to 1 day; the default is 30 s.
+    /// </summary>
     [Range(typeof(TimeSpan), "00:00:01", "1.00:00:00", ErrorMessage = OutOfRange)]
     public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a prepared transaction waits for its coordinator before the participant finds the outcome itself. 100 ms to 1 min; 1 s by default.</summary>
+    /// <summary>
+    /// Gets or sets how long a participant waits for the coordinator of a prepared transaction before it determines the outcome itself. 100
+    /// ms to 1 minute; the default is 1 s.
+    /// </summary>
     [Range(typeof(TimeSpan), "00:00:00.100", "00:01:00", ErrorMessage = OutOfRange)]
     public TimeSpan InDoubtPatience { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// How long what nobody waits for, such as that a commit is applied, may stay in memory; it leaves earlier with the next vote. Longer costs less and leaves more to find
-    /// out after a crash. 1 ms to 10 s; 3 s by default.
+    /// Gets or sets how long a participant may defer writes that no caller waits for, such as the record that a commit was applied. The
+    /// next vote writes them sooner. A longer delay costs less but leaves more to resolve after a crash. 1 ms to 10 s; the default is 3 s.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:00.001", "00:00:10", ErrorMessage = OutOfRange)]
     public TimeSpan LazyWrite { get; set; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long a commit is remembered for a coordinator that does not say that it is done. 1 min to 1 day; 10 min by default. Longer than any transaction's timeout.</summary>
+    /// <summary>
+    /// Gets or sets how long a commit is remembered if its coordinator never reports that it is done. Must be longer than any transaction's
+    /// timeout. 1 minute to 1 day; the default is 10 minutes.
+    /// </summary>
     [Range(typeof(TimeSpan), "00:01:00", "1.00:00:00", ErrorMessage = OutOfRange)]
     public TimeSpan RememberFor { get; set; } = TimeSpan.FromMinutes(10);
 
     /// <summary>
-    /// How long the results of declared transactions are kept for a process that is silent. 75 min to 1 day; 2 h by default. Longer than any transaction's timeout; should it be shorter, a caller
-    /// that asks later is told that the outcome is unknown.
+    /// Gets or sets how long the results of declared transactions are kept for a silent process. Keep this longer than any transaction's
+    /// timeout: a caller that asks after this time gets an unknown outcome. 75 minutes to 1 day; the default is 2 hours.
     /// </summary>
     [Range(typeof(TimeSpan), "01:15:00", "1.00:00:00", ErrorMessage = OutOfRange)]
     public TimeSpan RememberDeclaredFor { get; set; } = TimeSpan.FromHours(2);
 
     /// <summary>
-    /// Whether small states that declared transactions use all the time are kept in one record, so that a batch is one write. An ordinary transaction on such a state first waits for its return. True by default.
+    /// Gets or sets whether the sequencer borrows small states that declared transactions use constantly. It keeps them in one record, so
+    /// that a batch needs one write. An ordinary transaction on a borrowed state waits until the state is returned. The default is true.
     /// </summary>
     public bool BorrowStates { get; set; } = true;
 
-    /// <summary>Of how many attempts at transactions the silo keeps in memory what happened to them, for people to see. 0 to 100,000; 1,000 by default. 0 keeps and costs nothing.</summary>
+    /// <summary>
+    /// Gets or sets how many transaction attempts the silo keeps in its in-memory journal, for diagnostics. 0 disables the journal and its
+    /// overhead. 0 to 100,000; the default is 1,000.
+    /// </summary>
     [Range(0, 100_000, ErrorMessage = OutOfRange)]
     public int Journal { get; set; } = 1000;
 }

@@ -15,12 +15,12 @@ using Microsoft.Extensions.Options;
 
 namespace Orleans.Hosting;
 
-/// <summary>Lets a silo's grains take part in transactions.</summary>
+/// <summary>Extension methods that add transactions to a silo.</summary>
 public static class ClusterTransactionsSiloBuilderExtensions
 {
     /// <summary>
-    /// Adds <see cref="ITransactionalState{T}"/> and what stands behind it, configured by the section <c>Cluster:Transactions</c>; participants keep their records in
-    /// registers. <c>AddCluster</c> does it already; call it to change options in code.
+    /// Adds <see cref="ITransactionalState{T}"/> and its supporting services, configured from the <c>Cluster:Transactions</c> section.
+    /// Participants store their records in registers. <c>AddCluster</c> already calls this method; call it yourself to set options in code.
     /// </summary>
     public static ISiloBuilder AddClusterTransactions(this ISiloBuilder builder, Action<ClusterTransactionsOptions>? configure = null)
     {
