@@ -45,7 +45,9 @@ public sealed class ProgramTests : IDisposable
 
         var (exitCode, output) = await RunAsync("--port", port.ToString(CultureInfo.InvariantCulture));
 
-        Assert.Equal((1, $"Port {port} is taken by another program. Stop that, or choose another port with --port."), (exitCode, output.Trim()));
+        Assert.Equal(
+            (1, $"Port {port} is in use by another program. Stop that program, or choose another port with --port."),
+            (exitCode, output.Trim()));
         Assert.True(Directory.Exists(Path.Combine(_folder, ".cluster", "logs")), $"{_folder}/.cluster was not made");
     }
 

@@ -50,7 +50,7 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
             var argument = args[i] is "-h" or "-?" or "/?" ? "--help" : args[i];
             if (!argument.StartsWith("--", StringComparison.Ordinal) || argument.Length == 2)
             {
-                throw new AppHostArgumentException($"'{argument}' is no option. Options start with two hyphens; --help shows all.");
+                throw new AppHostArgumentException($"'{argument}' is not an option. Options start with two hyphens; --help lists them.");
             }
 
             var (name, value) = argument[2..].Split('=', 2) is [var before, var after] ? (before, after) : (argument[2..], null);
@@ -58,7 +58,8 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
             if (option is null && !name.Contains(':', StringComparison.Ordinal))
             {
                 var known = string.Join(", ", AppHostOption.All.Select(o => "--" + o.Name));
-                throw new AppHostArgumentException($"--{name} is unknown. Known are {known}, and configuration keys such as --ConnectionStrings:redis.");
+                throw new AppHostArgumentException(
+                    $"--{name} is unknown. Use {known}, or a configuration key such as --ConnectionStrings:redis.");
             }
 
             var next = i + 1 < args.Count ? args[i + 1] : "--";
@@ -104,7 +105,7 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
         string.IsNullOrWhiteSpace(value)
             ? throw new AppHostArgumentException($"--{name} needs a value: --{name} {option?.Value ?? "VALUE"}.")
         : option is { Value: null } && !bool.TryParse(value, out _)
-            ? throw new AppHostArgumentException($"--{name} is a switch; give no value, or true or false. Got '{value}'.")
+            ? throw new AppHostArgumentException($"--{name} is a switch; it takes true, false or no value. Got '{value}'.")
         : option is { Greatest: { } greatest } && !(int.TryParse(value, out var number) && number >= 1 && number <= greatest)
             ? throw new AppHostArgumentException($"--{name} must be a number from 1 to {greatest}. Got '{value}'.")
         : value;
@@ -114,7 +115,7 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
         var storage = values.GetValueOrDefault("storage")?.ToLowerInvariant();
         if (storage is not (null or "sqlite" or "servers" or "containers"))
         {
-            throw new AppHostArgumentException($"--storage is sqlite, servers or containers. Got '{storage}'.");
+            throw new AppHostArgumentException($"--storage must be sqlite, servers or containers. Got '{storage}'.");
         }
 
         ThrowIfBoth("--embedded", IsOn(values, "embedded"), "--garnet", IsOn(values, "garnet"));
@@ -136,7 +137,7 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
     {
         if (isOne && isOther)
         {
-            throw new AppHostArgumentException($"{one} and {other} exclude each other. Give one of them.");
+            throw new AppHostArgumentException($"{one} and {other} are mutually exclusive. Use only one of them.");
         }
     }
 

@@ -12,16 +12,20 @@ internal sealed record AppHostOption(string Name, string? Value, int? Greatest, 
 {
     public static IReadOnlyList<AppHostOption> All { get; } =
     [
-        new("silos", "N", 32, "How many silos to start (default 3). Change it while they run: cluster scale silo 5", "With 3..6 the load decides, from 3 to 6."),
+        new("silos", "N", 32, "How many silos to start (default 3). Change it while they run: cluster scale silo 5",
+            "A range such as 3..6 scales with the load."),
         new("port", "PORT", 65_535, "The dashboard's port (default: a free one)."),
         new("no-tour", null, null, "Do not start the tour."),
-        new("drills", null, null, "Let the dashboard cut silos off from each other for a while, to see what a partition does."),
-        new("storage", "KIND", null, "sqlite: one file (default); servers: Redis and PostgreSQL of this machine;", "containers: both in containers."),
+        new("drills", null, null, "Let the dashboard simulate a temporary network partition between silos."),
+        new("storage", "KIND", null, "sqlite: one file (default); servers: the installed Redis and PostgreSQL;",
+            "containers: both in containers."),
         new("embedded", null, null, "The same as --storage sqlite."),
-        new("garnet", null, null, "Use Garnet in place of Redis. Needs the .NET tool, a download of 116 MB:", "dotnet tool install --global garnet-server"),
+        new("garnet", null, null, "Use Garnet instead of Redis. Needs this .NET tool (a 116 MB download):",
+            "dotnet tool install --global garnet-server"),
         new("data", "DIR", null, "The folder for data, logs and control files (default: .cluster in the working directory)."),
-        new("logs", "NAME", null, "Print the log of a resource (redis, silo, silo-2, dashboard ...) or of all to the console."),
-        new("plain", null, null, "Print lines in place of the live table, as when the output is no terminal."),
+        new("logs", "NAME", null,
+            "Print the log of a resource (redis, silo, silo-2, dashboard ...) to the console; 'all' prints every log."),
+        new("plain", null, null, "Print lines instead of the live table, as when the output is not a terminal."),
         new("help", null, null, "Show this help."),
     ];
 }
@@ -46,9 +50,9 @@ internal static class HelpText
             Options:
             {options}  --KEY:KEY VALUE Set a configuration key, such as a connection string.
 
-            A connection string names a server of yours. Servers of this machine are redis-server or valkey-server, and PostgreSQL's
-            initdb and postgres; the AppHost starts its own, on loopback.
-            A data folder stays with what it began with, whatever is installed later. To begin anew: --data DIR.
+            A connection string selects your own server. With --storage servers, the AppHost starts private servers on loopback,
+            using the installed redis-server or valkey-server, and PostgreSQL's initdb and postgres.
+            A data folder keeps the storage it was created with, whatever you install later. To start over, use --data DIR.
             In a shell with the variables of 'cluster env', connection strings are taken from options only.
 
             Examples:
@@ -57,7 +61,7 @@ internal static class HelpText
               {start} --ConnectionStrings:redis 10.0.0.5:6379,password=secret
               ConnectionStrings__grains='Host=db;Username=me;Password=secret;Database=grains' {start}
 
-            Exit codes: 0 stopped as asked, 1 could not start, 2 wrong command line.
+            Exit codes: 0 stopped on request, 1 could not start, 2 usage error.
 
             """;
     }

@@ -119,7 +119,7 @@ public sealed class ControlClient : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {
-            throw new ControlException($"{file} cannot be read: {e.Message}. Stop the AppHost and start it again to have it written anew.", e);
+            throw new ControlException($"{file} cannot be read: {e.Message}. Restart the AppHost to rewrite it.", e);
         }
     }
 

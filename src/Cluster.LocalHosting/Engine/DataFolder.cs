@@ -44,7 +44,7 @@ internal sealed class DataFolder : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CannotStartException($"The data folder {path} cannot be made: {e.Message} Choose another with --data DIR.", e);
+            throw new CannotStartException($"The data folder {path} cannot be created: {e.Message} Choose another with --data DIR.", e);
         }
 
         return new DataFolder(path, Lock(path));
@@ -93,7 +93,8 @@ internal sealed class DataFolder : IDisposable
         {
             var holder = ControlClient.FindIn(path) is { } control ? $" (process {control.ProcessId}, since {control.StartedAt.ToLocalTime():t})" : "";
             throw new CannotStartException(
-                $"Another AppHost runs over {path}{holder}. Stop that one (Ctrl+C there, or: {CommandText.OfAppHost(path)} down), or give this one a folder of its own with --data DIR.",
+                $"Another AppHost is using {path}{holder}. "
+                + $"Stop it (Ctrl+C in its terminal, or: {CommandText.OfAppHost(path)} down), or choose another folder with --data DIR.",
                 e);
         }
     }

@@ -110,7 +110,8 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         var selection = new ServerSelection(_configuration, _options, _context.Launcher, _ports);
         if (selection.SelectContainers())
         {
-            throw new CannotStartException("Containers need Aspire, which the AppHost of the repository runs on: dotnet run --project AppHost -- --storage containers");
+            throw new CannotStartException(
+                "Containers need Aspire. Use the repository's AppHost: dotnet run --project AppHost -- --storage containers");
         }
 
         var redis = await selection.SelectRedisAsync(cancellationToken);

@@ -41,7 +41,7 @@ internal sealed class ChildProcess
     {
         if (OperatingSystem.IsWindows())
         {
-            throw new CannotStartException("A cluster is started on Linux or macOS. On Windows use WSL.");
+            throw new CannotStartException("A local cluster needs Linux or macOS. On Windows, use WSL.");
         }
 
         if (!File.Exists(spec.Path))

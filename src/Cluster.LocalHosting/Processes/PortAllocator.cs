@@ -29,7 +29,8 @@ internal sealed class PortAllocator
             }
         }
 
-        throw new CannotStartException($"No free port was found between {First} and {Last} on 127.0.0.1. Stop what listens there.");
+        throw new CannotStartException(
+            $"No free port was found between {First} and {Last} on 127.0.0.1. Stop some of the programs that use these ports.");
     }
 
     /// <exception cref="CannotStartException">Another program has the port that the command line names for the dashboard.</exception>
@@ -37,7 +38,8 @@ internal sealed class PortAllocator
     {
         if (!IsFree(port))
         {
-            throw new CannotStartException($"Port {port} is taken by another program. Stop that, or choose another port with --port.");
+            throw new CannotStartException(
+                $"Port {port} is in use by another program. Stop that program, or choose another port with --port.");
         }
     }
 

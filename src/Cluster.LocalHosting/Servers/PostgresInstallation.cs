@@ -44,7 +44,8 @@ internal sealed record PostgresInstallation(string Folder, string Version, Postg
         {
             return File.Exists(secret)
                 ? await File.ReadAllTextAsync(secret, cancellationToken)
-                : throw new CannotStartException($"{secret}, the password of the data in {folder}, is missing. Restore it, or delete both to begin anew.");
+                : throw new CannotStartException(
+                    $"{secret}, the password file for the data in {folder}, is missing. Restore it, or delete the data to start over.");
         }
 
         // A folder appears under its final name only when it is complete, so that a start that was cut off is simply made again.
@@ -73,7 +74,8 @@ internal sealed record PostgresInstallation(string Folder, string Version, Postg
             {
                 var lines = output.Split('\n');
                 var reason = lines.LastOrDefault(line => line.Contains("error", StringComparison.OrdinalIgnoreCase)) ?? lines[^1];
-                throw new CannotStartException($"{this} cannot keep its data in {folder}: {reason.Trim()}. Give a folder that it can reach with --data DIR.");
+                throw new CannotStartException(
+                    $"{this} cannot store its data in {folder}: {reason.Trim()}. Specify a folder that it can access with --data DIR.");
             }
         }
     }
@@ -99,6 +101,7 @@ internal sealed record PostgresAccount(string Name, string User, string Group, s
         return MachineServers.FindExecutable("setpriv") is { } setpriv && (accounts.Find(a => a[0] == "postgres") ?? accounts.Find(a => a[0] == "nobody")) is { } found
             ? new PostgresAccount(found[0], found[2], found[3], setpriv)
             : throw new CannotStartException(
-                "PostgreSQL refuses to run as root. To run it as another user takes the program setpriv (of util-linux) and a user postgres or nobody; start the cluster as another user instead.");
+                "PostgreSQL refuses to run as root. Switching users needs setpriv (from util-linux) and a user named postgres or nobody. "
+                + "Start the cluster as a non-root user instead.");
     }
 }

@@ -58,7 +58,11 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
             : new LocalRedisDriver(
                 kind == StoreKind.Garnet
                     ? await _machine.FindAsync([ServerProgram.Garnet], cancellationToken)
-                        ?? throw Missing(Redis, reason, "the .NET tool garnet-server", "Install it, a download of 116 MB (dotnet tool install --global garnet-server)")
+                        ?? throw Missing(
+                            Redis,
+                            reason,
+                            "the .NET tool garnet-server",
+                            "Install it with 'dotnet tool install --global garnet-server' (a 116 MB download)")
                     : await _machine.FindAsync(["redis-server", "valkey-server"], cancellationToken) ?? throw Missing(Redis, reason, "Redis (redis-server or valkey-server)"),
                 FolderOf(Redis),
                 ports.Take());
@@ -114,7 +118,8 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
         {
             // The keyword that the library did not take is named, and not the value, which may be a password.
             var keyword = e is ArgumentException { ParamName: { Length: > 0 } wrong } ? $" at '{wrong}'" : "";
-            throw new CannotStartException($"{KeyOf(name)} cannot be read{keyword}: it has to be a connection string of {library}, such as '{example}'.", e);
+            throw new CannotStartException(
+                $"{KeyOf(name)} cannot be read{keyword}: it must be a connection string for {library}, such as '{example}'.", e);
         }
     }
 
@@ -153,8 +158,9 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
         if (kept is { Kind: StoreKind.Given })
         {
             throw new CannotStartException(
-                $"The data of '{resource}' in {options.DataFolder} is on the server at {kept.Address}, which {kept.GivenBy} named at an earlier start. "
-                + $"Name it again with --{kept.GivenBy} VALUE, or begin anew in another folder with --data DIR.");
+                $"The data of '{resource}' in {options.DataFolder} is on the server at {kept.Address}, "
+                + $"which {kept.GivenBy} specified at an earlier start. "
+                + $"Specify it again with --{kept.GivenBy} VALUE, or start over in another folder with --data DIR.");
         }
 
         return kept is null ? (StoreKind.Sqlite, "as --storage names no other") : (kept.Kind, "it has the data of this folder");
@@ -177,8 +183,9 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
             _ => $"{kept.Kind} ({FolderOf(resource)})",
         };
         throw new CannotStartException(
-            $"{option} cannot be used with {options.DataFolder}: the data of '{resource}' is in {store}, and silos over another store would not find it. "
-            + $"Leave {option} out, or begin anew in another folder with --data DIR.");
+            $"{option} cannot be used with {options.DataFolder}: the data of '{resource}' is in {store}, "
+            + "and silos that use another store would not find it. "
+            + $"Omit {option}, or start over in another folder with --data DIR.");
     }
 
     private async Task<LocalPostgresDriver> StartPostgresAsync(string reason, CancellationToken cancellationToken)
@@ -192,6 +199,7 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
     }
 
     private CannotStartException Missing(string resource, string option, string server, string install = "Install it") => new(_stores.Of(resource) is null
-        ? $"{option} needs {server}, which is not on this machine. {install}, or leave the option out to use SQLite."
-        : $"{FolderOf(resource)} holds data of {server}, which is not on this machine. {install}, or begin anew in another folder with --data DIR.");
+        ? $"{option} needs {server}, which is not installed. {install}, or omit the option to use SQLite."
+        : $"{FolderOf(resource)} contains data for {server}, which is not installed. "
+            + $"{install}, or start over in another folder with --data DIR.");
 }

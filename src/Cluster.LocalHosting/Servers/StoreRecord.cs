@@ -57,7 +57,10 @@ internal sealed class StoreRecord
         }
         catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
         {
-            throw new CannotStartException($"{_file} names the stores of this folder's data and cannot be read: {e.Message} Restore it, or choose another folder with --data DIR.", e);
+            throw new CannotStartException(
+                $"{_file}, which records where this folder's data is stored, cannot be read: {e.Message} "
+                + "Restore it, or choose another folder with --data DIR.",
+                e);
         }
     }
 

@@ -129,7 +129,8 @@ public sealed class AppHostDeathTests : IDisposable
         Assert.Equal(1, await second.EndAsync());
 
         await second.TrueAsync(() => second.Output.Count > 0, "the second says why");
-        Assert.StartsWith($"Another AppHost runs over {_folder.FolderPath} (process {first.Id},", second.Output[0], StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"Another AppHost is using {_folder.FolderPath} (process {first.Id},", second.Output[0], StringComparison.Ordinal);
         Assert.Equal(ResourceState.Running, (await first.StatusAsync("silo-1")).State);
     }
 

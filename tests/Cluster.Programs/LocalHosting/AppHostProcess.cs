@@ -95,7 +95,7 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
         {
             await _process.WaitForExitAsync(TestContext.Current.CancellationToken); // Until all its output is there.
             var said = string.Join('\n', Output);
-            Assert.SkipWhen(said.Contains("which is not on this machine", StringComparison.Ordinal), said);
+            Assert.SkipWhen(said.Contains("which is not installed", StringComparison.Ordinal), said);
             Assert.Fail($"The AppHost ended with {_process.ExitCode}: {said}");
         }
 

@@ -53,12 +53,12 @@ public sealed class AppHostArgumentsTests
     [InlineData("--silos needs a value: --silos N.", "--silos")]
     [InlineData("--silos needs a value: --silos N.", "--silos", "--no-tour")]
     [InlineData("--data needs a value: --data DIR.", "--data=")]
-    [InlineData("--no-tour is a switch; give no value, or true or false. Got 'yes'.", "--no-tour=yes")]
-    [InlineData("--embedded and --garnet exclude each other. Give one of them.", "--embedded", "--garnet")]
-    [InlineData("--embedded and --storage servers exclude each other. Give one of them.", "--embedded", "--storage", "servers")]
-    [InlineData("--storage containers and --garnet exclude each other. Give one of them.", "--storage=containers", "--garnet")]
-    [InlineData("--storage is sqlite, servers or containers. Got 'postgres'.", "--storage", "postgres")]
-    [InlineData("'up' is no option. Options start with two hyphens; --help shows all.", "up")]
+    [InlineData("--no-tour is a switch; it takes true, false or no value. Got 'yes'.", "--no-tour=yes")]
+    [InlineData("--embedded and --garnet are mutually exclusive. Use only one of them.", "--embedded", "--garnet")]
+    [InlineData("--embedded and --storage servers are mutually exclusive. Use only one of them.", "--embedded", "--storage", "servers")]
+    [InlineData("--storage containers and --garnet are mutually exclusive. Use only one of them.", "--storage=containers", "--garnet")]
+    [InlineData("--storage must be sqlite, servers or containers. Got 'postgres'.", "--storage", "postgres")]
+    [InlineData("'up' is not an option. Options start with two hyphens; --help lists them.", "up")]
     public void Parse_AWrongCommandLine_SaysWhatIsWrongAndWhatIsRight(string message, params string[] args) =>
         Assert.Equal(message, Assert.Throws<AppHostArgumentException>(() => AppHostArguments.Parse(args)).Message);
 
@@ -67,7 +67,7 @@ public sealed class AppHostArgumentsTests
     {
         var thrown = Assert.Throws<AppHostArgumentException>(() => AppHostArguments.Parse(["--silo", "3"]));
 
-        Assert.StartsWith("--silo is unknown. Known are --silos, --port,", thrown.Message, StringComparison.Ordinal);
+        Assert.StartsWith("--silo is unknown. Use --silos, --port,", thrown.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -119,7 +119,10 @@ public sealed class LocalEngineTests
 
         var thrown = Assert.Throws<CannotStartException>(() => RunningEngine.Create(running.Engine.DataFolderPath));
 
-        Assert.StartsWith($"Another AppHost runs over {running.Engine.DataFolderPath} (process {Environment.ProcessId},", thrown.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"Another AppHost is using {running.Engine.DataFolderPath} (process {Environment.ProcessId},",
+            thrown.Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -130,7 +133,7 @@ public sealed class LocalEngineTests
 
         var thrown = await Assert.ThrowsAsync<CannotStartException>(() => RunningEngine.PrepareAsync("--port", $"{port}"));
 
-        Assert.Equal($"Port {port} is taken by another program. Stop that, or choose another port with --port.", thrown.Message);
+        Assert.Equal($"Port {port} is in use by another program. Stop that program, or choose another port with --port.", thrown.Message);
     }
 
     [Fact]

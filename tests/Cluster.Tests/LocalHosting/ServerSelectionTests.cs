@@ -145,7 +145,7 @@ public sealed class ServerSelectionTests : IDisposable
         var thrown = await Assert.ThrowsAsync<CannotStartException>(() => BeginAsync(new() { Embedded = option == "--embedded", Garnet = option == "--garnet" }));
 
         Assert.StartsWith($"{option} cannot be used with {_folder.FolderPath}: the data of '{resource}' is in {store} ({data})", thrown.Message, StringComparison.Ordinal);
-        Assert.EndsWith($"Leave {option} out, or begin anew in another folder with --data DIR.", thrown.Message, StringComparison.Ordinal);
+        Assert.EndsWith($"Omit {option}, or start over in another folder with --data DIR.", thrown.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -182,7 +182,10 @@ public sealed class ServerSelectionTests : IDisposable
         var thrown = await Assert.ThrowsAsync<CannotStartException>(() => BeginAsync(new()));
         var (moved, _) = await BeginAsync(new(), ("ConnectionStrings:redis", "10.0.0.6:6379,password=secret"), ("ConnectionStrings:grains", "Host=db;Username=me;Password=secret"));
 
-        Assert.Contains("is on the server at 10.0.0.5:6379, which ConnectionStrings:redis named at an earlier start", thrown.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "is on the server at 10.0.0.5:6379, which ConnectionStrings:redis specified at an earlier start",
+            thrown.Message,
+            StringComparison.Ordinal);
         Assert.Equal(["10.0.0.6:6379"], moved.Endpoints);
         Assert.DoesNotContain("secret", await File.ReadAllTextAsync(Path.Combine(_folder.FolderPath, "stores.json"), Cancelled), StringComparison.Ordinal);
     }
@@ -195,7 +198,8 @@ public sealed class ServerSelectionTests : IDisposable
 
         var thrown = await Assert.ThrowsAsync<CannotStartException>(() => Selection(new()).SelectPostgresAsync(Cancelled));
 
-        Assert.StartsWith($"{_folder.FolderPath}/pg holds data of PostgreSQL 7, which is not on this machine", thrown.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"{_folder.FolderPath}/pg contains data for PostgreSQL 7, which is not installed", thrown.Message, StringComparison.Ordinal);
     }
 
     [Fact]
