@@ -23,7 +23,9 @@ internal sealed class CommandContext(CommandLine commandLine, ParseResult parseR
     /// <summary>The <c>--data</c> folder as an absolute path, or null.</summary>
     /// <exception cref="CommandFailedException">It is a file (exit code 2).</exception>
     public string? Data => parseResult.GetValue(GlobalOptions.Data) is not { Length: > 0 } data ? null
-        : File.Exists(Terminal.FullPath(data)) ? throw new CommandFailedException(ExitCode.Usage, $"--data {data} is a file. Give the .cluster folder, or the folder that holds it.")
+        : File.Exists(Terminal.FullPath(data))
+            ? throw new CommandFailedException(
+                ExitCode.Usage, $"--data {data} is a file. Specify the .cluster folder or its parent.")
         : Terminal.FullPath(data);
 
     /// <summary>The cluster meant.</summary>

@@ -25,7 +25,7 @@ internal sealed class CommandLine
     public CommandLine(Terminal terminal)
     {
         Terminal = terminal;
-        Root = new RootCommand("Runs a cluster on this machine, watches and scales it, and runs jobs on it.")
+        Root = new RootCommand("Runs a cluster on this machine, monitors and scales it, and runs jobs on it.")
         {
             GlobalOptions.Json,
             GlobalOptions.Verbose,

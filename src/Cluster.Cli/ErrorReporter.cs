@@ -16,7 +16,7 @@ internal sealed class ErrorReporter(TextWriter error, bool json, bool verbose)
     /// <summary>The command line itself was wrong.</summary>
     public int Report(UsageError wrong)
     {
-        Write(ExitCode.Usage, wrong.Message, $"{wrong.Question} Run '{wrong.Command} --help' to see what it takes.".TrimStart(), null);
+        Write(ExitCode.Usage, wrong.Message, $"{wrong.Question} Run '{wrong.Command} --help' for usage.".TrimStart(), null);
         return ExitCode.Usage;
     }
 
@@ -63,10 +63,10 @@ internal sealed class ErrorReporter(TextWriter error, bool json, bool verbose)
     /// <summary>Where to look for what was not found.</summary>
     private static string? Hint(Exception exception) => exception switch
     {
-        JobNotFoundException => "'cluster jobs' lists those that it knows.",
-        SagaNotFoundException => "'cluster saga list' lists those that it knows.",
-        StreamNotFoundException => "'cluster streams list' lists those that it knows.",
-        ModelNotFoundException => "'cluster learning models' lists those that it knows.",
+        JobNotFoundException => "Run 'cluster jobs' to list the jobs.",
+        SagaNotFoundException => "Run 'cluster saga list' to list the sagas.",
+        StreamNotFoundException => "Run 'cluster streams list' to list the streams.",
+        ModelNotFoundException => "Run 'cluster learning models' to list the models.",
         _ => null,
     };
 

@@ -36,13 +36,13 @@ internal static class ExitCode
     /// <summary>The list that every <c>--help</c> ends with.</summary>
     public const string Help = """
         Exit codes:
-          0    done
+          0    success
           1    refused or failed
-          2    wrong usage; nothing was started
+          2    usage error; nothing was started
           3    no cluster reachable; nothing was done
-          4    outcome unknown: no answer in time, it may still happen
-          123  lock run: the lock was lost, and the command ended for it
-          124  lock run: the lock was not to be had in time; nothing was started
+          4    outcome unknown: timed out, but the operation may still take effect
+          123  lock run: the lock was lost, so the command was stopped
+          124  lock run: timed out waiting for the lock; nothing was started
           130  cancelled (Ctrl+C)
         """;
 }

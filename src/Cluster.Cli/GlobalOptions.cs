@@ -22,7 +22,7 @@ internal static class GlobalOptions
 
     public static readonly Option<string?> Data = new("--data")
     {
-        Description = "The .cluster folder of the cluster meant, or the folder that holds it. Default: the nearest one above the working directory.",
+        Description = "The target cluster's .cluster folder, or its parent. Default: the nearest one in or above the working directory.",
         HelpName = "DIR",
         Recursive = true,
     };

@@ -7,7 +7,7 @@ namespace Cluster.Cli;
 internal static partial class PastTime
 {
     /// <summary>What can be written, for messages.</summary>
-    public const string Forms = "a span up to now such as 15m, 2h or 7d, or a time such as 2026-01-31T12:00Z";
+    public const string Forms = "an age such as 15m, 2h or 7d, or a time such as 2026-01-31T12:00Z";
 
     private const double LongestDays = 36_500;
 

@@ -8,7 +8,7 @@ try
 catch (BadImageFormatException)
 {
     await Console.Error.WriteLineAsync(
-        $"This package of the command is not for {RuntimeInformation.RuntimeIdentifier}. "
-        + "Pack it on this platform, or for all with: dotnet pack src/Cluster.Cli -p:AllPlatforms=true");
+        $"This package of the CLI was not built for {RuntimeInformation.RuntimeIdentifier}. "
+        + "Pack it on this platform, or for all platforms with: dotnet pack src/Cluster.Cli -p:AllPlatforms=true");
     return ExitCode.Failed;
 }

@@ -13,7 +13,7 @@ internal sealed class TimeOption : Option<string?>
         {
             if (result.Tokens is [var text, ..] && PastTime.Parse(text.Value, DateTimeOffset.UnixEpoch) is null)
             {
-                result.AddError($"{name} {text.Value} is no {PastTime.Forms[2..]}.");
+                result.AddError($"{name} {text.Value} is not valid. Use {PastTime.Forms}.");
             }
         });
     }

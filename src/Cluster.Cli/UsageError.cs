@@ -28,7 +28,10 @@ internal sealed record UsageError(string Command, string Message, string Questio
         if (UnknownOption(parsed, args) is { } option)
         {
             var question = Spelling.Question(option, Options(command).SelectMany(one => one.Aliases.Prepend(one.Name)));
-            return new(path, $"There is no option {option}.", question.Length > 0 || command.Command.Arguments.Count == 0 ? question : "Write -- before a name that begins with a dash.");
+            return new(
+                path,
+                $"There is no option {option}.",
+                question.Length > 0 || command.Command.Arguments.Count == 0 ? question : "Put -- before a name that begins with a dash.");
         }
 
         if (parsed.Errors.Count == 0)
@@ -40,7 +43,10 @@ internal sealed record UsageError(string Command, string Message, string Questio
         {
             return command.Command.Subcommands.Count > 0
                 ? new(path, $"There is no command '{path} {word}'.", Spelling.Question($"{path} {word}", Paths(parsed.RootCommandResult.Command, "cluster"), word.Length))
-                : new(path, $"'{word}' is more than '{path}' takes.", command.Command.Arguments.Count > 0 ? "Put a text with spaces in quotes." : "");
+                : new(
+                    path,
+                    $"Unexpected argument '{word}' for '{path}'.",
+                    command.Command.Arguments.Count > 0 ? "Put quotes around a value that contains spaces." : "");
         }
 
         return command.Command.Action is null
@@ -106,7 +112,7 @@ internal sealed record UsageError(string Command, string Message, string Questio
 
         var allowed = Values(option.Option);
         return allowed.Count > 0 && !allowed.Contains(value.Value, StringComparer.OrdinalIgnoreCase)
-            ? $"{name} {value.Value} is none of {string.Join(", ", allowed)}."
+            ? $"{name} {value.Value} is not one of {string.Join(", ", allowed)}."
             : message.Contains(name, StringComparison.Ordinal) ? message : $"{name} {value.Value}: {message}";
     }
 

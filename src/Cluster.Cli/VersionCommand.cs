@@ -5,7 +5,7 @@ using Cluster.Cli.Json;
 namespace Cluster.Cli;
 
 /// <summary><c>cluster version</c>: what is installed, for bug reports and scripts.</summary>
-internal sealed class VersionCommand() : CliCommand("version", "Prints the version of the command and of the runtime it runs on.")
+internal sealed class VersionCommand() : CliCommand("version", "Prints the versions of the CLI and its runtime.")
 {
     public static string Current { get; } =
         typeof(VersionCommand).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "0.0.0";

@@ -20,7 +20,7 @@ internal static class WholeNumber
             return number;
         }
 
-        result.AddError($"{name} {text} is not a whole number from {least} to {greatest}.");
+        result.AddError($"{name} {text} is not an integer from {least} to {greatest}.");
         return null;
     }
 }

@@ -7,8 +7,8 @@ namespace Cluster.Cli.Backup;
 /// <summary><c>cluster backup FILE</c>: saves the state of the running cluster.</summary>
 internal sealed class BackupCommand : CliCommand
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "A file on this machine. An earlier backup is replaced." };
-    private readonly Option<bool> _verify = new("--verify") { Description = "Only check the file, without a cluster." };
+    private readonly Argument<string> _file = new("FILE") { Description = "The backup file on this machine. Replaces an existing backup." };
+    private readonly Option<bool> _verify = new("--verify") { Description = "Only verify the file. Needs no cluster." };
 
     public BackupCommand() : base("backup", "Saves registers, transactions, sagas and grain storage to a file, while the cluster runs.")
     {
@@ -34,7 +34,7 @@ internal sealed class BackupCommand : CliCommand
         context.WriteLine($"{ByteSize.Format(summary.Bytes)}, checksum {summary.Checksum}");
         if (summary.AbsentSilos.Count > 0)
         {
-            context.WriteNote($"Weaker writes are missing if they had reached only {string.Join(", ", summary.AbsentSilos)}.");
+            context.WriteNote($"The backup lacks any weaker writes that had reached only {string.Join(", ", summary.AbsentSilos)}.");
         }
 
         return ExitCode.Ok;

@@ -7,17 +7,18 @@ namespace Cluster.Cli.Backup;
 /// <summary><c>cluster recover</c>: continues from the disks that are left.</summary>
 internal sealed class RecoverCommand : CliCommand
 {
-    private readonly Option<bool> _yes = new("--yes", "-y") { Description = "Do not ask." };
-    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only say what may be lost." };
+    private readonly Option<bool> _yes = new("--yes", "-y") { Description = "Do not ask for confirmation." };
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Only report what may be lost." };
     private readonly RestartOptions _restart = new();
 
     private readonly Option<string> _from = new("--from")
     {
-        Description = "Where silos hold registers of different clusters: a silo whose registers count.",
+        Description = "If the silos hold registers of different clusters, recover the cluster whose registers this silo holds.",
         HelpName = "SILO",
     };
 
-    public RecoverCommand() : base("recover", "Continues from the disks of the running silos, and gives up all others. All silos restart.")
+    public RecoverCommand()
+        : base("recover", "Recovers from the disks of the running silos and abandons all other disks. All silos restart.")
     {
         Add(_yes);
         Add(_dryRun);
@@ -102,13 +103,14 @@ internal sealed class RecoverCommand : CliCommand
 
         if (context.Json || !context.Terminal.IsInputInteractive)
         {
-            throw new CommandFailedException(ExitCode.Usage, "Nobody can be asked here: give --yes to recover without being asked.");
+            throw new CommandFailedException(
+                ExitCode.Usage, "Cannot ask for confirmation with --json or without a terminal. Pass --yes to recover.");
         }
 
         context.Terminal.Error.Write("Recover? [y/N] ");
         if (context.Terminal.Input.ReadLine()?.Trim().ToLowerInvariant() is not ("y" or "yes"))
         {
-            throw new CommandFailedException(ExitCode.Cancelled, "Not recovered.");
+            throw new CommandFailedException(ExitCode.Cancelled, "Recovery cancelled; nothing was changed.");
         }
     }
 }

@@ -9,11 +9,11 @@ internal sealed class RestartOptions
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
 
-    private readonly Option<bool> _noWait = new("--no-wait") { Description = "Return as soon as the silos are ordered to restart." };
+    private readonly Option<bool> _noWait = new("--no-wait") { Description = "Return without waiting for the silos to restart." };
 
     private readonly Option<int> _timeout = new("--timeout")
     {
-        Description = "How long to wait for the restart; when it is up, the exit code is 4 and the work goes on.",
+        Description = "How long to wait for the restart. On timeout, the exit code is 4 and the restart continues.",
         HelpName = "SECONDS",
         DefaultValueFactory = _ => 600,
         CustomParser = WholeNumber.InRange("--timeout", 1, 86_400),
@@ -27,7 +27,7 @@ internal sealed class RestartOptions
         {
             if (!long.TryParse(result.Tokens[0].Value, NumberStyles.None, CultureInfo.InvariantCulture, out var token))
             {
-                result.AddError($"--tokens-above {result.Tokens[0].Value} is not a fencing token; one looks like 1099511627777.");
+                result.AddError($"--tokens-above {result.Tokens[0].Value} is not a fencing token. Use a number such as 1099511627777.");
             }
 
             return token;
@@ -47,7 +47,7 @@ internal sealed class RestartOptions
     /// <exception cref="CommandFailedException">It was abandoned (exit code 1), or has not ended in time (exit code 4).</exception>
     public async Task<bool> WaitAsync(CommandContext context, Guid restore, CancellationToken cancellationToken)
     {
-        context.WriteNote("All silos stop now. Start them again where nothing does so by itself.");
+        context.WriteNote("All silos are stopping. Start them again unless a supervisor restarts them.");
         if (context.Arguments.GetValue(_noWait))
         {
             return false;
@@ -56,7 +56,7 @@ internal sealed class RestartOptions
         var seconds = context.Arguments.GetValue(_timeout);
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(seconds), context.Terminal.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
-        var told = "No silo has answered since.";
+        var told = "No silo has responded yet.";
         try
         {
             while (true)
@@ -77,8 +77,9 @@ internal sealed class RestartOptions
         catch (OperationCanceledException) when (either.IsCancellationRequested)
         {
             throw cancellationToken.IsCancellationRequested
-                ? new CommandFailedException(ExitCode.Cancelled, "Stopped waiting. The silos restart with the new state all the same.")
-                : new CommandFailedException(ExitCode.Unknown, $"Not done within {seconds} s; it goes on. {told} See 'cluster logs silo'.");
+                ? new CommandFailedException(ExitCode.Cancelled, "Stopped waiting. The silos will still restart with the new state.")
+                : new CommandFailedException(
+                    ExitCode.Unknown, $"Timed out after {seconds} s; the restart continues. {told} See 'cluster logs silo'.");
         }
     }
 

@@ -7,11 +7,11 @@ namespace Cluster.Cli.Backup;
 /// <summary><c>cluster restore FILE</c>: continues from a backup.</summary>
 internal sealed class RestoreCommand : CliCommand
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "A file that 'cluster backup' wrote, on this machine." };
-    private readonly Option<bool> _replace = new("--replace") { Description = "Replace the data that the cluster holds." };
+    private readonly Argument<string> _file = new("FILE") { Description = "A file on this machine, written by 'cluster backup'." };
+    private readonly Option<bool> _replace = new("--replace") { Description = "Overwrite the cluster's existing data." };
     private readonly RestartOptions _restart = new();
 
-    public RestoreCommand() : base("restore", "Replaces the cluster's state by a backup. All silos restart.")
+    public RestoreCommand() : base("restore", "Replaces the cluster's state with a backup. All silos restart.")
     {
         Add(_file);
         Add(_replace);

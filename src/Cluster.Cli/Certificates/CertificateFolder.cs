@@ -33,7 +33,9 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
         if (end <= now)
         {
             throw new CommandFailedException(
-                ExitCode.Failed, $"The issuer in {IssuerFile} expired on {end:yyyy-MM-dd}. Make a new one in another folder; docs/security.md describes how a cluster changes its issuer.");
+                ExitCode.Failed,
+                $"The issuer in {IssuerFile} expired on {end:yyyy-MM-dd}. "
+                + "Create a new one in another folder; docs/security.md describes how to change a cluster's issuer.");
         }
 
         end = now + validity < end ? now + validity : end;
@@ -61,7 +63,8 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
         if (File.Exists(IssuerFile) != File.Exists(IssuerKeyFile))
         {
             var (there, missing) = File.Exists(IssuerFile) ? (IssuerFile, IssuerKeyFile) : (IssuerKeyFile, IssuerFile);
-            throw new CommandFailedException(ExitCode.Failed, $"{there} is there, but {missing} is not. Put it back, or choose another folder for a new issuer.");
+            throw new CommandFailedException(
+                ExitCode.Failed, $"{there} exists, but {missing} is missing. Restore it, or choose another folder for a new issuer.");
         }
 
         if (!File.Exists(IssuerFile))
@@ -85,7 +88,7 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
-            throw new CommandFailedException(ExitCode.Failed, $"{IssuerFile} with the key {IssuerKeyFile} cannot be used: {e.Message}", e);
+            throw new CommandFailedException(ExitCode.Failed, $"Cannot load {IssuerFile} with the key {IssuerKeyFile}: {e.Message}", e);
         }
     }
 
@@ -98,7 +101,8 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
         }
         catch (IOException e) when (File.Exists(IssuerKeyFile))
         {
-            throw new CommandFailedException(ExitCode.Failed, $"Another command is making the issuer in {path}. Try again after it.", e);
+            throw new CommandFailedException(
+                ExitCode.Failed, $"Another process is creating the issuer in {path}. Try again when it has finished.", e);
         }
     }
 

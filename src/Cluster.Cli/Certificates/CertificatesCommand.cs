@@ -9,11 +9,15 @@ internal sealed class CertificatesCommand : CliCommand
     private const string SiloName = "silo";
     private const int DefaultDays = 90;
 
-    private readonly Argument<string> _folder = new("FOLDER") { Description = "Where to write them. An issuer that is there already issues the new certificates, too." };
+    private readonly Argument<string> _folder = new("FOLDER")
+    {
+        Description = "The output folder. If it already contains an issuer, that issuer signs the new certificates.",
+    };
 
     private readonly Option<string[]> _names = new("--name")
     {
-        Description = "Whose certificate to make; may be given several times. 'silo' is for all silos, any other name for a client. Default: silo, client and dashboard.",
+        Description = "The name of a certificate to create; can be repeated. 'silo' is for all silos; any other name is for a client. "
+            + "Default: silo, client and dashboard.",
         HelpName = "NAME",
         DefaultValueFactory = _ => [SiloName, "client", "dashboard"],
     };
@@ -26,7 +30,8 @@ internal sealed class CertificatesCommand : CliCommand
         CustomParser = WholeNumber.InRange("--days", 1, 3650),
     };
 
-    public CertificatesCommand() : base("certificates", "Makes an issuer and certificates for silos, clients and the dashboard, and says what to set.")
+    public CertificatesCommand()
+        : base("certificates", "Creates an issuer and certificates for silos, clients and the dashboard, and prints the settings to use.")
     {
         Add(_folder);
         Add(_names);
@@ -42,17 +47,18 @@ internal sealed class CertificatesCommand : CliCommand
         var names = context.Arguments.GetRequiredValue(_names).Distinct(StringComparer.OrdinalIgnoreCase).ToList();
         if (names.Find(name => Uri.CheckHostName(name) != UriHostNameType.Dns) is { } wrong)
         {
-            throw new CommandFailedException(ExitCode.Usage, $"--name {wrong} is no DNS name. Use letters, digits, '-' and '.'.");
+            throw new CommandFailedException(ExitCode.Usage, $"--name {wrong} is not a DNS name. Use letters, digits, '-' and '.'.");
         }
 
         if (names.Contains(CertificateFolder.IssuerName, StringComparer.OrdinalIgnoreCase))
         {
-            throw new CommandFailedException(ExitCode.Usage, $"--name {CertificateFolder.IssuerName} is taken: the issuer's own files have that name.");
+            throw new CommandFailedException(
+                ExitCode.Usage, $"--name {CertificateFolder.IssuerName} is reserved for the issuer's own files. Choose another name.");
         }
 
         if (File.Exists(path))
         {
-            throw new CommandFailedException(ExitCode.Usage, $"FOLDER {path} is a file.");
+            throw new CommandFailedException(ExitCode.Usage, $"FOLDER {path} is a file. Specify a folder.");
         }
 
         var folder = new CertificateFolder(path, context.Terminal.Time);

@@ -47,15 +47,18 @@ internal sealed class ClusterLocation
         if (client)
         {
             return new ClusterLocation(
-                null, null, "The environment names a cluster (Orleans__ClusterId) but no AppHost. Name the AppHost's .cluster folder with --data DIR.");
+                null,
+                null,
+                "The environment specifies a cluster (Orleans__ClusterId) but no AppHost. "
+                + "Specify the AppHost's .cluster folder with --data DIR.");
         }
 
         return ControlClient.Find(workingDirectory) is { } nearest
             ? new ClusterLocation(nearest, Path.Combine(nearest.DataFolder, ClientFile), "")
             : throw new CommandFailedException(
                 ExitCode.NoCluster,
-                $"No cluster runs here: no {DataFolderName} folder of a running AppHost in {workingDirectory} or above. "
-                + "Start one with 'cluster up', or name its folder with --data DIR.");
+                $"No cluster is running here: found no {DataFolderName} folder with a running AppHost in {workingDirectory} or above. "
+                + "Start one with 'cluster up', or specify its folder with --data DIR.");
     }
 
     /// <summary>The AppHost.</summary>
@@ -76,7 +79,7 @@ internal sealed class ClusterLocation
         return File.Exists(ClientFilePath)
             ? new ConfigurationBuilder().AddJsonFile(ClientFilePath, optional: false, reloadOnChange: false).AddInMemoryCollection(tls).Build()
             : throw new CommandFailedException(
-                ExitCode.NoCluster, $"{ClientFilePath} is not there yet: the cluster is still starting. See 'cluster status'.");
+                ExitCode.NoCluster, $"{ClientFilePath} does not exist yet: the cluster is still starting. See 'cluster status'.");
     }
 
     /// <summary>The configuration of a silo that joins the cluster, with all that a client needs.</summary>
@@ -99,11 +102,12 @@ internal sealed class ClusterLocation
         return ControlClient.FindIn(folder) is { } info
             ? new ClusterLocation(info, Path.Combine(folder, ClientFile), "")
             : throw new CommandFailedException(
-                ExitCode.NoCluster, $"The AppHost of {folder} has ended. Start it again with 'cluster up --data {folder}'.");
+                ExitCode.NoCluster, $"The AppHost for {folder} has exited. Start it again with 'cluster up --data {folder}'.");
     }
 
     private static CommandFailedException NotRunning(string folder) => new(
-        ExitCode.NoCluster, $"No cluster runs in {folder}: it has no {ControlClient.FileName}. Start one there with 'cluster up --data {folder}'.");
+        ExitCode.NoCluster,
+        $"No cluster is running in {folder}: it has no {ControlClient.FileName}. Start one there with 'cluster up --data {folder}'.");
 
     private static bool EnvironmentNamesCluster() =>
         Environment.GetEnvironmentVariable("Orleans__ClusterId") is { Length: > 0 }

@@ -22,7 +22,7 @@ internal static class InputPaths
         var full = terminal.FullPath(path);
         if (Directory.Exists(full))
         {
-            throw Refused($"--out {path} is a folder. Give the name of a file.");
+            throw Refused($"--out {path} is a folder. Specify a file name.");
         }
 
         return Directory.Exists(Path.GetDirectoryName(full))
@@ -34,7 +34,7 @@ internal static class InputPaths
     {
         if (path.Length == 0)
         {
-            throw Refused("A path is empty. Give files, folders or globs.");
+            throw Refused("A path is empty. Specify files, folders or globs.");
         }
 
         var full = terminal.FullPath(path);
@@ -46,7 +46,7 @@ internal static class InputPaths
         var glob = path.IndexOfAny(GlobCharacters);
         if (glob < 0)
         {
-            throw Refused($"{path} does not exist (looked for {full}). Give files, folders or globs.");
+            throw Refused($"{path} does not exist (looked for {full}). Specify files, folders or globs.");
         }
 
         // Which files a glob matches is the job's to say; that its folder is there can be seen from here.

@@ -11,7 +11,8 @@ internal sealed class JobArguments
 
     private readonly Argument<string[]> _paths = new("PATH")
     {
-        Description = "Files, folders (read recursively) and quoted globs (*, ?, **). The silos read them: they must mean the same there.",
+        Description = "Files, folders (read recursively) and quoted globs (*, ?, **). "
+            + "The paths must refer to the same files on every silo.",
         Arity = ArgumentArity.OneOrMore,
     };
 
@@ -23,7 +24,7 @@ internal sealed class JobArguments
 
     private readonly Option<int> _top = new("--top")
     {
-        Description = "How many of the greatest entries to show, 0 to 10000.",
+        Description = "How many top entries to show, 0 to 10000.",
         HelpName = "N",
         DefaultValueFactory = _ => 10,
         CustomParser = WholeNumber.InRange("--top", 0, 10_000),
@@ -31,25 +32,25 @@ internal sealed class JobArguments
 
     private readonly Option<string?> _out = new("--out", "-o")
     {
-        Description = "The result file; it appears whole or not at all.",
+        Description = "The result file. It is written completely or not at all.",
         HelpName = "FILE",
     };
 
     private readonly Option<string?> _format = new("--format")
     {
-        Description = "The result file's shape. Default: json for a name that ends in .json, else tsv.",
+        Description = "The format of the result file. Default: json if its name ends in .json, otherwise tsv.",
         HelpName = "tsv|json",
     };
 
     private readonly Option<string?> _split = new("--split-size")
     {
-        Description = "The size aimed at for one map split, 64KiB to 1GiB. Default: 16MiB.",
+        Description = "The target size of a map split, 64KiB to 1GiB. Default: 16MiB.",
         HelpName = "SIZE",
     };
 
     private readonly Option<int?> _partitions = new("--partitions")
     {
-        Description = "How many reduce partitions, 1 to 1024. Default: two a silo.",
+        Description = "The number of reduce partitions, 1 to 1024. Default: two per silo.",
         HelpName = "N",
         CustomParser = WholeNumber.OptionalInRange("--partitions", 1, 1024),
     };
@@ -61,7 +62,7 @@ internal sealed class JobArguments
         {
             if (result.GetValueOrDefault<string?>() is { } text && (!ByteSize.TryParse(text, out var bytes) || bytes is < SmallestSplit or > LargestSplit))
             {
-                result.AddError($"--split-size {text} is not a size from 64KiB to 1GiB: write it as 16MiB, 64k or 1048576.");
+                result.AddError($"--split-size {text} is not a size from 64KiB to 1GiB. Use a value such as 16MiB, 64k or 1048576.");
             }
         });
     }

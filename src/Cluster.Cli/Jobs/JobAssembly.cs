@@ -30,12 +30,14 @@ internal static class JobAssembly
     {
         if (!File.Exists(assembly))
         {
-            throw new CommandFailedException(ExitCode.Usage, $"--assembly {assembly} does not exist. Build it first, and give the path of its .dll.");
+            throw new CommandFailedException(
+                ExitCode.Usage, $"--assembly {assembly} does not exist. Build it first, then specify the path of its .dll.");
         }
 
         if (!IsAssembly(assembly))
         {
-            throw new CommandFailedException(ExitCode.Usage, $"--assembly {assembly} is no .NET assembly. Give the path of a .dll that 'dotnet build' made.");
+            throw new CommandFailedException(
+                ExitCode.Usage, $"--assembly {assembly} is not a .NET assembly. Specify a .dll built by 'dotnet build'.");
         }
     }
 

@@ -6,9 +6,9 @@ namespace Cluster.Cli.Jobs;
 /// <summary><c>cluster jobs cancel ID</c>.</summary>
 internal sealed class JobCancelCommand : CliCommand
 {
-    private readonly Argument<string> _id = new("ID") { Description = "The job's id." };
+    private readonly Argument<string> _id = new("ID") { Description = "The job ID." };
 
-    public JobCancelCommand() : base("cancel", "Asks a job to stop. One that has ended stays as it is.") => Add(_id);
+    public JobCancelCommand() : base("cancel", "Requests cancellation of a job. Has no effect on a finished job.") => Add(_id);
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {

@@ -5,10 +5,10 @@ namespace Cluster.Cli.Jobs;
 /// <summary><c>cluster jobs rerun ID</c>.</summary>
 internal sealed class JobRerunCommand : CliCommand
 {
-    private readonly Argument<string> _id = new("ID") { Description = "The job's id." };
+    private readonly Argument<string> _id = new("ID") { Description = "The job ID." };
     private readonly JobRun _run = new();
 
-    public JobRerunCommand() : base("rerun", "Runs a job again with the same arguments, as a new job. A result file is replaced.")
+    public JobRerunCommand() : base("rerun", "Runs a job again with the same arguments, as a new job. Overwrites its result file.")
     {
         Add(_id);
         _run.AddTo(this);

@@ -10,7 +10,10 @@ internal sealed class JobRun
     /// <summary>How long after Ctrl+C the cluster may take to end the job.</summary>
     private static readonly TimeSpan CancelTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly Option<bool> _noWait = new("--no-wait") { Description = "Start the job and print its id; see it with 'cluster jobs show ID'." };
+    private readonly Option<bool> _noWait = new("--no-wait")
+    {
+        Description = "Start the job, print its ID and return. Check it with 'cluster jobs show ID'.",
+    };
 
     /// <summary>Longer than a start and <see cref="CancelTimeout"/>, so that the command itself says how the cancelling went.</summary>
     public static TimeSpan TerminationTimeout => CancelTimeout + TimeSpan.FromSeconds(15);
@@ -44,7 +47,7 @@ internal sealed class JobRun
         {
             throw new CommandFailedException(
                 cancellationToken.IsCancellationRequested ? ExitCode.Cancelled : ExitCode.Failed,
-                $"Job {last.Id} was cancelled; no result file was left.");
+                $"Job {last.Id} was cancelled; no result file was written.");
         }
 
         if (last.State == JobState.Failed)
@@ -54,7 +57,7 @@ internal sealed class JobRun
 
         if (cancellationToken.IsCancellationRequested)
         {
-            context.WriteNote("The job had finished before it could be cancelled.");
+            context.WriteNote("The job finished before it could be cancelled.");
         }
 
         Show(context, last, started: false);
@@ -82,7 +85,9 @@ internal sealed class JobRun
             catch (Exception e) when (e is OperationCanceledException or ClusterException)
             {
                 throw new OutcomeUnknownException(
-                    $"Job {job.Id} was asked to stop, but its end was not seen within {CancelTimeout.TotalSeconds:0} s. See 'cluster jobs show {job.Id}'.", e);
+                    $"Cancellation of job {job.Id} was requested but not confirmed within {CancelTimeout.TotalSeconds:0} s. "
+                    + $"See 'cluster jobs show {job.Id}'.",
+                    e);
             }
         }
     }

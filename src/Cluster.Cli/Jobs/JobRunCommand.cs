@@ -10,7 +10,7 @@ internal sealed class JobRunCommand : CliCommand
     private readonly JobRun _run = new();
     private readonly Option<string> _assembly = new("--assembly")
     {
-        Description = "The assembly that holds them; it is uploaded to the silos.",
+        Description = "The assembly that contains the mapper and the reducer. It is uploaded to the silos.",
         HelpName = "X.dll",
         Required = true,
     };
@@ -31,12 +31,12 @@ internal sealed class JobRunCommand : CliCommand
 
     private readonly Option<string[]> _settings = new("--set")
     {
-        Description = "A setting for both, handed to Configure. May be given more than once.",
+        Description = "A setting passed to Configure on the mapper and the reducer. Can be repeated.",
         HelpName = "KEY=VALUE",
         DefaultValueFactory = _ => [],
     };
 
-    public JobRunCommand() : base("run", "Runs a mapper and a reducer of your own on all silos.")
+    public JobRunCommand() : base("run", "Runs your own mapper and reducer on all silos.")
     {
         _settings.Validators.Add(result =>
         {
@@ -44,7 +44,7 @@ internal sealed class JobRunCommand : CliCommand
             {
                 if (setting.IndexOf('=') <= 0)
                 {
-                    result.AddError($"--set {setting} has no key and value: write KEY=VALUE.");
+                    result.AddError($"--set {setting} is not a key and a value. Use KEY=VALUE.");
                 }
             }
         });

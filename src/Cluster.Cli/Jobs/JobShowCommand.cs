@@ -8,7 +8,7 @@ namespace Cluster.Cli.Jobs;
 /// <summary><c>cluster jobs show ID</c>: one job with its stages, its partitions and its result.</summary>
 internal sealed class JobShowCommand : CliCommand
 {
-    private readonly Argument<string> _id = new("ID") { Description = "The job's id." };
+    private readonly Argument<string> _id = new("ID") { Description = "The job ID." };
 
     public JobShowCommand() : base("show", "Shows a job: its stages, where its partitions ran, and its result.") => Add(_id);
 

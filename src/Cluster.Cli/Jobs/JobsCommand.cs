@@ -11,13 +11,13 @@ internal sealed class JobsCommand : CliCommand
 {
     private readonly Option<int> _limit = new("--limit")
     {
-        Description = "How many of the newest, 1 to 1000.",
+        Description = "The maximum number of jobs to list, 1 to 1000.",
         HelpName = "N",
         DefaultValueFactory = _ => 20,
         CustomParser = WholeNumber.InRange("--limit", 1, 1000),
     };
 
-    public JobsCommand() : base("jobs", "Lists the jobs that the cluster remembers, newest first.")
+    public JobsCommand() : base("jobs", "Lists recent jobs, newest first.")
     {
         Add(_limit);
         Add(new JobShowCommand());

@@ -49,7 +49,8 @@ internal static class StopWords
         }
         catch (DecoderFallbackException)
         {
-            throw new CommandFailedException(ExitCode.Usage, $"--stop-words {name} is not valid UTF-8, so its words would not be found. Save it as UTF-8.");
+            throw new CommandFailedException(
+                ExitCode.Usage, $"--stop-words {name} is not valid UTF-8, so its words would not match. Save it as UTF-8.");
         }
     }
 

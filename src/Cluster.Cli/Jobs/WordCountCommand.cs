@@ -9,23 +9,23 @@ internal sealed class WordCountCommand : CliCommand
     private readonly JobArguments _job = new();
     private readonly Option<string> _words = new("--words")
     {
-        Description = "What a word is: a run without ASCII white space, a run without Unicode white space, what stands between single spaces, "
-            + "or a word as a reader sees it, without the punctuation around it.",
+        Description = "How to split text into words: at ASCII white space (ascii), at Unicode white space (unicode), "
+            + "at each space (space), or at word boundaries, dropping the punctuation around words (text).",
         HelpName = "ascii|unicode|space|text",
         DefaultValueFactory = _ => "ascii",
     };
 
-    private readonly Option<bool> _foldCase = new("--fold-case") { Description = "Count words in lower case." };
+    private readonly Option<bool> _foldCase = new("--fold-case") { Description = "Convert words to lowercase before counting." };
     private readonly Option<string[]> _stopWords = new("--stop-words")
     {
-        Description = "Words to leave out: a file with one word a line, or a language such as en. May be given more than once.",
+        Description = "Words to exclude: a file with one word per line, or a language such as en. Can be repeated.",
         HelpName = "FILE|LANGUAGE",
         DefaultValueFactory = _ => [],
     };
 
     private readonly JobRun _run = new();
 
-    public WordCountCommand() : base("wordcount", "Counts the words of text files on all silos.")
+    public WordCountCommand() : base("wordcount", "Counts the words in text files on all silos.")
     {
         _words.AcceptOnlyFromAmong("ascii", "unicode", "space", "text");
         _stopWords.CompletionSources.Add(_ => StopWords.LanguageNames());

@@ -18,7 +18,8 @@ internal sealed class FitCommand : CliCommand
 
     private readonly Option<string> _model = new("--model")
     {
-        Description = "What to train: least squares (linear, ridge), logistic regression, support vectors for classes (svc) or numbers (svr), a decision tree or a random forest.",
+        Description = "The model to train: least squares (linear, ridge), logistic regression, "
+            + "a support vector classifier (svc) or regressor (svr), a decision tree or a random forest.",
         HelpName = "linear|ridge|logistic|svc|svr|tree|forest",
         DefaultValueFactory = _ => "forest",
     };
@@ -26,15 +27,18 @@ internal sealed class FitCommand : CliCommand
     private readonly Option<string?> _task = new("--task")
     {
         Description = "Whether tree and forest predict classes or numbers. "
-            + $"Default: classes if the target holds strings or at most {ModelPreset.MostNumericClasses} different integers.",
+            + $"Default: classification if the target contains strings or at most {ModelPreset.MostNumericClasses} distinct integers.",
         HelpName = $"{Classification}|{Regression}",
     };
 
-    private readonly Option<bool> _scale = new("--scale") { Description = "Bring all number columns to mean 0 and variance 1 first. Support vectors need it." };
+    private readonly Option<bool> _scale = new("--scale")
+    {
+        Description = "Standardize numeric columns to mean 0 and variance 1. Support vector models need this.",
+    };
 
     private readonly Option<double> _testSize = new("--test-size")
     {
-        Description = "How many rows are held out to score the model: a share below 1, or a number.",
+        Description = "The rows held out to score the model: a fraction below 1, or a row count.",
         HelpName = "SIZE",
         DefaultValueFactory = _ => 0.25,
         CustomParser = ParseTestSize,
@@ -42,17 +46,25 @@ internal sealed class FitCommand : CliCommand
 
     private readonly Option<int> _randomState = new("--random-state")
     {
-        Description = "The same number gives the same rows held out and the same trees, which are scikit-learn's.",
+        Description = "The random seed. The same seed gives the same test rows and the same trees as in scikit-learn.",
         HelpName = "N",
         DefaultValueFactory = _ => 0,
         CustomParser = WholeNumber.InRange("--random-state", 0, int.MaxValue),
     };
 
-    private readonly Option<string?> _save = new("--save") { Description = "Save the model with its preparation as an ONNX file.", HelpName = "FILE" };
+    private readonly Option<string?> _save = new("--save")
+    {
+        Description = "Save the model with its preprocessing as an ONNX file.",
+        HelpName = "FILE",
+    };
 
-    private readonly Option<string?> _publish = new("--publish") { Description = "Publish the model under this name: all silos answer with it.", HelpName = "NAME" };
+    private readonly Option<string?> _publish = new("--publish")
+    {
+        Description = "Publish the model under this name. All silos serve it.",
+        HelpName = "NAME",
+    };
 
-    public FitCommand() : base("fit", "Trains a model on a table and scores it on rows held out.")
+    public FitCommand() : base("fit", "Trains a model on a table and scores it on held-out rows.")
     {
         _model.AcceptOnlyFromAmong(ModelPreset.Names);
         _task.AcceptOnlyFromAmong(Classification, Regression);
@@ -133,7 +145,7 @@ internal sealed class FitCommand : CliCommand
             return size;
         }
 
-        result.AddError($"--test-size {text} is neither a share between 0 and 1, such as 0.2, nor a whole number of rows.");
+        result.AddError($"--test-size {text} is not valid. Use a fraction between 0 and 1, such as 0.2, or a row count.");
         return 0;
     }
 }

@@ -5,7 +5,7 @@ namespace Cluster.Cli.Learning;
 /// <summary><c>cluster learning</c>: machine learning on tables in files, and the models that came of it.</summary>
 internal sealed class LearningCommand : Command
 {
-    public LearningCommand() : base("learning", "Trains models on tables in CSV and Parquet files, as scikit-learn does, and answers with them.")
+    public LearningCommand() : base("learning", "Trains models on tables in CSV and Parquet files, as scikit-learn does, and serves them.")
     {
         Add(new FitCommand());
         Add(new ModelsCommand());

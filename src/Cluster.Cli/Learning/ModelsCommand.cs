@@ -23,7 +23,7 @@ internal sealed class ModelsCommand : CliCommand
 
         if (models.Count == 0)
         {
-            context.WriteNote("No model is published. 'cluster learning fit --publish NAME' trains and publishes one.");
+            context.WriteNote("No models are published. Run 'cluster learning fit --publish NAME' to train and publish one.");
             return ExitCode.Ok;
         }
 
@@ -49,7 +49,7 @@ internal sealed class ModelsCommand : CliCommand
         }
 
         context.Terminal.OutputConsole().Write(table);
-        context.WriteNote("* answers");
+        context.WriteNote("* the version being served");
         return ExitCode.Ok;
     }
 }
@@ -59,9 +59,12 @@ internal sealed class UseVersionCommand : CliCommand
 {
     private readonly ModelNameArgument _name = new();
 
-    private readonly Argument<int> _version = new("VERSION") { Description = "The number of the version, as 'cluster learning models' lists it." };
+    private readonly Argument<int> _version = new("VERSION")
+    {
+        Description = "The version number, as listed by 'cluster learning models'.",
+    };
 
-    public UseVersionCommand() : base("use", "Answers with another version of a model from now on.")
+    public UseVersionCommand() : base("use", "Switches the served version of a model.")
     {
         Add(_name);
         Add(_version);

@@ -10,11 +10,12 @@ internal sealed class PredictCommand : CliCommand
 
     private readonly Argument<string[]> _values = new("VALUE")
     {
-        Description = "The row: column=value for each column that has a value, or the numbers alone for a model of another program that takes a list.",
+        Description = "The input row: column=value for each column that has a value, "
+            + "or only the numbers for an imported model that takes a list.",
         Arity = ArgumentArity.OneOrMore,
     };
 
-    public PredictCommand() : base("predict", "Asks a published model about a row.")
+    public PredictCommand() : base("predict", "Gets a published model's prediction for one row.")
     {
         Add(_name);
         Add(_values);
@@ -64,12 +65,13 @@ internal sealed class PredictCommand : CliCommand
                 .Max(column => (int?)column.Length) ?? value.IndexOf('=', StringComparison.Ordinal);
             if (end <= 0)
             {
-                throw new CommandFailedException(ExitCode.Usage, $"'{value}' is no column with its value, such as length=39.1.");
+                throw new CommandFailedException(
+                    ExitCode.Usage, $"'{value}' is not a column and a value. Use column=value, such as length=39.1.");
             }
 
             if (!row.TryAdd(value[..end], value[(end + 1)..]))
             {
-                throw new CommandFailedException(ExitCode.Usage, $"There are two values for '{value[..end]}'.");
+                throw new CommandFailedException(ExitCode.Usage, $"There are two values for '{value[..end]}'. Specify each column once.");
             }
         }
 

@@ -11,14 +11,17 @@ internal sealed class PublishCommand : CliCommand
 
     private readonly Argument<string> _file = new("FILE")
     {
-        Description = "An ONNX file on this machine: one that 'cluster learning fit --save' wrote, or a model of scikit-learn, PyTorch, TensorFlow and others.",
+        Description = "An ONNX file on this machine, written by 'cluster learning fit --save' "
+            + "or exported from a library such as scikit-learn, PyTorch or TensorFlow.",
     };
 
-    private readonly Option<string[]> _columns = TableArguments.Names("--column", "The name of a number of the row, in the order in which a model of another program takes them.", "NAME");
+    private readonly Option<string[]> _columns =
+        TableArguments.Names("--column", "The name of an input column of an imported model, in input order.", "NAME");
 
-    private readonly Option<string[]> _classes = TableArguments.Names("--class", "The name of a class, in the order of the outputs of a model of another program.", "NAME");
+    private readonly Option<string[]> _classes =
+        TableArguments.Names("--class", "The name of a class of an imported model, in output order.", "NAME");
 
-    public PublishCommand() : base("publish", "Publishes a model as the next version of a name. All silos answer with it.")
+    public PublishCommand() : base("publish", "Publishes a model as the next version under a name. All silos serve it.")
     {
         Add(_name);
         Add(_file);

@@ -10,37 +10,46 @@ internal sealed class TableArguments
     private readonly Argument<string[]> _paths = new("PATH")
     {
         Description = "CSV, Parquet, JSON or Excel files with the same columns, folders and quoted globs (*, ?, **). "
-            + "The silos read them: they must mean the same there.",
+            + "The paths must refer to the same files on every silo.",
         Arity = ArgumentArity.OneOrMore,
     };
 
     private readonly Option<string?> _separator = new("--separator")
     {
-        Description = "What stands between fields, such as ';' or tab. Default: guessed.",
+        Description = "The field separator, such as ';' or tab. Default: detected.",
         HelpName = "CHAR",
     };
 
-    private readonly Option<string?> _decimal = new("--decimal") { Description = "The decimal sign. Default: guessed.", HelpName = "point|comma" };
+    private readonly Option<string?> _decimal = new("--decimal")
+    {
+        Description = "The decimal separator. Default: detected.",
+        HelpName = "point|comma",
+    };
 
     private readonly Option<string?> _dateOrder = new("--date-order")
     {
-        Description = "What comes first in dates like 01/02/2024. Default: what the other dates show.",
+        Description = "Which part comes first in dates like 01/02/2024. Default: inferred from the other dates.",
         HelpName = "day|month",
     };
 
     private readonly Option<string?> _sheet = new("--sheet")
     {
-        Description = "The sheet of Excel workbooks. Default: the first with data.",
+        Description = "The sheet to read from Excel workbooks. Default: the first one with data.",
         HelpName = "NAME",
     };
 
-    private readonly Option<bool> _noHeader = new("--no-header") { Description = "The first row has values and no names; the columns are called 1, 2, 3 and so on." };
+    private readonly Option<bool> _noHeader = new("--no-header")
+    {
+        Description = "The first row is data, not a header. The columns are named 1, 2, 3 and so on.",
+    };
 
-    private readonly Option<string[]> _missing = Names("--missing", "A text that stands for a missing value, beside NA, N/A, NaN, null, ? and the empty field.", "TEXT");
+    private readonly Option<string[]> _missing =
+        Names("--missing", "A string that marks a missing value, in addition to NA, N/A, NaN, null, ? and the empty field.", "TEXT");
 
-    private readonly Option<string[]> _categories = Names("--category", "A column whose numbers are categories, such as a postal code.", "COLUMN");
+    private readonly Option<string[]> _categories =
+        Names("--category", "A numeric column to treat as categorical, such as a postal code.", "COLUMN");
 
-    private readonly Option<string[]> _drop = Names("--drop", "A column to leave out.", "COLUMN");
+    private readonly Option<string[]> _drop = Names("--drop", "A column to exclude.", "COLUMN");
 
     private readonly Option<string?> _encoding = new("--encoding")
     {
@@ -79,7 +88,8 @@ internal sealed class TableArguments
                 null => null,
                 "tab" or "\\t" => '\t',
                 { Length: 1 } text => text[0],
-                var text => throw new CommandFailedException(ExitCode.Usage, $"--separator {text} is more than one character. Write a tab as tab."),
+                var text => throw new CommandFailedException(
+                    ExitCode.Usage, $"--separator {text} is more than one character. Use a single character, or 'tab'."),
             },
             DecimalSign = arguments.GetValue(_decimal) switch { "comma" => ',', "point" => '.', _ => null },
             DayFirst = arguments.GetValue(_dateOrder) is { } first ? first == "day" : null,
@@ -95,5 +105,5 @@ internal sealed class TableArguments
 
     /// <summary>An option that takes a name each time.</summary>
     public static Option<string[]> Names(string name, string description, string helpName) =>
-        new(name) { Description = $"{description} May be given more than once.", HelpName = helpName, DefaultValueFactory = _ => [] };
+        new(name) { Description = $"{description} Can be repeated.", HelpName = helpName, DefaultValueFactory = _ => [] };
 }

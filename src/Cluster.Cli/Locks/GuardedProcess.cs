@@ -46,7 +46,9 @@ internal sealed class GuardedProcess : IDisposable
             throw new CommandFailedException(
                 e.NativeErrorCode == NotFound ? ExitCode.CommandNotFound : ExitCode.CommandNotRunnable,
                 $"{command[0]} could not be started: {new Win32Exception(e.NativeErrorCode).Message}. The lock was released."
-                + (command is [var whole] && whole.Contains(' ') ? " Write the program and its arguments as separate words, without quotes around them all." : ""),
+                + (command is [var whole] && whole.Contains(' ')
+                    ? " Pass the program and its arguments separately, not as one quoted string."
+                    : ""),
                 e);
         }
     }

@@ -9,22 +9,22 @@ internal sealed class LockBreakCommand : CliCommand
 {
     private readonly LockNameArgument _name = new();
     private readonly Option<bool> _semaphore = LockNameArgument.SemaphoreOption();
-    private readonly Option<bool> _yes = new("--yes", "-y") { Description = "Do not ask." };
+    private readonly Option<bool> _yes = new("--yes", "-y") { Description = "Do not ask for confirmation." };
 
     private readonly Option<string> _reason = new("--reason")
     {
-        Description = "Why, for those who read the audit trail.",
+        Description = "The reason to record in the audit trail.",
         HelpName = "TEXT",
         Required = true,
     };
 
-    public LockBreakCommand() : base("break", "Puts out whoever holds a lock, and writes down who did it and why.")
+    public LockBreakCommand() : base("break", "Forcibly releases a lock, and records who broke it and why.")
     {
         _reason.Validators.Add(result =>
         {
             if (string.IsNullOrWhiteSpace(result.GetValueOrDefault<string?>()))
             {
-                result.AddError("--reason must say why.");
+                result.AddError("--reason must not be empty.");
             }
         });
         Add(_name);
@@ -65,14 +65,16 @@ internal sealed class LockBreakCommand : CliCommand
     {
         if (context.Json || !context.Terminal.IsInputInteractive)
         {
-            throw new CommandFailedException(ExitCode.Usage, "Nobody can be asked here: give --yes to break the lock without being asked.");
+            throw new CommandFailedException(
+                ExitCode.Usage, "Cannot ask for confirmation with --json or without a terminal. Pass --yes to break the lock.");
         }
 
         LockShowCommand.Write(context, held);
-        context.Terminal.Error.Write("What these holders do without checking their tokens may clash with the next holder. Break it? [y/N] ");
+        context.Terminal.Error.Write(
+            "Work these holders do without checking their fencing tokens may conflict with the next holder. Break it? [y/N] ");
         if (context.Terminal.Input.ReadLine()?.Trim().ToLowerInvariant() is not ("y" or "yes"))
         {
-            throw new CommandFailedException(ExitCode.Cancelled, "Not broken.");
+            throw new CommandFailedException(ExitCode.Cancelled, "Cancelled; the lock was not broken.");
         }
     }
 }

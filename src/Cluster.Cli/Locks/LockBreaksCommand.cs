@@ -7,7 +7,7 @@ namespace Cluster.Cli.Locks;
 /// <summary><c>cluster lock breaks</c>: the audit trail of locks that were forced open.</summary>
 internal sealed class LockBreaksCommand : CliCommand
 {
-    public LockBreaksCommand() : base("breaks", "Lists the locks that were forced open, oldest first: who did it, when and why.")
+    public LockBreaksCommand() : base("breaks", "Lists broken locks, oldest first: who broke each one, when and why.")
     {
     }
 

@@ -11,20 +11,20 @@ internal sealed class LockListCommand : CliCommand
 {
     private readonly Option<string> _prefix = new("--prefix")
     {
-        Description = "Only those whose names begin so.",
+        Description = "List only names that start with this prefix.",
         HelpName = "TEXT",
         DefaultValueFactory = _ => "",
     };
 
     private readonly Option<int> _limit = new("--limit")
     {
-        Description = "How many, 1 to 100000. Default: 1000.",
+        Description = "The maximum number of locks to list, 1 to 100000. Default: 1000.",
         HelpName = "N",
         DefaultValueFactory = _ => 1000,
         CustomParser = WholeNumber.InRange("--limit", 1, 100_000),
     };
 
-    public LockListCommand() : base("list", "Lists the locks and semaphores in use, in order of names.")
+    public LockListCommand() : base("list", "Lists the locks and semaphores in use, sorted by name.")
     {
         Add(_prefix);
         Add(_limit);
@@ -53,7 +53,7 @@ internal sealed class LockListCommand : CliCommand
 
         if (locks.Count == limit)
         {
-            context.WriteNote($"There may be more than these {limit}: see --limit and --prefix.");
+            context.WriteNote($"Showing the first {limit}; there may be more. Raise --limit or filter with --prefix.");
         }
 
         return ExitCode.Ok;

@@ -14,7 +14,7 @@ internal sealed class LockNameArgument : Argument<string>
         {
             if (result.Tokens is [var name] && name.Value.Length is 0 or > LongestName)
             {
-                result.AddError($"NAME must have 1 to {LongestName} characters; this one has {name.Value.Length}.");
+                result.AddError($"NAME must be 1 to {LongestName} characters long, but has {name.Value.Length}.");
             }
         });
     }

@@ -15,42 +15,42 @@ internal sealed class LockRunCommand : CliCommand
 
     private readonly Argument<string[]> _command = new("COMMAND")
     {
-        Description = "What to run, with its arguments; write -- before it.",
+        Description = "The command to run and its arguments. Put -- before it.",
         Arity = ArgumentArity.OneOrMore,
     };
 
     private readonly Option<int?> _timeout = new("--timeout")
     {
-        Description = "How long to wait for the lock, 0 to 86400; 0 takes it only if it is free. Default: for as long as it takes.",
+        Description = "How long to wait for the lock, 0 to 86400; 0 acquires it only if it is free. Default: no limit.",
         HelpName = "SECONDS",
         CustomParser = WholeNumber.OptionalInRange("--timeout", 0, 86_400),
     };
 
-    private readonly Option<bool> _shared = new("--shared") { Description = "Hold it together with other readers; without it, alone." };
+    private readonly Option<bool> _shared = new("--shared") { Description = "Acquire a shared (read) lock instead of an exclusive one." };
 
     private readonly Option<int?> _limit = new("--limit")
     {
-        Description = "NAME is a semaphore with so many permits in all; who uses it must agree on the number.",
+        Description = "Treat NAME as a semaphore with N permits in total. All its users must specify the same N.",
         HelpName = "N",
         CustomParser = WholeNumber.OptionalInRange("--limit", 1, 1_000_000),
     };
 
     private readonly Option<int?> _permits = new("--permits")
     {
-        Description = "How many of the semaphore's permits to take. Default: 1.",
+        Description = "How many of the semaphore's permits to acquire. Default: 1.",
         HelpName = "N",
         CustomParser = WholeNumber.OptionalInRange("--permits", 1, 1_000_000),
     };
 
     private readonly Option<int> _killAfter = new("--kill-after")
     {
-        Description = "How long after SIGTERM a COMMAND that has lost its lock is killed, 0 to 3600. Default: 5.",
+        Description = "The time between SIGTERM and SIGKILL for a COMMAND that has lost its lock, 0 to 3600. Default: 5.",
         HelpName = "SECONDS",
         DefaultValueFactory = _ => 5,
         CustomParser = WholeNumber.InRange("--kill-after", 0, 3600),
     };
 
-    public LockRunCommand() : base("run", "Runs a command under a lock, and ends it when the lock is lost.")
+    public LockRunCommand() : base("run", "Runs a command under a lock, and stops it if the lock is lost.")
     {
         Validators.Add(result =>
         {
@@ -58,15 +58,15 @@ internal sealed class LockRunCommand : CliCommand
             var permits = result.GetValue(_permits);
             if (permits is not null && limit is null)
             {
-                result.AddError("--permits needs --limit: how many permits the semaphore has in all.");
+                result.AddError("--permits needs --limit, the semaphore's total number of permits.");
             }
             else if (permits > limit)
             {
-                result.AddError($"--permits {permits} can never be had of a semaphore with --limit {limit}.");
+                result.AddError($"--permits {permits} exceeds --limit {limit}. Request at most {limit}.");
             }
             else if (limit is not null && result.GetValue(_shared))
             {
-                result.AddError("--shared is for locks and --limit for semaphores: give one of them.");
+                result.AddError("--shared is for locks and --limit is for semaphores. Use only one of them.");
             }
         });
         Add(_name);
@@ -105,7 +105,8 @@ internal sealed class LockRunCommand : CliCommand
         return held.Lost.IsCancellationRequested
             ? throw new CommandFailedException(
                 ExitCode.LockLost,
-                $"The lock {LockNameArgument.Display(held.Name)} with token {held.FencingToken} was lost while {command[0]} ran, which was ended for it (exit code {exitCode}).")
+                $"The lock {LockNameArgument.Display(held.Name)} with token {held.FencingToken} was lost, "
+                + $"so {command[0]} was stopped (exit code {exitCode}).")
             : exitCode;
     }
 
@@ -121,7 +122,8 @@ internal sealed class LockRunCommand : CliCommand
                 : await locks.TryAcquireAsync(name, timeout, cancellationToken);
         return handle ?? throw new CommandFailedException(
             ExitCode.LockTimeout,
-            $"The lock {LockNameArgument.Display(name)} could not be had {(seconds == 0 ? "at once" : $"within {seconds} s")}; the command was not started. "
-            + $"'cluster lock show' says who has it.");
+            $"The lock {LockNameArgument.Display(name)} could not be acquired "
+            + $"{(seconds == 0 ? "immediately" : $"within {seconds} s")}; the command was not started. "
+            + "Run 'cluster lock show' to see who holds it.");
     }
 }

@@ -12,7 +12,7 @@ internal sealed class LockShowCommand : CliCommand
     private readonly LockNameArgument _name = new();
     private readonly Option<bool> _semaphore = LockNameArgument.SemaphoreOption();
 
-    public LockShowCommand() : base("show", "Shows who holds a lock and who waits for it.")
+    public LockShowCommand() : base("show", "Shows the holders and waiters of a lock.")
     {
         Add(_name);
         Add(_semaphore);

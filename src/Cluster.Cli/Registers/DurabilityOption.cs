@@ -8,7 +8,8 @@ internal sealed class DurabilityOption : Option<RegisterDurability>
 {
     public DurabilityOption() : base("--durability")
     {
-        Description = "Where the register is kept: durable (on disks) or replicated (in memory). Of one name there can be both. Default: durable.";
+        Description = "Where the register is stored: durable (on disk) or replicated (in memory). A name can have one of each. "
+            + "Default: durable.";
         HelpName = "WHERE";
         CompletionSources.Clear();
         CompletionSources.Add("durable", "replicated");
@@ -21,7 +22,7 @@ internal sealed class DurabilityOption : Option<RegisterDurability>
                 case "replicated":
                     return RegisterDurability.Replicated;
                 case var other:
-                    result.AddError($"--durability {other} is neither durable nor replicated.");
+                    result.AddError($"--durability {other} is not valid. Use durable or replicated.");
                     return RegisterDurability.Durable;
             }
         };

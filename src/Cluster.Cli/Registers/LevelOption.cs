@@ -14,7 +14,8 @@ internal sealed class LevelOption : Option<LevelChoice>
 
     public LevelOption() : base("--level")
     {
-        Description = "What is promised: strong, bounded:SECONDS, versions:NUMBER, session[:TOKEN], eventual, weak or replicas:READ/WRITE. Default: strong.";
+        Description = "The consistency level: strong, bounded:SECONDS, versions:NUMBER, session[:TOKEN], eventual, "
+            + "weak or replicas:READ/WRITE. Default: strong.";
         HelpName = "LEVEL";
         DefaultValueFactory = _ => new LevelChoice(ConsistencyLevel.Strong);
         CustomParser = result =>
@@ -26,7 +27,8 @@ internal sealed class LevelOption : Option<LevelChoice>
             }
 
             result.AddError(
-                $"--level {text} is none of strong, bounded:SECONDS (such as bounded:0.5), versions:NUMBER (such as versions:3), session, session:TOKEN (as an earlier command printed it), eventual, weak and replicas:READ/WRITE (such as replicas:2/2).");
+                $"--level {text} is not one of strong, bounded:SECONDS (such as bounded:0.5), versions:NUMBER (such as versions:3), "
+                + "session, session:TOKEN (printed by an earlier command), eventual, weak or replicas:READ/WRITE (such as replicas:2/2).");
             return new LevelChoice(ConsistencyLevel.Strong);
         };
     }

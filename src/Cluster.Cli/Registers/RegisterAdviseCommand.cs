@@ -13,7 +13,7 @@ internal sealed class RegisterAdviseCommand : CliCommand
 
     private readonly Option<int> _staleness = new("--staleness")
     {
-        Description = "For how many milliseconds a read may miss an acknowledged write; 0 asks for reads that miss nothing.",
+        Description = "How many milliseconds a read may lag behind an acknowledged write; 0 allows no stale reads.",
         HelpName = "MILLISECONDS",
         Required = true,
         CustomParser = WholeNumber.InRange("--staleness", 0, MaxMilliseconds),
@@ -21,21 +21,28 @@ internal sealed class RegisterAdviseCommand : CliCommand
 
     private readonly Option<int?> _read = new("--read-latency")
     {
-        Description = "How many milliseconds a read may take. Default: it does not matter.",
+        Description = "How many milliseconds a read may take. Default: no limit.",
         HelpName = "MILLISECONDS",
         CustomParser = WholeNumber.OptionalInRange("--read-latency", 1, MaxMilliseconds),
     };
 
     private readonly Option<int?> _write = new("--write-latency")
     {
-        Description = "How many milliseconds a write may take. Default: it does not matter.",
+        Description = "How many milliseconds a write may take. Default: no limit.",
         HelpName = "MILLISECONDS",
         CustomParser = WholeNumber.OptionalInRange("--write-latency", 1, MaxMilliseconds),
     };
 
-    private readonly Option<bool> _mayLose = new("--may-lose-writes") { Description = "An acknowledged write may be lost with the silo that took it." };
+    private readonly Option<bool> _mayLose = new("--may-lose-writes")
+    {
+        Description = "Allow an acknowledged write to be lost if the silo that accepted it crashes.",
+    };
 
-    public RegisterAdviseCommand() : base("advise", "Names the cheapest level that met a staleness and a latency target, by what silos have observed; ends with exit code 1 when none did.")
+    public RegisterAdviseCommand()
+        : base(
+            "advise",
+            "Recommends the cheapest consistency level that met your staleness and latency targets in the silos' measurements. "
+            + "Exits with code 1 if none did.")
     {
         Add(_staleness);
         Add(_read);

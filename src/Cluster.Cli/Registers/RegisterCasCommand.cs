@@ -9,15 +9,16 @@ internal sealed class RegisterCasCommand : CliCommand
 {
     private readonly RegisterNameArgument _name = new();
     private readonly DurabilityOption _durability = new();
-    private readonly Argument<string> _value = new("VALUE") { Description = "The text to write." };
+    private readonly Argument<string> _value = new("VALUE") { Description = "The string to write." };
 
     private readonly Argument<RegisterVersion> _version = new("VERSION")
     {
-        Description = $"The version that the register must have, as get prints it; {RegisterText.Absent} for an absent register.",
+        Description = $"The expected version, as printed by get; {RegisterText.Absent} for an absent register.",
         CustomParser = RegisterText.ParseVersion,
     };
 
-    public RegisterCasCommand() : base("cas", "Compare-and-set: writes a text if the register still has a version; ends with exit code 1 when it has not.")
+    public RegisterCasCommand()
+        : base("cas", "Compare-and-set: writes a string if the register has the expected version. Exits with code 1 otherwise.")
     {
         Add(_name);
         Add(_durability);

@@ -13,12 +13,12 @@ internal sealed class RegisterDeleteCommand : CliCommand
 
     private readonly Option<RegisterVersion?> _version = new("--if-version")
     {
-        Description = "Compare-and-delete: only if the register still has this version, as get prints it; else exit code 1.",
+        Description = "Compare-and-delete: delete only if the register has this version, as printed by get. Exit with code 1 otherwise.",
         HelpName = "VERSION",
         CustomParser = result => RegisterText.ParseVersion(result),
     };
 
-    public RegisterDeleteCommand() : base("delete", "Makes a register absent.")
+    public RegisterDeleteCommand() : base("delete", "Deletes a register.")
     {
         Add(_name);
         Add(_version);
@@ -36,7 +36,7 @@ internal sealed class RegisterDeleteCommand : CliCommand
         var version = context.Arguments.GetValue(_version);
         if (version is not null && level.Level.Kind != ConsistencyKind.Strong)
         {
-            throw new CommandFailedException(ExitCode.Usage, "--if-version is always strong: leave --level out.");
+            throw new CommandFailedException(ExitCode.Usage, "--if-version always uses strong consistency. Omit --level.");
         }
 
         await using var connection = await context.ConnectAsync(cancellationToken);

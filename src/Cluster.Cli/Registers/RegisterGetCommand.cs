@@ -10,7 +10,7 @@ internal sealed class RegisterGetCommand : CliCommand
     private readonly DurabilityOption _durability = new();
     private readonly LevelOption _level = new();
 
-    public RegisterGetCommand() : base("get", "Prints the value of a register; ends with exit code 1 when it is absent.")
+    public RegisterGetCommand() : base("get", "Prints the value of a register. Exits with code 1 if it is absent.")
     {
         Add(_name);
         Add(_level);

@@ -7,18 +7,21 @@ namespace Cluster.Cli.Registers;
 internal sealed class RegisterHoldCommand : CliCommand
 {
     private readonly RegisterNameArgument _name = new();
-    private readonly Argument<string> _value = new("VALUE") { Description = "The text to write." };
-    private readonly Option<bool> _ifAbsent = new("--if-absent") { Description = "Only if the register is absent; else exit code 1." };
+    private readonly Argument<string> _value = new("VALUE") { Description = "The string to write." };
+    private readonly Option<bool> _ifAbsent = new("--if-absent")
+    {
+        Description = "Write only if the register is absent. Exit with code 1 otherwise.",
+    };
 
     private readonly Option<int?> _lease = new("--lease")
     {
-        Description = "How long the register outlasts this process when that is killed, 1 to 3600. Default: 10.",
+        Description = "How long the register survives if this process is killed, 1 to 3600. Default: 10.",
         HelpName = "SECONDS",
         CustomParser = WholeNumber.OptionalInRange("--lease", 1, 3600),
     };
 
     public RegisterHoldCommand()
-        : base("hold", "Keeps a text in a register until Ctrl+C; ends with exit code 1 when it loses the register.")
+        : base("hold", "Keeps a string in a register until Ctrl+C. Exits with code 1 if it loses the register.")
     {
         Add(_name);
         Add(_value);

@@ -11,20 +11,20 @@ internal sealed class RegisterListCommand : CliCommand
 {
     private readonly Option<string> _prefix = new("--prefix")
     {
-        Description = "Only those whose names begin so.",
+        Description = "List only names that start with this prefix.",
         HelpName = "TEXT",
         DefaultValueFactory = _ => "",
     };
 
     private readonly Option<int> _limit = new("--limit")
     {
-        Description = "How many, 1 to 100000. Default: 1000.",
+        Description = "The maximum number of registers to list, 1 to 100000. Default: 1000.",
         HelpName = "N",
         DefaultValueFactory = _ => 1000,
         CustomParser = WholeNumber.InRange("--limit", 1, 100_000),
     };
 
-    public RegisterListCommand() : base("list", "Lists the registers that exist, in order of names, with the silos that hold them.")
+    public RegisterListCommand() : base("list", "Lists the registers, sorted by name, with the silos that hold them.")
     {
         Add(_prefix);
         Add(_limit);
@@ -53,7 +53,7 @@ internal sealed class RegisterListCommand : CliCommand
 
         if (registers.Count == limit)
         {
-            context.WriteNote($"There may be more than these {limit}: see --limit and --prefix.");
+            context.WriteNote($"Showing the first {limit}; there may be more. Raise --limit or filter with --prefix.");
         }
 
         return ExitCode.Ok;

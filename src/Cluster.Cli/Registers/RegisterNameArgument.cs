@@ -13,7 +13,7 @@ internal sealed class RegisterNameArgument : Argument<string>
         {
             if (result.Tokens is [var name] && name.Value.Length is 0 or > ClusterRegisters.MaxNameLength)
             {
-                result.AddError($"NAME must have 1 to {ClusterRegisters.MaxNameLength} characters; this one has {name.Value.Length}.");
+                result.AddError($"NAME must be 1 to {ClusterRegisters.MaxNameLength} characters long, but has {name.Value.Length}.");
             }
         });
     }

@@ -8,17 +8,17 @@ internal sealed class RegisterSetCommand : CliCommand
 {
     private readonly RegisterNameArgument _name = new();
     private readonly DurabilityOption _durability = new();
-    private readonly Argument<string> _value = new("VALUE") { Description = "The text to write." };
+    private readonly Argument<string> _value = new("VALUE") { Description = "The string to write." };
     private readonly LevelOption _level = new();
 
     private readonly Option<int?> _ttl = new("--ttl")
     {
-        Description = "How many seconds the value lasts. Default: for ever.",
+        Description = "The number of seconds until the value expires. Default: never.",
         HelpName = "SECONDS",
         CustomParser = WholeNumber.OptionalInRange("--ttl", 1, 1_000_000_000),
     };
 
-    public RegisterSetCommand() : base("set", "Writes a text over whatever a register holds.")
+    public RegisterSetCommand() : base("set", "Writes a string to a register, replacing its value.")
     {
         Add(_name);
         Add(_value);

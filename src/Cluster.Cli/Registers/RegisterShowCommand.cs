@@ -13,12 +13,14 @@ internal sealed class RegisterShowCommand : CliCommand
 
     private readonly Option<RegisterType> _type = new("--type")
     {
-        Description = "Which of the registers of this name: value, counter, growOnlyCounter, set, map, multiValue or replicated (a value in memory). Default: value.",
+        Description = "The register's type: value, counter, growOnlyCounter, set, map, multiValue or replicated (a value in memory). "
+            + "Default: value.",
         HelpName = "TYPE",
         DefaultValueFactory = _ => RegisterType.Value,
     };
 
-    public RegisterShowCommand() : base("show", "Shows where a register's replicas are and how they stand; ends with exit code 1 when no replica has heard of it.")
+    public RegisterShowCommand()
+        : base("show", "Shows the location and state of a register's replicas. Exits with code 1 if no replica knows the register.")
     {
         Add(_name);
         Add(_type);
@@ -32,7 +34,10 @@ internal sealed class RegisterShowCommand : CliCommand
         var type = context.Arguments.GetValue(_type);
         await using var connection = await context.ConnectAsync(cancellationToken);
         var status = await connection.Client.Registers.DescribeAsync(name, type, cancellationToken)
-            ?? throw new CommandFailedException(ExitCode.Failed, $"No replica has heard of a register {RegisterNameArgument.Display(name)} of type {RegisterText.Type(type)}.");
+            ?? throw new CommandFailedException(
+                ExitCode.Failed,
+                $"No replica knows a register {RegisterNameArgument.Display(name)} of type {RegisterText.Type(type)}. "
+                + "Check the name and --type.");
         if (context.Json)
         {
             context.WriteDocument(RegisterStatusDocument.From(status), CliJson.Documents.RegisterStatusDocument);

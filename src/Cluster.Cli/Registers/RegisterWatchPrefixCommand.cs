@@ -7,8 +7,8 @@ namespace Cluster.Cli.Registers;
 /// <summary><c>cluster register watch-prefix PREFIX</c>: prints the registers under a prefix, and then each change.</summary>
 internal sealed class RegisterWatchPrefixCommand : CliCommand
 {
-    private readonly Argument<string> _prefix = new("PREFIX") { Description = "How the names begin; '' for all registers." };
-    private readonly Option<bool> _once = new("--once") { Description = "End after the first listing." };
+    private readonly Argument<string> _prefix = new("PREFIX") { Description = "The name prefix; '' for all registers." };
+    private readonly Option<bool> _once = new("--once") { Description = "Exit after the initial listing." };
     private readonly DurabilityOption _durability = new();
 
     public RegisterWatchPrefixCommand()

@@ -9,7 +9,8 @@ internal sealed class DownCommand : CliCommand
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
     private readonly WaitOptions _wait = new();
 
-    public DownCommand() : base("down", "Stops the whole cluster: silos drain, then the AppHost ends. The data stays.") => _wait.AddTo(this);
+    public DownCommand()
+        : base("down", "Stops the whole cluster: silos drain, then the AppHost exits. The data is kept.") => _wait.AddTo(this);
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
@@ -19,7 +20,7 @@ internal sealed class DownCommand : CliCommand
         await control.ShutdownAsync(cancellationToken);
         if (_wait.Waits(context.Arguments))
         {
-            context.WriteNote("Stopping; the silos drain.");
+            context.WriteNote("Stopping; the silos are draining.");
             await WaitForEndAsync(control, _wait.Timeout(context.Arguments), time, cancellationToken);
         }
 
@@ -54,7 +55,9 @@ internal sealed class DownCommand : CliCommand
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
             throw new CommandFailedException(
-                ExitCode.Unknown, $"The AppHost (process {control.Info.ProcessId}) still runs after {timeout.TotalSeconds:0} s; it was asked to stop.", e);
+                ExitCode.Unknown,
+                $"The AppHost (process {control.Info.ProcessId}) was asked to stop but is still running after {timeout.TotalSeconds:0} s.",
+                e);
         }
     }
 

@@ -11,7 +11,7 @@ internal sealed class EnvCommand : CliCommand
 
     private readonly Option<string> _shell = new("--shell")
     {
-        Description = "Whose syntax to write.",
+        Description = "The shell syntax to use.",
         HelpName = "posix|fish|powershell",
         DefaultValueFactory = _ => OperatingSystem.IsWindows() ? "powershell" : "posix",
     };

@@ -8,11 +8,11 @@ namespace Cluster.Cli.Resources;
 internal sealed class LogsCommand : CliCommand
 {
     private readonly Argument<string> _name = ResourceArgument.Create("RESOURCE", "The resource, such as silo-2, or a group, such as silo.", r => [r.Name, r.Group]);
-    private readonly Option<bool> _follow = new("--follow", "-f") { Description = "Go on with what comes until Ctrl+C." };
+    private readonly Option<bool> _follow = new("--follow", "-f") { Description = "Keep printing new lines until Ctrl+C." };
 
     private readonly Option<int> _tail = new("--tail", "-n")
     {
-        Description = "How many of the last lines to show.",
+        Description = "How many lines to show from the end of the log.",
         HelpName = "N",
         DefaultValueFactory = _ => 200,
         CustomParser = WholeNumber.InRange("--tail", 0, 1_000_000),

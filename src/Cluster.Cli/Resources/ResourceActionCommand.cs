@@ -24,7 +24,10 @@ internal sealed class ResourceActionCommand : CliCommand
     public override IReadOnlyList<string> Examples => [$"cluster {Name} silo-2"];
 
     public static ResourceActionCommand Start() => new(
-        "start", "Starts a stopped resource and waits until it runs.", (control, name, token) => control.StartAsync(name, token), IsUp);
+        "start",
+        "Starts a stopped resource and waits until it is running.",
+        (control, name, token) => control.StartAsync(name, token),
+        IsUp);
 
     public static ResourceActionCommand Stop() => new(
         "stop",
@@ -33,7 +36,10 @@ internal sealed class ResourceActionCommand : CliCommand
         resource => resource.State is ResourceState.Exited or ResourceState.FailedToStart);
 
     public static ResourceActionCommand Restart() => new(
-        "restart", "Stops a resource, starts it again and waits until it runs.", (control, name, token) => control.RestartAsync(name, token), IsUp);
+        "restart",
+        "Stops a resource, starts it again and waits until it is running.",
+        (control, name, token) => control.RestartAsync(name, token),
+        IsUp);
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
@@ -50,7 +56,7 @@ internal sealed class ResourceActionCommand : CliCommand
                 control,
                 seen => Named(seen, name).All(_isDone),
                 resource => context.WriteNote(IsNamed(resource, name) ? $"{resource.Name}: {resource.State}" : null),
-                $"{name} has done its {Name}",
+                $"{name} to {Name}",
                 _wait.Timeout(context.Arguments),
                 context.Terminal.Time,
                 cancellationToken)

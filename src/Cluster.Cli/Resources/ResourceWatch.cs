@@ -54,12 +54,12 @@ internal static class ResourceWatch
             var pending = latest.Where(r => r.State is not (ResourceState.Running or ResourceState.Exited)).Select(Describe).ToList();
             throw new CommandFailedException(
                 ExitCode.Unknown,
-                $"{timeout.TotalSeconds:0} s were not enough until {what}. It goes on; see 'cluster status --watch'."
-                + (pending.Count > 0 ? $" Not yet there: {string.Join("; ", pending)}." : ""),
+                $"Timed out after {timeout.TotalSeconds:0} s waiting for {what}. The operation continues; see 'cluster status --watch'."
+                + (pending.Count > 0 ? $" Pending: {string.Join("; ", pending)}." : ""),
                 e);
         }
 
-        throw new CommandFailedException(ExitCode.Failed, $"The AppHost ended before {what}.");
+        throw new CommandFailedException(ExitCode.Failed, $"The AppHost exited while the CLI was waiting for {what}.");
     }
 
     private static string Describe(ResourceStatus resource) =>

@@ -10,13 +10,13 @@ internal sealed class ScaleCommand : CliCommand
     private readonly Argument<string> _group = ResourceArgument.Create("GROUP", "The group of replicas, such as silo.", r => [r.Group]);
     private readonly Argument<int> _count = new("N")
     {
-        Description = "How many replicas there shall be.",
+        Description = "The desired number of replicas.",
         CustomParser = WholeNumber.InRange("N", 0, 1000),
     };
 
     private readonly WaitOptions _wait = new();
 
-    public ScaleCommand() : base("scale", "Scales a group to N replicas; those taken away drain first.")
+    public ScaleCommand() : base("scale", "Scales a group to N replicas. Replicas drain before they are removed.")
     {
         Add(_group);
         Add(_count);
@@ -42,7 +42,7 @@ internal sealed class ScaleCommand : CliCommand
                 control,
                 seen => IsScaled(seen, group, count),
                 resource => context.WriteNote(resource.Group == group ? $"{resource.Name}: {resource.State}" : null),
-                $"{group} has {count} running replicas",
+                $"{group} to have {count} running replicas",
                 _wait.Timeout(context.Arguments),
                 context.Terminal.Time,
                 cancellationToken);

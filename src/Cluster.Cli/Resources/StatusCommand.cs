@@ -14,7 +14,7 @@ internal sealed class StatusCommand : CliCommand
     /// <summary>How long the silos may take to answer before the table is shown without them. It includes starting this process's client, which takes seconds on a busy machine.</summary>
     private static readonly TimeSpan SiloTimeout = TimeSpan.FromSeconds(15);
 
-    private readonly Option<bool> _watch = new("--watch", "-w") { Description = "Show it anew every second until Ctrl+C." };
+    private readonly Option<bool> _watch = new("--watch", "-w") { Description = "Refresh every second until Ctrl+C." };
 
     public StatusCommand() : base("status", "Shows the resources and the silos of the cluster.") => Add(_watch);
 
@@ -73,7 +73,7 @@ internal sealed class StatusCommand : CliCommand
         var (list, error) = await siloList;
         if (control is null && list is null)
         {
-            throw new CommandFailedException(ExitCode.NoCluster, $"The cluster that the environment names cannot be reached: {error}.");
+            throw new CommandFailedException(ExitCode.NoCluster, $"Cannot reach the cluster specified by the environment: {error}.");
         }
 
         return new StatusDocument(control is null ? null : AppHostDocument.From(control.Info), resources, list, error);

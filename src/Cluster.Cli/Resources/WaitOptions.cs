@@ -5,11 +5,11 @@ namespace Cluster.Cli.Resources;
 /// <summary><c>--no-wait</c> and <c>--timeout</c>, for commands that ask for something that takes a while.</summary>
 internal sealed class WaitOptions
 {
-    private readonly Option<bool> _noWait = new("--no-wait") { Description = "Return as soon as the AppHost has accepted it." };
+    private readonly Option<bool> _noWait = new("--no-wait") { Description = "Return as soon as the AppHost has accepted the request." };
 
     private readonly Option<int> _timeout = new("--timeout")
     {
-        Description = "How long to wait; when it is up, the exit code is 4 and the work goes on.",
+        Description = "How long to wait. On timeout, the exit code is 4 and the operation continues.",
         HelpName = "SECONDS",
         DefaultValueFactory = _ => ResourceWatch.DefaultTimeoutSeconds,
         CustomParser = WholeNumber.InRange("--timeout", 1, 86_400),

@@ -5,7 +5,7 @@ namespace Cluster.Cli.Sagas;
 /// <summary><c>cluster saga</c>: the cluster's sagas.</summary>
 internal sealed class SagaCommand : Command
 {
-    public SagaCommand() : base("saga", "Starts, watches and mends sagas.")
+    public SagaCommand() : base("saga", "Starts, watches and repairs sagas.")
     {
         Add(new SagaListCommand());
         Add(new SagaShowCommand());

@@ -9,7 +9,8 @@ internal sealed class SagaHistoryCommand : CliCommand
 {
     private readonly SagaIdArgument _id = new();
 
-    public SagaHistoryCommand() : base("history", "Shows how a saga's steps and compensations went: attempts, times, what each made of the state, and errors.") => Add(_id);
+    public SagaHistoryCommand()
+        : base("history", "Shows the history of a saga's steps and compensations: attempts, times, state changes and errors.") => Add(_id);
 
     public override IReadOnlyList<string> Examples => ["cluster saga history trip-42", "cluster saga history trip-42 --json | jq '.[] | {step, input, output}'"];
 

@@ -4,5 +4,5 @@ namespace Cluster.Cli.Sagas;
 
 internal sealed class SagaIdArgument : Argument<string>
 {
-    public SagaIdArgument() : base("ID") => Description = "The saga's id.";
+    public SagaIdArgument() : base("ID") => Description = "The saga ID.";
 }

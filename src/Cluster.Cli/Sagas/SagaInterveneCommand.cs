@@ -8,13 +8,18 @@ internal sealed class SagaInterveneCommand : CliCommand
 {
     private readonly SagaIdArgument _id = new();
     private readonly Argument<string?> _step;
-    private readonly Option<string> _reason = new("--reason") { Description = "Why; kept with the saga.", HelpName = "TEXT", Required = true };
+    private readonly Option<string> _reason = new("--reason")
+    {
+        Description = "The reason to record with the saga.",
+        HelpName = "TEXT",
+        Required = true,
+    };
     private readonly Func<SagaHandle, string, string?, CancellationToken, Task> _do;
 
     private SagaInterveneCommand(string name, string description, ArgumentArity steps, Func<SagaHandle, string, string?, CancellationToken, Task> action) : base(name, description)
     {
         _do = action;
-        _step = new Argument<string?>("STEP") { Description = "The step.", Arity = steps };
+        _step = new Argument<string?>("STEP") { Description = "The name of the step.", Arity = steps };
         Add(_id);
         if (steps.MaximumNumberOfValues > 0)
             Add(_step);
@@ -30,17 +35,26 @@ internal sealed class SagaInterveneCommand : CliCommand
     };
 
     public static SagaInterveneCommand Retry() => new(
-        "retry", "Tries now what waits for its next attempt.", ArgumentArity.ZeroOrOne, (saga, reason, step, token) => saga.RetryAsync(reason, step, cancellationToken: token));
+        "retry",
+        "Immediately retries steps that are waiting for their next attempt.",
+        ArgumentArity.ZeroOrOne,
+        (saga, reason, step, token) => saga.RetryAsync(reason, step, cancellationToken: token));
 
     public static SagaInterveneCommand Skip() => new(
-        "skip", "Takes a step, or its compensation, as carried out.", ArgumentArity.ExactlyOne, (saga, reason, step, token) => saga.SkipAsync(step!, reason, cancellationToken: token));
+        "skip",
+        "Marks a step, or its compensation, as done.",
+        ArgumentArity.ExactlyOne,
+        (saga, reason, step, token) => saga.SkipAsync(step!, reason, cancellationToken: token));
 
     public static SagaInterveneCommand Cancel() => new(
-        "cancel", "Turns a saga back: what may have happened is compensated.", ArgumentArity.Zero, (saga, reason, _, token) => saga.CancelAsync(reason, cancellationToken: token));
+        "cancel",
+        "Cancels a saga and compensates every step that may have taken effect.",
+        ArgumentArity.Zero,
+        (saga, reason, _, token) => saga.CancelAsync(reason, cancellationToken: token));
 
     public static SagaInterveneCommand Terminate() => new(
         "terminate",
-        "Ends a saga without compensation, also one whose code is gone, and says which steps stay done.",
+        "Ends a saga without compensation, even if no silo has its code, and reports which steps remain in effect.",
         ArgumentArity.Zero,
         (saga, reason, _, token) => saga.TerminateAsync(reason, cancellationToken: token));
 

@@ -11,25 +11,37 @@ internal sealed class SagaListCommand : CliCommand
 {
     private readonly Option<int> _limit = new("--limit")
     {
-        Description = "How many at most, 1 to 1000.",
+        Description = "The maximum number of sagas to list, 1 to 1000.",
         HelpName = "N",
         DefaultValueFactory = _ => 20,
         CustomParser = WholeNumber.InRange("--limit", 1, 1000),
     };
 
-    private readonly Option<bool> _attention = new("--attention") { Description = "Only those that an operator should look at." };
+    private readonly Option<bool> _attention = new("--attention") { Description = "Only sagas that need an operator's attention." };
 
-    private readonly Option<string?> _search = new("--search") { Description = "Only those whose id has this text in it.", HelpName = "TEXT" };
+    private readonly Option<string?> _search = new("--search")
+    {
+        Description = "Only sagas whose ID contains this text.",
+        HelpName = "TEXT",
+    };
 
-    private readonly Option<string?> _kind = new("--kind") { Description = "Only those of this kind, see 'cluster saga kinds'.", HelpName = "KIND" };
+    private readonly Option<string?> _kind = new("--kind")
+    {
+        Description = "Only sagas of this kind; see 'cluster saga kinds'.",
+        HelpName = "KIND",
+    };
 
-    private readonly Option<string?> _state = new("--state") { Description = "Only those that stand so.", HelpName = string.Join('|', States) };
+    private readonly Option<string?> _state = new("--state")
+    {
+        Description = "Only sagas in this state.",
+        HelpName = string.Join('|', States),
+    };
 
-    private readonly TimeOption _since = new("--since", "Only those that were started then or later: 15m, 2h, 7d, or a time.");
+    private readonly TimeOption _since = new("--since", "Only sagas started at or after this time: an age (15m, 2h, 7d) or a timestamp.");
 
-    private readonly TimeOption _until = new("--until", "Only those that were started before that.");
+    private readonly TimeOption _until = new("--until", "Only sagas started before this time.");
 
-    public SagaListCommand() : base("list", "Lists sagas: those that have not ended first, then the newest.")
+    public SagaListCommand() : base("list", "Lists sagas: unfinished ones first, then the newest.")
     {
         _state.AcceptOnlyFromAmong(States);
         Add(_limit);
@@ -75,11 +87,14 @@ internal sealed class SagaListCommand : CliCommand
 
         if (found.Total > found.Sagas.Count)
         {
-            context.WriteNote($"These are {found.Sagas.Count:N0} of {found.Total:N0}: see --limit, --search, --kind, --state and --since.");
+            context.WriteNote(
+                $"Showing {found.Sagas.Count:N0} of {found.Total:N0}. Raise --limit or filter with --search, --kind, --state or --since.");
         }
         else if (found.EndedSince is { } since)
         {
-            context.WriteNote($"Those that ended before {since.UtcDateTime:yyyy-MM-dd HH:mm} UTC are not listed any more: 'cluster saga show ID' still shows them.");
+            context.WriteNote(
+                $"Sagas that ended before {since.UtcDateTime:yyyy-MM-dd HH:mm} UTC may be missing from this list; "
+                + "'cluster saga show ID' still shows them.");
         }
 
         return ExitCode.Ok;

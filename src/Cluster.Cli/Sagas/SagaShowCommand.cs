@@ -9,7 +9,7 @@ internal sealed class SagaShowCommand : CliCommand
 {
     private readonly SagaIdArgument _id = new();
 
-    public SagaShowCommand() : base("show", "Shows a saga with its steps, its state and what operators did.") => Add(_id);
+    public SagaShowCommand() : base("show", "Shows a saga with its steps, its state and operator interventions.") => Add(_id);
 
     public override IReadOnlyList<string> Examples => ["cluster saga show trip-42", "cluster saga show trip-42 --json | jq .steps"];
 

@@ -6,10 +6,13 @@ namespace Cluster.Cli.Sagas;
 internal sealed class SagaSignalCommand : CliCommand
 {
     private readonly SagaIdArgument _id = new();
-    private readonly Argument<string> _name = new("NAME") { Description = "The signal: the name of the step that waits for it." };
-    private readonly Option<string?> _payload = new("--payload") { Description = "Its payload as JSON, or @FILE.", HelpName = "JSON" };
+    private readonly Argument<string> _name = new("NAME")
+    {
+        Description = "The signal name, which is the name of the step that waits for it.",
+    };
+    private readonly Option<string?> _payload = new("--payload") { Description = "The payload as JSON, or @FILE.", HelpName = "JSON" };
 
-    public SagaSignalCommand() : base("signal", "Sends a saga a signal. Repeating it with the same payload changes nothing.")
+    public SagaSignalCommand() : base("signal", "Sends a signal to a saga. Repeating it with the same payload has no effect.")
     {
         Add(_id);
         Add(_name);

@@ -6,12 +6,17 @@ namespace Cluster.Cli.Sagas;
 /// <summary><c>cluster saga start KIND ID</c>.</summary>
 internal sealed class SagaStartCommand : CliCommand
 {
-    private readonly Argument<string> _kind = new("KIND") { Description = "The saga's name, see 'cluster saga kinds'." };
+    private readonly Argument<string> _kind = new("KIND") { Description = "The kind of saga; see 'cluster saga kinds'." };
     private readonly SagaIdArgument _id = new();
-    private readonly Option<string> _state = new("--state") { Description = "Its first state as JSON, or @FILE.", HelpName = "JSON", DefaultValueFactory = _ => "{}" };
-    private readonly Option<bool> _wait = new("--wait") { Description = "Wait for the end; exit code 1 unless it completed." };
+    private readonly Option<string> _state = new("--state")
+    {
+        Description = "The initial state as JSON, or @FILE.",
+        HelpName = "JSON",
+        DefaultValueFactory = _ => "{}",
+    };
+    private readonly Option<bool> _wait = new("--wait") { Description = "Wait until the saga ends. Exit with code 1 unless it completed." };
 
-    public SagaStartCommand() : base("start", "Starts a saga. Under an id that there is, nothing is started.")
+    public SagaStartCommand() : base("start", "Starts a saga. Does nothing if a saga with this ID already exists.")
     {
         Add(_kind);
         Add(_id);
@@ -27,7 +32,7 @@ internal sealed class SagaStartCommand : CliCommand
         await using var connection = await context.ConnectAsync(cancellationToken);
         var saga = await connection.Client.Sagas.StartFromJsonAsync(
             context.Arguments.GetRequiredValue(_kind), context.Arguments.GetRequiredValue(_id), state, cancellationToken);
-        context.WriteNote(saga.IsNew ? null : $"There is a saga {saga.Id}: nothing was started.");
+        context.WriteNote(saga.IsNew ? null : $"Saga {saga.Id} already exists; nothing was started.");
         var waits = context.Arguments.GetValue(_wait);
         var status = waits
             ? await saga.WatchAsync(cancellationToken).LastAsync(cancellationToken)

@@ -8,7 +8,8 @@ internal sealed class SagaWatchCommand : CliCommand
 {
     private readonly SagaIdArgument _id = new();
 
-    public SagaWatchCommand() : base("watch", "Tells each change of a saga to its end; exit code 1 unless it completed.") => Add(_id);
+    public SagaWatchCommand()
+        : base("watch", "Prints each change to a saga until it ends. Exits with code 1 unless it completed.") => Add(_id);
 
     public override IReadOnlyList<string> Examples => ["cluster saga watch trip-42", "cluster saga watch trip-42 --json | jq .state"];
 

@@ -13,26 +13,30 @@ internal sealed class SqlCommand : CliCommand
 
     private readonly Argument<string?> _query = new("QUERY")
     {
-        Description = "The query, in DuckDB's SQL. Files, folders and globs stand where tables do, in single quotes. @FILE takes the query from a file. "
-            + "Without it a prompt asks for queries, or they are read from what is piped in; each ends with a semicolon.",
+        Description = "The query, in DuckDB's SQL. Use single-quoted files, folders and globs as tables. "
+            + "@FILE reads the query from a file. "
+            + "If omitted, queries are read from a prompt or from piped input; end each with a semicolon.",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
-    private readonly Option<bool> _csv = new("--csv") { Description = "Write the rows as CSV, after a line with the names of the columns." };
+    private readonly Option<bool> _csv = new("--csv") { Description = "Write the rows as CSV, with a header line." };
 
     private readonly Option<bool> _spreadsheet = new("--spreadsheet")
     {
-        Description = "Write CSV for a spreadsheet: strings such as =1+1 and 007 get an apostrophe before them, so that they stay text.",
+        Description = "Write CSV for a spreadsheet: strings such as =1+1 and 007 get a leading apostrophe, so that they stay text.",
     };
 
     private readonly Option<int?> _limit = new("--limit")
     {
-        Description = $"How many rows to write at most. Default: {ShownRows} in a table, all with --csv and --json.",
+        Description = $"The maximum number of rows to write. Default: {ShownRows} in a table, all with --csv and --json.",
         HelpName = "ROWS",
         CustomParser = WholeNumber.OptionalInRange("--limit", 1, int.MaxValue),
     };
 
-    private readonly Option<bool> _plan = new("--plan") { Description = "Say afterwards how the silos shared the query, or why one of them ran it alone." };
+    private readonly Option<bool> _plan = new("--plan")
+    {
+        Description = "Also report how the query was split across silos, or why one silo ran it alone.",
+    };
 
     public SqlCommand() : base("sql", "Runs an SQL query over CSV, JSON, Parquet and Excel files that the silos can read.")
     {
@@ -63,13 +67,13 @@ internal sealed class SqlCommand : CliCommand
         if (asCsv && context.Json)
         {
             var option = context.Arguments.GetValue(_csv) ? _csv.Name : _spreadsheet.Name;
-            throw new CommandFailedException(ExitCode.Usage, $"{option} and --json exclude each other. Give one of them.");
+            throw new CommandFailedException(ExitCode.Usage, $"{option} and --json are mutually exclusive. Use only one of them.");
         }
 
         var text = context.Arguments.GetValue(_query) is { } given ? await TextOrFile.ReadAsync("QUERY", given, context.Terminal, cancellationToken) : null;
         if (text is not null && string.IsNullOrWhiteSpace(text))
         {
-            throw new CommandFailedException(ExitCode.Usage, "The query is empty. Give one such as \"SELECT * FROM 'data.csv'\".");
+            throw new CommandFailedException(ExitCode.Usage, "The query is empty. Specify one such as \"SELECT * FROM 'data.csv'\".");
         }
 
         await using var connection = await context.ConnectAsync(cancellationToken);
@@ -116,12 +120,15 @@ internal sealed class SqlCommand : CliCommand
         if (table.IsCut)
         {
             context.WriteNote(string.Create(
-                CultureInfo.InvariantCulture, $"These are the first {table.Rows.Count:N0} rows; there are more. --limit ROWS shows more of them, --csv and --json write all."));
+                CultureInfo.InvariantCulture,
+                $"Showing only the first {table.Rows.Count:N0} rows. Use --limit ROWS for more, or --csv or --json for all."));
         }
 
         if (context.Arguments.GetValue(_plan))
         {
-            foreach (var line in table.Plan is { } plan ? PlanText.Lines(plan) : ["The silos run an older version, which does not say how they ran the query."])
+            foreach (var line in table.Plan is { } plan
+                ? PlanText.Lines(plan)
+                : ["The silos run an older version, which does not report query plans."])
             {
                 context.Terminal.Error.WriteLine(line);
             }

@@ -35,7 +35,7 @@ internal static class SqlHistory
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            terminal.Error.WriteLine($"Queries are not kept for the next time: {e.Message}");
+            terminal.Error.WriteLine($"Cannot save the query history: {e.Message}");
             return null;
         }
     }

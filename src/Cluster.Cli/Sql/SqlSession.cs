@@ -34,7 +34,7 @@ internal sealed class SqlSession(Terminal terminal, Func<string, CancellationTok
     /// <summary>Asks a person for queries until he leaves. Ctrl+C cancels a query, and what is typed, but not the session.</summary>
     public async Task RunPromptAsync()
     {
-        terminal.Error.WriteLine($"A query ends with a semicolon and may have several lines. {Leave} or Ctrl+D leaves.");
+        terminal.Error.WriteLine($"End each query with a semicolon; it can span several lines. Exit with {Leave} or Ctrl+D.");
         await using var prompt = new Prompt(SqlHistory.Prepare(terminal), new Keys(), terminal.PromptConsole, new PromptConfiguration(prompt: "sql> "));
         while (true)
         {

@@ -21,7 +21,7 @@ internal sealed class StreamsCommand : Command
 }
 
 /// <summary><c>cluster streams list</c>.</summary>
-internal sealed class StreamListCommand() : CliCommand("list", "Lists all streams that were started and not forgotten.")
+internal sealed class StreamListCommand() : CliCommand("list", "Lists all streams, except those deleted with 'forget'.")
 {
     public override IReadOnlyList<string> Examples => ["cluster streams list", "cluster streams list --json | jq -r '.[].name'"];
 
@@ -82,7 +82,7 @@ internal abstract class StreamCommand : CliCommand
 }
 
 /// <summary><c>cluster streams show NAME</c>.</summary>
-internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a stream: how far it is, and what keeps it from going on.")
+internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a stream's progress and any problem that blocks it.")
 {
     public override IReadOnlyList<string> Examples => ["cluster streams show page-clicks", "cluster streams show page-clicks --json | jq .events"];
 
@@ -129,7 +129,8 @@ internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a strea
 }
 
 /// <summary><c>cluster streams stop NAME</c>.</summary>
-internal sealed class StreamStopCommand() : StreamCommand("stop", "Stops a stream behind what it has read. Started again, it goes on from there.")
+internal sealed class StreamStopCommand()
+    : StreamCommand("stop", "Stops a stream after publishing the results of everything it has read. A restart resumes from there.")
 {
     public override IReadOnlyList<string> Examples => ["cluster streams stop page-clicks"];
 
@@ -149,7 +150,7 @@ internal sealed class StreamStopCommand() : StreamCommand("stop", "Stops a strea
 }
 
 /// <summary><c>cluster streams skip NAME</c>.</summary>
-internal sealed class StreamSkipCommand() : StreamCommand("skip", "Sets aside the one bad event that holds a stream up.")
+internal sealed class StreamSkipCommand() : StreamCommand("skip", "Sets aside the one bad event that blocks a stream.")
 {
     public override IReadOnlyList<string> Examples => ["cluster streams skip page-clicks"];
 
@@ -172,7 +173,7 @@ internal sealed class StreamRewindCommand : StreamCommand
 {
     private readonly Option<DateTimeOffset?> _to = new("--to")
     {
-        Description = "Windows that end after this time take events again. UTC unless it has an offset. By default, now.",
+        Description = "Windows that end after this time accept events again. UTC unless it has an offset. Default: now.",
         HelpName = "TIME",
         CustomParser = result =>
         {
@@ -180,7 +181,7 @@ internal sealed class StreamRewindCommand : StreamCommand
             var text = result.Tokens[0].Value.Replace(' ', 'T');
             if (!DateTimeOffset.TryParseExact(text, forms, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time))
             {
-                result.AddError($"--to takes a time such as 2026-03-01T12:00:00Z, and '{result.Tokens[0].Value}' is none.");
+                result.AddError($"--to '{result.Tokens[0].Value}' is not a valid time. Use one such as 2026-03-01T12:00:00Z.");
             }
 
             return time;
@@ -188,7 +189,7 @@ internal sealed class StreamRewindCommand : StreamCommand
     };
 
     public StreamRewindCommand()
-        : base("rewind", "Sets a stream's event time back after a wrong date has moved it. No event is read again.") => Add(_to);
+        : base("rewind", "Sets a stream's event time back after a wrong date has advanced it. Does not reread events.") => Add(_to);
 
     public override IReadOnlyList<string> Examples =>
         ["cluster streams rewind page-clicks", "cluster streams rewind page-clicks --to 2026-03-01T12:00:00Z"];
@@ -209,7 +210,8 @@ internal sealed class StreamRewindCommand : StreamCommand
 }
 
 /// <summary><c>cluster streams forget NAME</c>.</summary>
-internal sealed class StreamForgetCommand() : StreamCommand("forget", "Deletes a stopped stream with its state and its positions. What it has published stays.")
+internal sealed class StreamForgetCommand()
+    : StreamCommand("forget", "Deletes a stopped stream with its state and its positions. Its published results are kept.")
 {
     public override IReadOnlyList<string> Examples => ["cluster streams forget page-clicks"];
 

@@ -9,27 +9,37 @@ internal sealed class TransactionListCommand : CliCommand
 {
     private readonly Option<string?> _state = new("--state")
     {
-        Description = "Only those that stand so.",
+        Description = "Only transactions in this state.",
         HelpName = string.Join('|', Names<TransactionState>()),
     };
 
-    private readonly Option<string?> _search = new("--search") { Description = "Only those with this text in their name, or in that of a grain, register or lock that took part.", HelpName = "TEXT" };
+    private readonly Option<string?> _search = new("--search")
+    {
+        Description = "Only transactions with this text in their name or in the name of a participating grain, register or lock.",
+        HelpName = "TEXT",
+    };
 
-    private readonly Option<string?> _kind = new("--kind") { Description = "Only those in which such a thing took part.", HelpName = string.Join('|', Names<TransactionParticipantKind>()) };
+    private readonly Option<string?> _kind = new("--kind")
+    {
+        Description = "Only transactions with a participant of this kind.",
+        HelpName = string.Join('|', Names<TransactionParticipantKind>()),
+    };
 
-    private readonly TimeOption _since = new("--since", "Only those that began then or later: 15m, 2h, or a time.");
+    private readonly TimeOption _since =
+        new("--since", "Only transactions started at or after this time: an age (15m, 2h) or a timestamp.");
 
-    private readonly TimeOption _until = new("--until", "Only those that began before that.");
+    private readonly TimeOption _until = new("--until", "Only transactions started before this time.");
 
     private readonly Option<int> _limit = new("--limit")
     {
-        Description = "How many, 1 to 10000. Default: 50.",
+        Description = "The maximum number of attempts to list, 1 to 10000. Default: 50.",
         HelpName = "N",
         DefaultValueFactory = _ => 50,
         CustomParser = WholeNumber.InRange("--limit", 1, 10_000),
     };
 
-    public TransactionListCommand() : base("list", "Lists attempts at transactions, the newest first. Each silo remembers its last 1,000 until it ends.")
+    public TransactionListCommand()
+        : base("list", "Lists transaction attempts, newest first. Each silo keeps its last 1,000 until it exits.")
     {
         _state.AcceptOnlyFromAmong(Names<TransactionState>());
         _kind.AcceptOnlyFromAmong(Names<TransactionParticipantKind>());
@@ -82,12 +92,14 @@ internal sealed class TransactionListCommand : CliCommand
 
         if (found.Total > found.Transactions.Count)
         {
-            context.WriteNote($"These are {found.Transactions.Count:N0} of {found.Total:N0}: see --limit, --search, --kind, --state and --since.");
+            context.WriteNote(
+                $"Showing {found.Transactions.Count:N0} of {found.Total:N0}. "
+                + "Raise --limit or filter with --search, --kind, --state or --since.");
         }
 
         if (found.SilentSilos.Count > 0)
         {
-            context.WriteNote($"No answer came from {string.Join(", ", found.SilentSilos)}: what only they remember is missing.");
+            context.WriteNote($"No response from {string.Join(", ", found.SilentSilos)}. Transactions recorded only there are missing.");
         }
 
         return ExitCode.Ok;

@@ -16,7 +16,10 @@ internal sealed class TransactionResolveCommand : CliCommand
         CustomParser = WholeNumber.InRange("--timeout", 1, 600),
     };
 
-    public TransactionResolveCommand() : base("resolve", "Asks the participants of an undecided transaction to finish it now, and says the outcome. It forces none.")
+    public TransactionResolveCommand()
+        : base(
+            "resolve",
+            "Asks the participants of an undecided transaction to finish it now, and prints the outcome. Cannot force an outcome.")
     {
         Add(_name);
         Add(_timeout);
@@ -32,13 +35,16 @@ internal sealed class TransactionResolveCommand : CliCommand
         var status = await connection.Client.Transactions.FinishAsync(name, patience, cancellationToken) ?? throw TransactionShowCommand.NotRemembered(name);
         if (status.State == TransactionState.Active)
         {
-            throw new CommandFailedException(ExitCode.Failed, $"Transaction {name} is still running: its code decides whether it asks for a commit. Nothing was done.");
+            throw new CommandFailedException(
+                ExitCode.Failed, $"Transaction {name} is still running: its code has not requested a commit yet. Nothing was done.");
         }
 
         if (!status.IsDecided)
         {
             throw new CommandFailedException(
-                ExitCode.Failed, $"Transaction {name} is still undecided after {patience.TotalSeconds:0} s: it is decided as soon as a majority of silos is there. See 'cluster status'.");
+                ExitCode.Failed,
+                $"Transaction {name} is still undecided after {patience.TotalSeconds:0} s. "
+                + "It will be decided as soon as a majority of silos is reachable. See 'cluster status'.");
         }
 
         TransactionShowCommand.Write(context, status);

@@ -10,7 +10,8 @@ internal sealed class TransactionShowCommand : CliCommand
 {
     private readonly Argument<string> _name = NameArgument();
 
-    public TransactionShowCommand() : base("show", "Shows what happened to an attempt at a transaction, where and when.") => Add(_name);
+    public TransactionShowCommand()
+        : base("show", "Shows the events of a transaction attempt, with the time and place of each.") => Add(_name);
 
     public override IReadOnlyList<string> Examples => ["cluster tx show 5d2e41-17-1", "cluster tx show 5d2e41-17-1 --json"];
 
@@ -22,10 +23,15 @@ internal sealed class TransactionShowCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    internal static Argument<string> NameArgument() => new("NAME") { Description = "The attempt, as 'cluster tx list' and exceptions name it." };
+    internal static Argument<string> NameArgument() => new("NAME")
+    {
+        Description = "The name of the attempt, as shown by 'cluster tx list' and in exceptions.",
+    };
 
     internal static CommandFailedException NotRemembered(string name) =>
-        new(ExitCode.Failed, $"No silo remembers a transaction {KeyText.Display(name, 80)}. They remember the last 1,000 each; see 'cluster tx list'.");
+        new(
+            ExitCode.Failed,
+            $"No silo has a record of transaction {KeyText.Display(name, 80)}. Each silo keeps its last 1,000; see 'cluster tx list'.");
 
     internal static void Write(CommandContext context, TransactionStatus status)
     {

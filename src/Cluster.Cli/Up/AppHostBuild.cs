@@ -25,13 +25,14 @@ internal static class AppHostBuild
         if (exitCode != 0)
         {
             throw new CommandFailedException(
-                ExitCode.Failed, $"{program.Path} does not build.{Environment.NewLine}{(errors.Length > 0 ? errors : output).Trim()}");
+                ExitCode.Failed, $"{program.Path} failed to build.{Environment.NewLine}{(errors.Length > 0 ? errors : output).Trim()}");
         }
 
         var assembly = output.Trim();
         return File.Exists(assembly)
             ? assembly
-            : throw new CommandFailedException(ExitCode.Failed, $"{assembly} is not there: the project was never built so. Leave --no-build away.");
+            : throw new CommandFailedException(
+                ExitCode.Failed, $"{assembly} does not exist: the project has not been built in this configuration. Omit --no-build.");
     }
 
     private static async Task<(int ExitCode, string Output, string Errors)> RunAsync(string[] arguments, CancellationToken cancellationToken)

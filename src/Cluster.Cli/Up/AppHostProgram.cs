@@ -33,7 +33,7 @@ internal sealed record AppHostProgram(string Path, string WorkingDirectory)
         // The engine is a part of each build of the command; the programs that it starts, of the packed tool only.
         return File.Exists(ClusterPrograms.In(toolFolder).Silo)
             ? new AppHostProgram(System.IO.Path.Combine(toolFolder, "Cluster.LocalHosting.dll"), workingDirectory)
-            : throw Refused($"No AppHost of Cluster in {workingDirectory} or above. Name one with --project PATH.");
+            : throw Refused($"Found no Cluster AppHost in {workingDirectory} or above. Specify one with --project PATH.");
     }
 
     private static string Named(string path)
@@ -45,13 +45,13 @@ internal sealed record AppHostProgram(string Path, string WorkingDirectory)
 
         if (!Directory.Exists(path))
         {
-            throw Refused($"--project {path} does not exist. Give an AppHost's project file or its folder.");
+            throw Refused($"--project {path} does not exist. Specify an AppHost's project file or its folder.");
         }
 
         return Directory.GetFiles(path, "*.csproj") switch
         {
             [var one] => one,
-            [] => throw Refused($"--project {path} holds no project. Give an AppHost's project file or its folder."),
+            [] => throw Refused($"--project {path} contains no project. Specify an AppHost's project file or its folder."),
             var several => throw Ambiguous(several),
         };
     }
@@ -79,7 +79,7 @@ internal sealed record AppHostProgram(string Path, string WorkingDirectory)
             .Any(source => File.ReadAllText(source).Contains("ClusterApplication.CreateBuilder", StringComparison.Ordinal));
 
     private static CommandFailedException Ambiguous(IEnumerable<string> projects) =>
-        Refused($"There is more than one project: {string.Join(", ", projects)}. Name the one meant with --project PATH.");
+        Refused($"Found more than one project: {string.Join(", ", projects)}. Choose one with --project PATH.");
 
     private static CommandFailedException Refused(string message) => new(ExitCode.Usage, message);
 }

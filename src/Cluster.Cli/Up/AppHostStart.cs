@@ -47,7 +47,7 @@ internal sealed class AppHostStart(
                 control,
                 IsHealthy,
                 resource => context.WriteNote($"{resource.Name}: {resource.State}"),
-                "all resources are healthy",
+                "all resources to become healthy",
                 timeout - time.GetElapsedTime(started),
                 time,
                 cancellationToken);
@@ -80,7 +80,7 @@ internal sealed class AppHostStart(
                 var tail = string.Join(Environment.NewLine, File.Exists(logFile) ? File.ReadLines(logFile).TakeLast(LogTail) : []);
                 throw new CommandFailedException(
                     process.ExitCode == ExitCode.Usage ? ExitCode.Usage : ExitCode.Failed,
-                    $"The AppHost ended with exit code {process.ExitCode}. Its output ({logFile}):{Environment.NewLine}{tail}");
+                    $"The AppHost exited with code {process.ExitCode}. Its output ({logFile}):{Environment.NewLine}{tail}");
             }
 
             if (ControlClient.FindIn(dataFolder) is { } info && (info.ProcessId == process.Id || OperatingSystem.IsWindows()))
@@ -91,7 +91,9 @@ internal sealed class AppHostStart(
             if (context.Terminal.Time.GetElapsedTime(started) > timeout)
             {
                 throw new CommandFailedException(
-                    ExitCode.Unknown, $"The AppHost (process {process.Id}) has not opened its control API within {timeout.TotalSeconds:0} s. Its output: {logFile}");
+                    ExitCode.Unknown,
+                    $"The AppHost (process {process.Id}) did not open its control API within {timeout.TotalSeconds:0} s. "
+                    + $"Its output: {logFile}");
             }
 
             await Task.Delay(PollInterval, context.Terminal.Time, cancellationToken);

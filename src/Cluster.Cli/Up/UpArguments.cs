@@ -11,7 +11,7 @@ internal sealed class UpArguments
 
     private readonly Option<string?> _silos = new("--silos")
     {
-        Description = "How many silos to start. Default: 3. With 3..6 the load decides, from 3 to 6.",
+        Description = "How many silos to start. Default: 3. A range such as 3..6 scales with the load.",
         HelpName = "N",
 
         // The AppHost looks at ranges itself.
@@ -29,7 +29,7 @@ internal sealed class UpArguments
 
     private readonly Option<bool> _embedded = new("--embedded")
     {
-        Description = "Keep everything in one SQLite file, even when Redis or PostgreSQL are on this machine.",
+        Description = "Store everything in one SQLite file, even if Redis or PostgreSQL is installed.",
     };
 
     public void AddTo(Command command)

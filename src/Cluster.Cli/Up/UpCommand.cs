@@ -9,26 +9,31 @@ namespace Cluster.Cli.Up;
 /// <summary><c>cluster up</c>: starts an AppHost, on this terminal or in the background.</summary>
 internal sealed class UpCommand : CliCommand
 {
-    private readonly Option<bool> _detach = new("--detach", "-d") { Description = "Run it in the background and return when all of it is healthy." };
+    private readonly Option<bool> _detach = new("--detach", "-d")
+    {
+        Description = "Run in the background and return when all resources are healthy.",
+    };
 
     private readonly Option<string?> _project = new("--project")
     {
-        Description = "The AppHost's project, its folder or its published assembly. Default: the nearest one above the working directory, else the one that the command brings along.",
+        Description = "The AppHost's project, its folder or its published assembly. "
+            + "Default: the nearest one in or above the working directory, otherwise the one bundled with the CLI.",
         HelpName = "PATH",
     };
 
-    private readonly Option<bool> _noBuild = new("--no-build") { Description = "Start what was built last." };
+    private readonly Option<bool> _noBuild = new("--no-build") { Description = "Start the last build without rebuilding." };
 
     private readonly Option<string?> _configuration = new("--configuration", "-c")
     {
-        Description = "The build configuration. Default: that of the project, Debug.",
+        Description = "The build configuration. Default: the project's own, normally Debug.",
         HelpName = "Debug|Release",
     };
 
     private readonly WaitOptions _wait = new();
     private readonly UpArguments _appHost = new();
 
-    public UpCommand() : base("up", "Starts a cluster on this machine: servers, silos, dashboard and tour. Other options are the AppHost's own.")
+    public UpCommand()
+        : base("up", "Starts a cluster on this machine: servers, silos, dashboard and tour. Other options are passed to the AppHost.")
     {
         Add(_detach);
         Add(_project);
@@ -58,7 +63,8 @@ internal sealed class UpCommand : CliCommand
             var directory = context.Terminal.WorkingDirectory;
             var command = CommandText.WithData(CommandText.OfThisProcess(directory), dataFolder, directory);
             throw new CommandFailedException(
-                ExitCode.Failed, $"The cluster of {dataFolder} runs already (process {running.ProcessId}). To end it: {command} down");
+                ExitCode.Failed,
+                $"The cluster in {dataFolder} is already running (process {running.ProcessId}). To stop it: {command} down");
         }
 
         using var interruption = new Interruption(terminalAttached: !Console.IsInputRedirected, cancellationToken);

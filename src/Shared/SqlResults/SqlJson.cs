@@ -16,7 +16,7 @@ internal static class SqlJson
     /// <summary>The rows, each an object in one line.</summary>
     /// <exception cref="SqlFailedException">Two columns have one name.</exception>
     public static IEnumerable<string> Lines(SqlTable table) => table.Columns.GroupBy(column => column.Name).FirstOrDefault(group => group.Count() > 1) is { } twice
-        ? throw new SqlFailedException($"Several columns are named {twice.Key}, which JSON cannot have. Give them names of their own with AS.")
+        ? throw new SqlFailedException($"Several columns are named {twice.Key}, but JSON needs unique names. Rename them with AS.")
         : table.Rows.Select(row => Of(table.Columns.Select((column, i) => (column.Name, Value: row[i])).ToDictionary(cell => cell.Name, cell => cell.Value)));
 
     /// <summary>A single value, list or map.</summary>

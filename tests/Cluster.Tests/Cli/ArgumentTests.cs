@@ -129,7 +129,7 @@ public sealed class ArgumentTests : IDisposable
     {
         var text = _folder.File("no.dll", "text");
 
-        Assert.Contains("no .NET assembly", Assert.Throws<CommandFailedException>(() => JobAssembly.ThrowIfNone(text)).Message);
+        Assert.Contains("not a .NET assembly", Assert.Throws<CommandFailedException>(() => JobAssembly.ThrowIfNone(text)).Message);
         Assert.Contains("does not exist", Assert.Throws<CommandFailedException>(() => JobAssembly.ThrowIfNone(text + "x")).Message);
     }
 
@@ -182,6 +182,6 @@ public sealed class ArgumentTests : IDisposable
         var run = await CliRun.RunAsync(appHost.Folder, ["up"]);
 
         Assert.Equal(ExitCode.Failed, run.ExitCode);
-        Assert.Contains("runs already", run.Error);
+        Assert.Contains("is already running", run.Error);
     }
 }

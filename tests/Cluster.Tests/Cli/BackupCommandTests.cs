@@ -34,7 +34,7 @@ public sealed class BackupCommandTests : IAsyncLifetime
         await AssertRefusedAsync(ExitCode.Failed, "damaged or cut short", "restore", "monday.cut", "--replace");
         await AssertRefusedAsync(ExitCode.Failed, "Give --replace", "restore", "monday");
         await AssertRefusedAsync(ExitCode.Failed, "tokens end", "restore", "monday", "--replace", "--tokens-above", $"{long.MaxValue}");
-        await AssertRefusedAsync(ExitCode.Usage, "give --yes", "recover");
+        await AssertRefusedAsync(ExitCode.Usage, "Pass --yes", "recover");
         var plan = (await RunAsync(() => cluster.Client, "recover", "--dry-run", "--json")).Document;
         Assert.Equal((64, false), (plan.GetProperty("wholeShards").GetInt32(), plan.GetProperty("isOrdered").GetBoolean()));
         Assert.Empty(Directory.GetFiles(Path.GetDirectoryName(file)!, "*.tmp"));

@@ -43,9 +43,9 @@ public sealed class CertificatesCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("--name", "issuer", "is taken")]
-    [InlineData("--name", "../silo", "is no DNS name")]
-    [InlineData("--days", "0", "--days 0 is not a whole number from 1 to 3650.")]
+    [InlineData("--name", "issuer", "is reserved")]
+    [InlineData("--name", "../silo", "is not a DNS name")]
+    [InlineData("--days", "0", "--days 0 is not an integer from 1 to 3650.")]
     public async Task Certificates_WithABadOption_SayWhichAndWriteNothing(string option, string value, string expected)
     {
         var run = await CliRun.RunAsync(_folder.Path, ["certificates", "tls", option, value]);
@@ -64,7 +64,7 @@ public sealed class CertificatesCommandTests : IDisposable
         var run = await CliRun.RunAsync(_folder.Path, ["certificates", "tls"]);
 
         Assert.Equal(1, run.ExitCode);
-        Assert.Contains("issuer.key is not", run.Error, StringComparison.Ordinal);
+        Assert.Contains("issuer.key is missing", run.Error, StringComparison.Ordinal);
     }
 
     private IEnumerable<string?> Files() => Directory.GetFiles(_folder.File("tls")).Select(Path.GetFileName).Order(StringComparer.Ordinal);

@@ -112,7 +112,7 @@ public sealed class ResourceCommandTests
         var run = await CliRun.RunAsync(appHost.Folder, ["down", "--timeout", "1"]);
 
         Assert.Equal(ExitCode.Unknown, run.ExitCode);
-        Assert.Contains("still runs", run.Error);
+        Assert.Contains("is still running", run.Error);
     }
 
     [Fact]

@@ -79,9 +79,9 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
         Assert.Contains("cli-7 ", back.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("cli-77", back.Output, StringComparison.Ordinal);
         Assert.Contains("No saga matches", none.Output, StringComparison.Ordinal);
-        Assert.Contains("These are 1 of 2", cut.Error, StringComparison.Ordinal);
+        Assert.Contains("Showing 1 of 2", cut.Error, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Usage, wrong.ExitCode);
-        Assert.Contains("--since yesterday is no span", wrong.Error, StringComparison.Ordinal);
+        Assert.Contains("--since yesterday is not valid. Use an age", wrong.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -80,9 +80,9 @@ public sealed class ScaleCommandTests
         var run = await running;
 
         Assert.Equal(ExitCode.Unknown, run.ExitCode);
-        Assert.Contains("silo has 3 running replicas", run.Error);
+        Assert.Contains("silo to have 3 running replicas", run.Error);
         Assert.Contains("silo-3 (Starting)", run.Error);
-        Assert.Contains("goes on", run.Error);
+        Assert.Contains("operation continues", run.Error);
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class ScaleCommandTests
         var run = await running;
 
         Assert.Equal(ExitCode.Failed, run.ExitCode);
-        Assert.Contains("AppHost ended", run.Error);
+        Assert.Contains("AppHost exited", run.Error);
     }
 
     [Fact]

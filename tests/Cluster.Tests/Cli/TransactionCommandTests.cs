@@ -103,8 +103,8 @@ public sealed class TransactionCommandTests(RegisterCluster cluster) : IClassFix
         var resolve = await RunAsync("tx", "resolve", "none");
 
         Assert.Equal((ExitCode.Failed, ExitCode.Failed), (show.ExitCode, resolve.ExitCode));
-        Assert.Contains("No silo remembers a transaction none", show.Error, StringComparison.Ordinal);
-        Assert.Contains("No silo remembers a transaction none", resolve.Error, StringComparison.Ordinal);
+        Assert.Contains("No silo has a record of transaction none", show.Error, StringComparison.Ordinal);
+        Assert.Contains("No silo has a record of transaction none", resolve.Error, StringComparison.Ordinal);
     }
 
     private Task<CliRun> RunAsync(params string[] args) => CliRun.RunAsync(_appHost.Folder, args, ConnectAsync);

@@ -20,7 +20,7 @@ public sealed class UsageErrorTests : IDisposable
     [InlineData("status --jsno", "There is no option --jsno", "Did you mean '--json'?")]
     [InlineData("wordcount . --tpo 3", "There is no option --tpo", "Did you mean '--top'?")]
     [InlineData("lock run nightly --timout 0 -- true", "There is no option --timout", "Did you mean '--timeout'?")]
-    [InlineData("lock show --colour", "There is no option --colour", "Write -- before")]
+    [InlineData("lock show --colour", "There is no option --colour", "Put -- before")]
     public async Task Word_Misspelt_IsToldWithTheOneThatIsMeant(string line, string expected, string question)
     {
         var run = await CliRun.RunAsync(_folder.Path, line.Split(' '));

@@ -74,7 +74,7 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
     }
 
     [Theory]
-    [InlineData(ExitCode.Usage, "--test-size 2.5 is neither", "--target", "target", "--test-size", "2.5")]
+    [InlineData(ExitCode.Usage, "--test-size 2.5 is not valid", "--target", "target", "--test-size", "2.5")]
     [InlineData(ExitCode.Usage, "The table has no column 'x'", "--target", "x")]
     [InlineData(ExitCode.Usage, "--target", "--model", "tree")]
     [InlineData(ExitCode.Failed, "takes up to 1,000 classes", "--target", "price", "--model", "logistic")]
