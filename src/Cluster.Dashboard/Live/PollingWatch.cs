@@ -1,0 +1,133 @@
+namespace Cluster.Dashboard.Live;
+
+/// <summary>
+/// Reads one part of the cluster's state once a second for all pages that show it. A cluster that nobody looks at is not asked.
+/// </summary>
+/// <param name="cluster">The cluster.</param>
+/// <param name="value">Receives each reading.</param>
+/// <param name="keptReadings">The length of the page's chart. Reading continues for this many periods after the last page closes.</param>
+/// <param name="time">The clock.</param>
+/// <param name="logger">Receives the first failure of a series.</param>
+internal abstract partial class PollingWatch<T>(
+    ClusterConnection cluster, LiveValue<T> value, int keptReadings, TimeProvider time, ILogger logger) : BackgroundService
+    where T : class
+{
+    protected static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
+
+    /// <summary>A page reports a silent cluster well before the call itself would time out.</summary>
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
+    private readonly SemaphoreSlim _refresh = new(0, 1);
+    private readonly Subscribers _pages = new();
+
+    /// <summary>The pause before the next reading.</summary>
+    protected virtual TimeSpan Pause => Period;
+
+    /// <summary>Keeps the readings coming until the result is disposed.</summary>
+    public IDisposable Look()
+    {
+        var subscription = _pages.Add();
+        Refresh();
+        return subscription;
+    }
+
+    /// <summary>Reads now, for a page that has just changed something.</summary>
+    public void Refresh()
+    {
+        lock (_refresh)
+        {
+            if (_refresh.CurrentCount == 0)
+            {
+                _refresh.Release();
+            }
+        }
+    }
+
+    public override void Dispose()
+    {
+        base.Dispose();
+        _refresh.Dispose();
+    }
+
+    protected abstract Task<T> ReadAsync(ClusterClient client, CancellationToken cancellationToken);
+
+    /// <summary>Adds a reading to the chart.</summary>
+    protected virtual void Record(DateTimeOffset now, T reading)
+    {
+    }
+
+    /// <summary>Called when reading stops, so that the chart does not bridge the gap.</summary>
+    protected virtual void Suspend()
+    {
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        await cluster.WaitAsync(stoppingToken);
+        var lookedAt = DateTimeOffset.MinValue;
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            var now = time.GetUtcNow();
+            lookedAt = _pages.Any ? now : lookedAt;
+            if (now - lookedAt <= Period * keptReadings)
+            {
+                await UpdateAsync(stoppingToken);
+                await _refresh.WaitAsync(Pause, stoppingToken);
+            }
+            else
+            {
+                Suspend();
+                await _refresh.WaitAsync(stoppingToken);
+            }
+        }
+    }
+
+    private async Task UpdateAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var reading = await ReadAsync(cluster.Client, cancellationToken).WaitAsync(ReadTimeout, time, cancellationToken);
+            Record(time.GetUtcNow(), reading);
+            value.Set(reading);
+        }
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        {
+            if (value.Current.Problem is null)
+            {
+                LogFailed(logger, e);
+            }
+
+            value.Fail(e is TimeoutException ? $"No silo has answered within {ReadTimeout.TotalSeconds:0} s." : e.Message);
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "The cluster's state cannot be read; trying again each second.")]
+    private static partial void LogFailed(ILogger logger, Exception exception);
+}
+
+/// <summary>Counts the open pages that want something.</summary>
+internal sealed class Subscribers
+{
+    private int _count;
+
+    public bool Any => Volatile.Read(ref _count) > 0;
+
+    /// <summary>Counts one until the result is disposed.</summary>
+    public IDisposable Add()
+    {
+        Interlocked.Increment(ref _count);
+        return new Subscription(this);
+    }
+
+    private sealed class Subscription(Subscribers subscribers) : IDisposable
+    {
+        private int _isDisposed;
+
+        public void Dispose()
+        {
+            if (Interlocked.Exchange(ref _isDisposed, 1) == 0)
+            {
+                Interlocked.Decrement(ref subscribers._count);
+            }
+        }
+    }
+}
