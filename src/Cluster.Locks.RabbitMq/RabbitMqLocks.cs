@@ -43,7 +43,7 @@ public sealed class RabbitMqLocks : IFencedLockProvider, IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(broker);
         Options = options ?? new RabbitMqLocksOptions();
-        if (new RabbitMqLocksOptionsValidator().Validate(null, Options) is { Failed: true } wrong)
+        if (new AnnotationValidator<RabbitMqLocksOptions>().Validate(null, Options) is { Failed: true } wrong)
             throw new OptionsValidationException(nameof(RabbitMqLocksOptions), typeof(RabbitMqLocksOptions), wrong.Failures);
         BrokerName = broker.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.Unescaped);
         Time = LeaseClock.For(time ?? TimeProvider.System);

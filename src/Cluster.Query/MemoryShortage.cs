@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Cluster.Shared;
 using Cluster.Sql.Protocol;
 
 namespace Cluster.Query;

@@ -52,9 +52,7 @@ public static class ClusterSiloBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
 
         var services = builder.Services;
-        var options = services.AddOptions<ClusterSiloOptions>()
-            .Configure(own => own.Read(builder.Configuration))
-            .ValidateAnnotationsOnStart();
+        var options = services.AddSection<ClusterSiloOptions>(own => own.Read(builder.Configuration));
         if (configure is not null)
         {
             options.Configure(configure);

@@ -29,7 +29,7 @@ public static class PostgresTransactionsServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configuration);
         ArgumentNullException.ThrowIfNull(dataSource);
-        services.AddOptions<PostgresRecoveryOptions>().Bind(configuration.GetSection(PostgresRecoveryOptions.SectionName)).ValidateAnnotationsOnStart();
+        services.AddSection<PostgresRecoveryOptions>(configuration, PostgresRecoveryOptions.SectionName);
         services.TryAddSingleton(TimeProvider.System);
         services.AddSingleton<IHostedService>(provider => new PostgresTransactionRecovery(
             dataSource(provider),

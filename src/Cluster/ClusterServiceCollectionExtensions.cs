@@ -46,7 +46,7 @@ public static class ClusterServiceCollectionExtensions
         var isAdded = Has<ClusterClient>(services) && Has<TransactionRunner>(services);
         if (!isAdded)
         {
-            options.Configure(own => own.Read(configuration)).ValidateAnnotationsOnStart();
+            services.AddSection<ClusterClientOptions>(own => own.Read(configuration));
         }
 
         if (configure is not null)

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Cluster.Query;
+namespace Cluster.Shared;
 
 /// <summary>The memory limit of the container that this process shares with its silo, as Linux control groups report it.</summary>
 /// <param name="Limit">In bytes.</param>

@@ -1,6 +1,6 @@
 using Cluster.Learning;
 
-namespace Cluster.Cli.Learning;
+namespace Cluster.Shared;
 
 /// <summary>Models by short names, with the preparation that a table needs.</summary>
 internal static class ModelPreset

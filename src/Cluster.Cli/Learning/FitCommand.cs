@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using Cluster.Cli.Json;
 using Cluster.Learning;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Learning;
 

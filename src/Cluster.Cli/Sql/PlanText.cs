@@ -1,3 +1,4 @@
+using Cluster.Shared;
 using Cluster.Sql;
 
 namespace Cluster.Cli.Sql;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Cluster.Shared;
 using Cluster.Sql;
 using Spectre.Console;
 

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Text.Json;
-using Cluster.Cli.Sql;
 using Cluster.Dashboard.Live;
+using Cluster.Shared;
 
 namespace Cluster.Dashboard.Api;
 

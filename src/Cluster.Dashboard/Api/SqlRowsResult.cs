@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
-using Cluster.Cli.Sql;
+using Cluster.Shared;
 using Cluster.Sql;
 
 namespace Cluster.Dashboard.Api;

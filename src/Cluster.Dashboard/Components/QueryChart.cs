@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Numerics;
-using Cluster.Cli.Sql;
+using Cluster.Shared;
 using Cluster.Sql;
 
 namespace Cluster.Dashboard.Components;

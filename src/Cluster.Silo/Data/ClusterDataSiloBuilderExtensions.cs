@@ -1,3 +1,4 @@
+using Cluster;
 using Cluster.Silo;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Data;
@@ -9,7 +10,6 @@ using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Data.Uploads;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Options;
 
 namespace Orleans.Hosting;
 
@@ -34,8 +34,7 @@ public static class ClusterDataSiloBuilderExtensions
             return builder;
         }
 
-        services.AddOptions<ClusterDataOptions>().Bind(builder.Configuration.GetSection(ClusterDataOptions.SectionName)).ValidateOnStart();
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<ClusterDataOptions>, ClusterDataOptionsValidator>());
+        services.AddSection<ClusterDataOptions>(builder.Configuration, ClusterDataOptions.SectionName);
         services.TryAddSingleton(TimeProvider.System);
         services.AddMetrics();
         builder.AddClusterFiles();

@@ -31,7 +31,7 @@ public static class ClusterLearningSiloBuilderExtensions
             return builder;
         }
 
-        services.AddOptions<ClusterLearningOptions>().Bind(builder.Configuration.GetSection(ClusterLearningOptions.SectionName)).ValidateAnnotationsOnStart();
+        services.AddSection<ClusterLearningOptions>(builder.Configuration, ClusterLearningOptions.SectionName);
         services.TryAddSingleton(TimeProvider.System);
         builder.AddMessageLimit();
         services.AddSingleton<NetworkRegistry>();

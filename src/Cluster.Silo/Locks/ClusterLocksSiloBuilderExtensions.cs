@@ -1,10 +1,10 @@
+using Cluster;
 using Cluster.Locks.Session;
 using Cluster.Messaging.Hosting;
 using Cluster.Silo;
 using Cluster.Silo.Locks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Options;
 using Orleans.Metadata;
 using Orleans.Runtime;
 
@@ -27,8 +27,7 @@ public static class ClusterLocksSiloBuilderExtensions
         if (services.Any(service => service.ServiceType == typeof(LockHost)))
             return builder;
 
-        services.AddOptions<ClusterLocksOptions>().Bind(builder.Configuration.GetSection(ClusterLocksOptions.SectionName)).ValidateOnStart();
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<ClusterLocksOptions>, ClusterLocksOptionsValidator>());
+        services.AddSection<ClusterLocksOptions>(builder.Configuration, ClusterLocksOptions.SectionName);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<Links>();
         services.AddSingleton<LockHost>();

@@ -29,7 +29,7 @@ public static class ClusterRegistersSiloBuilderExtensions
         if (services.Any(service => service.ServiceType == typeof(ReplicaStorage)))
             return builder;
 
-        services.AddOptions<ClusterRegistersOptions>().Bind(builder.Configuration.GetSection(ClusterRegistersOptions.SectionName)).ValidateAnnotationsOnStart();
+        services.AddSection<ClusterRegistersOptions>(builder.Configuration, ClusterRegistersOptions.SectionName);
         services.AddOptions<ClusterRegistersOptions>().PostConfigure<IOptions<ClusterOptions>>((registers, cluster) =>
         {
             if (registers.Folder is null && RegisterFolder.ConfiguredDataFolder(builder.Configuration) is null)

@@ -27,7 +27,7 @@ public static class ClusterSagasSiloBuilderExtensions
         if (services.Any(service => service.ServiceType == typeof(SagaServices)))
             return builder;
 
-        services.AddOptions<ClusterSagasOptions>().Bind(builder.Configuration.GetSection(ClusterSagasOptions.SectionName)).ValidateAnnotationsOnStart();
+        services.AddSection<ClusterSagasOptions>(builder.Configuration, ClusterSagasOptions.SectionName);
         services.TryAddSingleton(TimeProvider.System);
         services.AddMetrics();
         services.AddSingleton<SagaTelemetry>();

@@ -30,7 +30,7 @@ public static class ClusterSqlSiloBuilderExtensions
             return builder;
         }
 
-        services.AddOptions<ClusterSqlOptions>().Bind(builder.Configuration.GetSection(ClusterSqlOptions.SectionName)).ValidateAnnotationsOnStart();
+        services.AddSection<ClusterSqlOptions>(builder.Configuration, ClusterSqlOptions.SectionName);
         services.TryAddSingleton(TimeProvider.System);
         builder.AddClusterFiles();
         services.AddSingleton<QueryWorkers>();

@@ -31,7 +31,7 @@ public static class ClusterTransactionsSiloBuilderExtensions
         if (services.Any(service => service.ServiceType == typeof(ParticipantHosts)))
             return builder;
 
-        services.AddOptions<ClusterTransactionsOptions>().Bind(builder.Configuration.GetSection(ClusterTransactionsOptions.SectionName)).ValidateAnnotationsOnStart();
+        services.AddSection<ClusterTransactionsOptions>(builder.Configuration, ClusterTransactionsOptions.SectionName);
         builder.AddClusterRegisters();
         services.TryAddSingleton(TimeProvider.System);
         services.AddSingleton<ParticipantHosts>();

@@ -13,8 +13,7 @@ internal static class ClusterLocksServiceCollectionExtensions
     /// <summary>Adds the process's lock session, which begins with the first lock and ends with the host.</summary>
     public static void AddClusterLocks(this IServiceCollection services, IConfiguration configuration)
     {
-        services.AddOptions<ClusterLocksClientOptions>().Bind(configuration.GetSection(ClusterLocksClientOptions.SectionName)).ValidateOnStart();
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<ClusterLocksClientOptions>, ClusterLocksClientOptionsValidator>());
+        services.AddSection<ClusterLocksClientOptions>(configuration, ClusterLocksClientOptions.SectionName);
         services.AddSingleton(provider => new LockSession(
             provider.GetRequiredService<IClusterClient>(),
             provider.GetRequiredService<TimeProvider>(),

@@ -12,7 +12,7 @@ internal static class RegistersServiceCollectionExtensions
     /// <summary>Adds the process's way to registers.</summary>
     public static void AddClusterRegisters(this IServiceCollection services, IConfiguration configuration)
     {
-        services.AddOptions<RegistersClientOptions>().Bind(configuration.GetSection(RegistersClientOptions.SectionName)).ValidateAnnotationsOnStart();
+        services.AddSection<RegistersClientOptions>(configuration, RegistersClientOptions.SectionName);
         services.AddSingleton(provider => new ClusterRegisters(
             provider.GetRequiredService<IGrainFactory>(),
             provider.GetRequiredService<TimeProvider>(),

@@ -2,7 +2,7 @@ using System.Collections;
 using System.Globalization;
 using System.Numerics;
 
-namespace Cluster.Cli.Sql;
+namespace Cluster.Shared;
 
 /// <summary>Cells of a result as text, the same in every country.</summary>
 internal static class CellText

@@ -2,7 +2,7 @@ using System.Buffers;
 using Cluster.Data;
 using Cluster.Sql;
 
-namespace Cluster.Cli.Sql;
+namespace Cluster.Shared;
 
 /// <summary>A result as CSV (RFC 4180, with line feeds). NULL is an empty field. An empty or padded string is quoted.</summary>
 /// <param name="forSpreadsheet">Whether strings that a spreadsheet would run or change get an apostrophe before them.</param>

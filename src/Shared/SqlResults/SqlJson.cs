@@ -6,7 +6,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Cluster.Sql;
 
-namespace Cluster.Cli.Sql;
+namespace Cluster.Shared;
 
 /// <summary>A result as JSON: an object for each row.</summary>
 internal static class SqlJson

@@ -7,6 +7,10 @@ using Cluster.Silo;
 using Cluster.Tests.Architecture;
 using Cluster.Transactions.Postgres;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using Orleans.Hosting;
 
 namespace Cluster.Tests.Docs;
 
@@ -94,6 +98,25 @@ public sealed partial class ConfigurationTests
         Assert.Empty(bound.Except(Sections.Keys.Select(type => type.Name)).Except(Unreferenced.Keys));
     }
 
+    [Fact]
+    public void Values_SetInCodeBeforeAddCluster_OverrideTheConfiguration()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?>
+        {
+            ["Cluster:Locks:Lease"] = "00:00:20",
+            ["Cluster:Locks:Authority"] = "00:00:07",
+            ["Cluster:Data:Workers"] = "5",
+        });
+        builder.Services.Configure<ClusterDataOptions>(data => data.Workers = 3);
+        builder.UseOrleans(silo => silo.AddClusterLocks(locks => locks.Lease = TimeSpan.FromSeconds(30)).AddClusterData());
+        using var services = builder.Services.BuildServiceProvider();
+
+        var read = services.GetRequiredService<IOptions<ClusterLocksOptions>>().Value;
+        Assert.Equal((30, 7), (read.Lease.TotalSeconds, read.Authority.TotalSeconds));
+        Assert.Equal(3, services.GetRequiredService<IOptions<ClusterDataOptions>>().Value.Workers);
+    }
+
     /// <summary>A section counts as documented when one of its keys is.</summary>
     private static void AssertOnPage(List<string> keys)
     {
@@ -124,7 +147,7 @@ public sealed partial class ConfigurationTests
     [GeneratedRegex(@"\bCluster(?:(?::|__)[A-Z][A-Za-z0-9]*)+")]
     private static partial Regex KeyInSource();
 
-    [GeneratedRegex(@"AddOptions<(?<type>\w+)>\(\)\s*\.Bind|Configure<(?<type>\w+)>\([\w.]*GetSection"
+    [GeneratedRegex(@"AddSection<(?<type>\w+)>\((?!this|options)|AddOptions<(?<type>\w+)>\(\)\s*\.Bind|Configure<(?<type>\w+)>\([\w.]*GetSection"
         + @"|GetSection\([^;]*?\)\s*\.Get<(?<type>[A-Z]\w+)>\(\)")]
     private static partial Regex BindCall();
 }

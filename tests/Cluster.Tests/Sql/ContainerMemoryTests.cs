@@ -1,4 +1,4 @@
-using Cluster.Query;
+using Cluster.Shared;
 using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Sql;

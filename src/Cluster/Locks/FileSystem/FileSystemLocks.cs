@@ -31,7 +31,7 @@ public sealed class FileSystemLocks : IFencedLockProvider
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(folder);
         Options = options ?? new FileSystemLocksOptions();
-        if (new FileSystemLocksOptionsValidator().Validate(null, Options) is { Failed: true } wrong)
+        if (new AnnotationValidator<FileSystemLocksOptions>().Validate(null, Options) is { Failed: true } wrong)
             throw new OptionsValidationException(nameof(FileSystemLocksOptions), typeof(FileSystemLocksOptions), wrong.Failures);
         Folder = Path.GetFullPath(folder);
         Time = LeaseClock.For(time ?? TimeProvider.System);

@@ -1,6 +1,0 @@
-using Microsoft.Extensions.Options;
-
-namespace Cluster.Locks.RabbitMq;
-
-[OptionsValidator]
-internal sealed partial class RabbitMqLocksOptionsValidator : IValidateOptions<RabbitMqLocksOptions>;

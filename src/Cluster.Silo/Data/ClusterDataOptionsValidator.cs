@@ -1,6 +1,0 @@
-using Microsoft.Extensions.Options;
-
-namespace Cluster.Silo.Data;
-
-[OptionsValidator]
-internal sealed partial class ClusterDataOptionsValidator : IValidateOptions<ClusterDataOptions>;

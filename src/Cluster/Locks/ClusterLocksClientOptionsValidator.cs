@@ -1,6 +1,0 @@
-using Microsoft.Extensions.Options;
-
-namespace Cluster.Locks;
-
-[OptionsValidator]
-internal sealed partial class ClusterLocksClientOptionsValidator : IValidateOptions<ClusterLocksClientOptions>;

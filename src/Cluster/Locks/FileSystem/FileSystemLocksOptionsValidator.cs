@@ -1,6 +1,0 @@
-using Microsoft.Extensions.Options;
-
-namespace Cluster.Locks.FileSystem;
-
-[OptionsValidator]
-internal sealed partial class FileSystemLocksOptionsValidator : IValidateOptions<FileSystemLocksOptions>;
