@@ -1,5 +1,6 @@
 using Cluster.AspireHosting;
 using Cluster.LocalHosting.Processes;
+using Cluster.Shared;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -206,7 +207,7 @@ public static class ClusterBuilderExtensions
     {
         try
         {
-            var folder = Path.GetFullPath(builder.Configuration[DataFolderKey] ?? ".cluster", builder.AppHostDirectory);
+            var folder = Path.GetFullPath(builder.Configuration[DataFolderKey] ?? DefaultFolder.Name, builder.AppHostDirectory);
             var isNew = !Directory.Exists(folder);
             LocalRun.Open(builder, folder);
             if (isNew)

@@ -1,4 +1,5 @@
 using Cluster.LocalHosting.Control;
+using Cluster.Shared;
 using Microsoft.Extensions.Configuration;
 
 namespace Cluster.Cli.Connection;
@@ -9,7 +10,6 @@ namespace Cluster.Cli.Connection;
 /// </summary>
 internal sealed class ClusterLocation
 {
-    private const string DataFolderName = ".cluster";
     private const string ClientFile = "client.json";
     private const string SiloFile = "silo.json";
 
@@ -57,7 +57,7 @@ internal sealed class ClusterLocation
             ? new ClusterLocation(nearest, Path.Combine(nearest.DataFolder, ClientFile), "")
             : throw new CommandFailedException(
                 ExitCode.NoCluster,
-                $"No cluster is running here: found no {DataFolderName} folder with a running AppHost in {workingDirectory} or above. "
+                $"No cluster is running here: found no {DefaultFolder.Name} folder with a running AppHost in {workingDirectory} or above. "
                 + "Start one with 'cluster up', or specify its folder with --data DIR.");
     }
 
@@ -97,8 +97,8 @@ internal sealed class ClusterLocation
 
     private static ClusterLocation InDataFolder(string data)
     {
-        var folder = new[] { data, Path.Combine(data, DataFolderName) }.FirstOrDefault(f => File.Exists(Path.Combine(f, ControlClient.FileName)))
-            ?? throw NotRunning(Directory.Exists(Path.Combine(data, DataFolderName)) ? Path.Combine(data, DataFolderName) : data);
+        var folder = new[] { data, Path.Combine(data, DefaultFolder.Name) }.FirstOrDefault(f => File.Exists(Path.Combine(f, ControlClient.FileName)))
+            ?? throw NotRunning(Directory.Exists(Path.Combine(data, DefaultFolder.Name)) ? Path.Combine(data, DefaultFolder.Name) : data);
         return ControlClient.FindIn(folder) is { } info
             ? new ClusterLocation(info, Path.Combine(folder, ClientFile), "")
             : throw new CommandFailedException(

@@ -3,6 +3,7 @@ using Cluster.Cli.Json;
 using Cluster.Cli.Resources;
 using Cluster.LocalHosting.Control;
 using Cluster.LocalHosting.Terminal;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Up;
 
@@ -57,7 +58,7 @@ internal sealed class UpCommand : CliCommand
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         var program = AppHostProgram.Find(context.Arguments.GetValue(_project), context.Terminal.WorkingDirectory, AppContext.BaseDirectory);
-        var dataFolder = context.Data ?? Path.Combine(program.WorkingDirectory, ".cluster");
+        var dataFolder = context.Data ?? Path.Combine(program.WorkingDirectory, DefaultFolder.Name);
         if (ControlClient.FindIn(dataFolder) is { } running)
         {
             var directory = context.Terminal.WorkingDirectory;

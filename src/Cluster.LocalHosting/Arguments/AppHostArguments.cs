@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Shared;
 using Microsoft.Extensions.Configuration;
 
 namespace Cluster.LocalHosting.Arguments;
@@ -21,7 +22,7 @@ internal sealed record AppHostOptions
     public bool Garnet { get; init; }
 
     /// <summary>The data folder, as an absolute path.</summary>
-    public string DataFolder { get; init; } = Path.GetFullPath(".cluster");
+    public string DataFolder { get; init; } = Path.GetFullPath(DefaultFolder.Name);
 
     /// <summary>The resource or group whose log goes to the console, <c>all</c>, or null.</summary>
     public string? Logs { get; init; }
@@ -127,7 +128,7 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
             Servers = storage == "servers",
             Containers = storage == "containers",
             Garnet = IsOn(values, "garnet"),
-            DataFolder = Path.GetFullPath(values.GetValueOrDefault("data") ?? ".cluster"),
+            DataFolder = Path.GetFullPath(values.GetValueOrDefault("data") ?? DefaultFolder.Name),
             Logs = values.GetValueOrDefault("logs"),
             Plain = IsOn(values, "plain"),
         };

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Cluster.Shared;
 
 namespace Cluster.LocalHosting.Control;
 
@@ -53,15 +54,7 @@ public sealed class ControlClient : IDisposable
             return new ControlInfo(url, token, 0, Environment.GetEnvironmentVariable("CLUSTER_DATA") ?? "", default);
         }
 
-        for (var at = new DirectoryInfo(folder ?? Environment.CurrentDirectory); at is not null; at = at.Parent)
-        {
-            if (FindIn(Path.Combine(at.FullName, ".cluster")) is { } info)
-            {
-                return info;
-            }
-        }
-
-        return null;
+        return DefaultFolder.Candidates(folder ?? Environment.CurrentDirectory).Select(FindIn).FirstOrDefault(info => info is not null);
     }
 
     /// <summary>The AppHost that runs over <paramref name="dataFolder"/> (a <c>.cluster</c> folder), or null when none does.</summary>

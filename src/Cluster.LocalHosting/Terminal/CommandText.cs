@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cluster.Shared;
 
 namespace Cluster.LocalHosting.Terminal;
 
@@ -25,7 +26,7 @@ internal static partial class CommandText
     /// <summary>Adds <c>--data</c> where the command would not find the folder by itself, which it looks for in the working directory and above.</summary>
     public static string WithData(string command, string dataFolder, string workingDirectory)
     {
-        var isFound = Path.GetFileName(dataFolder) == ".cluster" && IsIn(Path.GetDirectoryName(dataFolder)!, workingDirectory);
+        var isFound = Path.GetFileName(dataFolder) == DefaultFolder.Name && IsIn(Path.GetDirectoryName(dataFolder)!, workingDirectory);
         return isFound ? command : $"{command} --data {Quote(dataFolder)}";
     }
 

@@ -1,5 +1,6 @@
 using Cluster.Formats;
 using Cluster.Security;
+using Cluster.Shared;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Storage;
@@ -53,7 +54,7 @@ internal static class ProtectedPaths
     private static IEnumerable<string> DataFolder(ClusterRegistersOptions registers, IConfiguration configuration)
     {
         var folder = Path.TrimEndingDirectorySeparator(RegisterFolder.Root(new ClusterRegistersOptions(), configuration));
-        string[] names = Path.GetFileName(folder) == ".cluster" ? [""]
+        string[] names = Path.GetFileName(folder) == DefaultFolder.Name ? [""]
             : File.Exists(Path.Combine(folder, "lock")) ? [.. OfSilo, .. OfAppHost]
             : OfSilo;
         var paths = names.Select(name => Path.Combine(folder, name));

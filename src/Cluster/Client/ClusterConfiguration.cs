@@ -1,3 +1,4 @@
+using Cluster.Shared;
 using Microsoft.Extensions.Configuration;
 
 namespace Cluster.Client;
@@ -12,7 +13,7 @@ internal sealed class ClusterConfiguration
     private static readonly string[] SiloSections = ["Orleans:Reminders", "Orleans:GrainStorage", "Orleans:GrainDirectory", "Orleans:Endpoints"];
 
     /// <summary>The file that a local cluster writes for its clients, below its working directory.</summary>
-    internal static readonly string ClientFile = Path.Combine(".cluster", "client.json");
+    internal static readonly string ClientFile = Path.Combine(DefaultFolder.Name, "client.json");
 
     private ClusterConfiguration(IConfiguration settings, string source)
     {
@@ -69,19 +70,8 @@ internal sealed class ClusterConfiguration
             sections, section => setting.Key.StartsWith(section, StringComparison.OrdinalIgnoreCase))))
         .Build();
 
-    private static string? FindClientFile(string workingDirectory)
-    {
-        for (var folder = new DirectoryInfo(workingDirectory); folder is not null; folder = folder.Parent)
-        {
-            var file = Path.Combine(folder.FullName, ClientFile);
-            if (File.Exists(file))
-            {
-                return file;
-            }
-        }
-
-        return null;
-    }
+    private static string? FindClientFile(string workingDirectory) => DefaultFolder.Candidates(workingDirectory)
+        .Select(folder => Path.Combine(folder, Path.GetFileName(ClientFile))).FirstOrDefault(File.Exists);
 
     private void Validate()
     {

@@ -1,3 +1,4 @@
+using Cluster.Shared;
 using Cluster.Silo.Storage.Log;
 using Cluster.Storage;
 using Microsoft.Data.Sqlite;
@@ -27,7 +28,7 @@ internal static class RegisterFolder
     private static bool HasRecords(string folder) => new DirectoryInfo(folder).EnumerateFiles("*", new EnumerationOptions())
         .Any(file => LogFileNames.SnapshotThrough(file.Name) is not null || (LogFileNames.SegmentFirst(file.Name) is not null && file.Length > LogHeader.Bytes));
 
-    private static string DataFolder(IConfiguration configuration) => ConfiguredDataFolder(configuration) ?? ".cluster";
+    private static string DataFolder(IConfiguration configuration) => ConfiguredDataFolder(configuration) ?? DefaultFolder.Name;
 
     /// <summary>The data folder that the configuration names, or that of its embedded database.</summary>
     public static string? ConfiguredDataFolder(IConfiguration configuration)
