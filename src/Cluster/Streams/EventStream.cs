@@ -151,7 +151,9 @@ public sealed class EventStream<T>
             : new([ViewNode<T>.Of(Node, new ViewSettings(name, latest), keep)]);
     }
 
-    internal Node OutputOf(StreamSink<T> sink) => OutputOf(sink, Parts());
+    // A plan stores one name for the sink of text files, so a stream keeps its sink when its code changes to the other.
+    internal Node OutputOf(StreamSink<T> sink) =>
+        OutputOf(sink is TextFileOutput file ? (StreamSink<T>)(object)new TextOutput(file.Path) : sink, Parts());
 
     internal static Node OutputOf(StreamSink<T> sink, NodeParts parts) => (Node)Activator.CreateInstance(
         typeof(OutputNode<,>).MakeGenericType(typeof(T), sink.GetType()),

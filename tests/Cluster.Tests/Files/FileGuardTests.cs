@@ -8,7 +8,6 @@ using Cluster.Streams;
 using Cluster.Tests.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using TextOutput = Cluster.Streams.TextOutput;
 
 namespace Cluster.Tests.Files;
 
@@ -144,7 +143,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         var (input, counts, lines) = (silos.In("open/a.csv"), silos.In("open/data/counts.tsv"), silos.In("open/out/lines.txt"));
 
         await silos.Limited.Data.WordCountAsync(new WordCountOptions { Paths = [input], Output = counts }, cancellationToken: Token);
-        var stream = await silos.Limited.Streams.From(new TextFiles(input)).To(new TextOutput(lines)).StartAsync("copy", Token);
+        var stream = await silos.Limited.Streams.From(new TextFiles(input)).To(new TextFileOutput(lines)).StartAsync("copy", Token);
 
         Assert.Contains("n\t1", File.ReadAllText(counts));
         await Eventually.TrueAsync(() => File.Exists(lines) && new FileInfo(lines).Length == 4, "the stream wrote both lines");
@@ -196,7 +195,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         Assert.Contains(reason, (await cluster.Data.CheckAsync(count, Token))?.Message);
         Assert.Contains(reason, await FailureAsync<JobFailedException>(cluster.Data.WordCountAsync(count, cancellationToken: Token)));
         Assert.Contains(reason, await FailureAsync<JobFailedException>(cluster.Data.ReadText(input).WriteJsonAsync(output, Token)));
-        Assert.Contains(reason, await ProblemAsync(cluster.Streams.From(new TextFiles(input)).To(new TextOutput(output))));
+        Assert.Contains(reason, await ProblemAsync(cluster.Streams.From(new TextFiles(input)).To(new TextFileOutput(output))));
         Assert.Equal(before, File.ReadAllText(output));
     }
 

@@ -23,7 +23,7 @@ public sealed class UpgradeTests(StreamSilos cluster)
         await cluster.ShowsAsync("upgraded", new Takings("a", 1));
 
         var next = cluster.Streams.From(new TextFiles(notes)).CountByKey().Select(count => count.Key).To(new TextOutput(folder.File("new.txt")))
-            .And(Purchases.Select(sale => sale.Shop).To(copy))
+            .And(Purchases.Select(sale => sale.Shop).To(new TextFileOutput(copy.Path)))
             .And(Purchases.Where(p => p.Price > 0).GroupBy(p => p.Shop).Select(shop => new Takings(shop.Key.ToUpperInvariant(), shop.Sum(p => p.Price))).ToView("upgraded"));
         var plan = await next.PlanUpgradeAsync("upgraded", Ended);
         Assert.Equal(["source PushedEvents events", $"sink TextOutput {copy.Path}", "view upgraded"], plan.Kept);

@@ -4,10 +4,14 @@ namespace Cluster.Streams;
 
 /// <summary>A sink that appends one line per item to a text file.</summary>
 /// <param name="Path">An absolute path that refers to the same file on every silo.</param>
+public sealed record TextFileOutput(string Path) : StreamSink<string>;
+
+/// <summary>The same sink as <see cref="TextFileOutput"/>, whose name does not collide with <see cref="Data.TextOutput"/>.</summary>
+/// <param name="Path">See <see cref="TextFileOutput"/>.</param>
 public sealed record TextOutput(string Path) : StreamSink<string>;
 
 /// <summary>A sink that appends one row per item to a CSV file with a header row.</summary>
-/// <param name="Path">See <see cref="TextOutput"/>.</param>
+/// <param name="Path">See <see cref="TextFileOutput"/>.</param>
 public sealed record CsvOutput<T>(string Path) : StreamSink<T>
 {
     /// <summary>
@@ -21,5 +25,5 @@ public sealed record CsvOutput<T>(string Path) : StreamSink<T>
 }
 
 /// <summary>A sink that appends each item to a file as one line of JSON.</summary>
-/// <param name="Path">See <see cref="TextOutput"/>.</param>
+/// <param name="Path">See <see cref="TextFileOutput"/>.</param>
 public sealed record JsonOutput<T>(string Path) : StreamSink<T>;

@@ -13,7 +13,6 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Orleans.Configuration;
-using TextOutput = Cluster.Streams.TextOutput;
 
 namespace Cluster.Tests.Data.Uploads;
 
@@ -215,7 +214,7 @@ public sealed class UploadTests : IDisposable
         client.Data.ReadText(Items).Select(item => item.ToUpperInvariant()).ToListAsync(Token);
 
     private Task<StreamJob> StartStreamAsync(ClusterClient client) =>
-        client.Streams.From(new TextFiles(Items)).Select(item => item.ToUpperInvariant()).To(new TextOutput(Priced)).StartAsync("s", Token);
+        client.Streams.From(new TextFiles(Items)).Select(item => item.ToUpperInvariant()).To(new TextFileOutput(Priced)).StartAsync("s", Token);
 
     private async Task OrderAsync(string item, params string[] priced)
     {
