@@ -1,13 +1,13 @@
 namespace Cluster.Locks;
 
 /// <summary>
-/// Thrown to all participants of a barrier when one of them was lost, because its phase can never be complete; the message names the lost one.
-/// When all participants have left, the barrier can be joined again.
+/// Thrown to every participant of a barrier when one participant is lost, so the phase can never complete. The message names the lost
+/// participant. The barrier can be joined again after all participants have left.
 /// </summary>
 [GenerateSerializer, Alias("Cluster.Locks.BarrierBrokenException")]
 public sealed class BarrierBrokenException : ClusterException
 {
-    /// <summary>Creates the exception.</summary>
+    /// <summary>Initializes the exception with a message.</summary>
     public BarrierBrokenException(string message) : base(message)
     {
     }

@@ -3,7 +3,7 @@ using Cluster.Locks.Session;
 
 namespace Cluster.Locks;
 
-/// <summary>A participant of a barrier, until it is disposed. For use by one flow at a time.</summary>
+/// <summary>A participant in a barrier. Dispose it to leave the barrier. Not safe for concurrent use.</summary>
 public sealed class BarrierParticipant : IAsyncDisposable
 {
     private readonly LockSession _session;
@@ -21,18 +21,25 @@ public sealed class BarrierParticipant : IAsyncDisposable
         Phase = phase;
     }
 
-    /// <summary>The barrier.</summary>
+    /// <summary>Gets the barrier that this participant joined.</summary>
     public ClusterBarrier Barrier { get; }
 
-    /// <summary>The phase that this participant is in. Phases of a barrier rise for ever.</summary>
+    /// <summary>Gets this participant's current phase. A barrier's phase numbers only increase.</summary>
     public long Phase { get; private set; }
 
     private IBarrierGrain Grain => _session.Grains.GetGrain<IBarrierGrain>(Barrier.Name);
 
-    /// <summary>Reports that this participant has reached the end of the phase, and waits until all have. Returns the number of the next phase.</summary>
+    /// <summary>
+    /// Signals that this participant has finished the phase, and waits for all other participants. Returns the number of the next phase.
+    /// </summary>
     /// <exception cref="BarrierBrokenException">A participant was lost, or the barrier was reset.</exception>
-    /// <exception cref="TimeoutException">Not all have reached it within <paramref name="timeout"/>. This participant counts as not having reached it, and can try again.</exception>
-    /// <exception cref="OperationCanceledException">It was cancelled; likewise.</exception>
+    /// <exception cref="TimeoutException">
+    /// Not all participants finished the phase within <paramref name="timeout"/>. The signal is withdrawn, and this participant can try
+    /// again.
+    /// </exception>
+    /// <exception cref="OperationCanceledException">
+    /// The call was canceled. The signal is withdrawn, and this participant can try again.
+    /// </exception>
     public async Task<long> SignalAndWaitAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         ObjectDisposedException.ThrowIf(_isDisposed != 0, this);
@@ -58,9 +65,15 @@ public sealed class BarrierParticipant : IAsyncDisposable
             : throw new TimeoutException($"Not all {Barrier.Participants} participants have reached the end of phase {Phase} of the barrier {Barrier.Name} within {timeout}.");
     }
 
-    /// <summary>Leaves the barrier, so that another participant can join. The others go on waiting for the full number.</summary>
-    /// <exception cref="OutcomeUnknownException">The barrier may not have received it; the others may find this participant lost.</exception>
-    /// <exception cref="ClusterUnreachableException">Likewise.</exception>
+    /// <summary>
+    /// Leaves the barrier, so that another participant can join. The others keep waiting for the full number of participants.
+    /// </summary>
+    /// <exception cref="OutcomeUnknownException">
+    /// The barrier may not have received the call, so the others may see this participant as lost.
+    /// </exception>
+    /// <exception cref="ClusterUnreachableException">
+    /// The barrier could not be reached, so the others may see this participant as lost.
+    /// </exception>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) != 0)

@@ -4,13 +4,16 @@ using Cluster.Locks.Session;
 namespace Cluster.Locks;
 
 /// <summary>
-/// A point that a fixed number of participants reach together, phase by phase: <c>CyclicBarrier</c> of Java, <c>Barrier</c> of .NET, <c>DistributedDoubleBarrier</c> of
-/// Curator (join and the first phase are its enter, the last phase and leaving its leave).
+/// A distributed barrier that moves a fixed number of participants through phases together. It corresponds to .NET's <c>Barrier</c>, Java's
+/// <c>CyclicBarrier</c> and Curator's <c>DistributedDoubleBarrier</c>. Curator's enter is joining plus the first phase; its leave is the
+/// last phase plus leaving.
 /// </summary>
 /// <remarks>
-/// <b>What holds</b>: no participant gets past a phase before all have reached its end. Grain storage keeps who has reached it, over crashes of silos.
-/// A participant whose process is lost (a crash, or silence for longer than the lease of locks, 10 s) breaks the barrier, so that the others do not wait for ever.
-/// <b>What does not hold</b>: that either all participants see the end of a phase or none does. One that is lost just then may have seen it.
+/// <para>No participant passes a phase until all have finished it. Signals are kept in grain storage and survive silo crashes.</para>
+/// <para>A participant is lost when its process crashes or is silent for longer than the lock lease (10 s by default). This breaks the
+/// barrier, so that the others do not wait forever.</para>
+/// <para>The end of a phase is not all-or-nothing: a participant that is lost at that moment may have seen it although others do
+/// not.</para>
 /// </remarks>
 /// <example><code>
 /// await using var me = await cluster.Locks.Barrier("training", participants: 4).JoinAsync(cancellationToken);
@@ -34,18 +37,18 @@ public sealed class ClusterBarrier
         Participants = participants;
     }
 
-    /// <summary>The greatest number of participants.</summary>
+    /// <summary>The maximum number of participants.</summary>
     public const int MaxParticipants = 1_000;
 
-    /// <summary>The name. A barrier has nothing to do with a lock of the same name.</summary>
+    /// <summary>Gets the name of the barrier. A lock with the same name is unrelated.</summary>
     public string Name { get; }
 
-    /// <summary>How many take part. All who use the barrier must agree on it.</summary>
+    /// <summary>Gets the number of participants. All users of the barrier must specify the same number.</summary>
     public int Participants { get; }
 
-    /// <summary>Joins at the current phase, without waiting for the others. The participant leaves when it is disposed.</summary>
-    /// <exception cref="LockRefusedException">The barrier is full, or in use with another number of participants.</exception>
-    /// <exception cref="BarrierBrokenException">A participant was lost, and the others have not all left yet.</exception>
+    /// <summary>Joins the barrier at its current phase, without waiting for the others. Dispose the participant to leave.</summary>
+    /// <exception cref="LockRefusedException">The barrier is full, or is in use with a different number of participants.</exception>
+    /// <exception cref="BarrierBrokenException">A participant was lost, and not all of the others have left yet.</exception>
     public async Task<BarrierParticipant> JoinAsync(CancellationToken cancellationToken = default)
     {
         // The lock tells that the participant lives: the barrier waits behind it, and gets it when the participant is gone.
@@ -69,7 +72,7 @@ public sealed class ClusterBarrier
         }
     }
 
-    /// <summary>Removes all participants, who then get <see cref="BarrierBrokenException"/>, and begins with none.</summary>
+    /// <summary>Resets the barrier by removing all participants, which then get a <see cref="BarrierBrokenException"/>.</summary>
     public Task ResetAsync(CancellationToken cancellationToken = default) =>
         _session.Grains.GetGrain<IBarrierGrain>(Name).ResetAsync().WaitAsync(cancellationToken);
 

@@ -4,15 +4,18 @@ using Cluster.Locks.Session;
 namespace Cluster.Locks;
 
 /// <summary>
-/// A count that callers can wait for until it is zero: <c>RCountDownLatch</c> of Redisson, <c>ICountDownLatch</c> of Hazelcast. At zero the latch stays open until its count is set again.
+/// A distributed counter that callers can wait on until it reaches zero. It corresponds to Redisson's <c>RCountDownLatch</c> and
+/// Hazelcast's <c>ICountDownLatch</c>. At zero, the latch stays open until its count is set again.
 /// </summary>
 /// <remarks>
-/// <b>What holds</b>: a count-down that has returned is in grain storage, and outlives any crash. A call that is repeated because its answer got lost counts once.
-/// <b>What does not hold</b>: that a process that crashed still counts down. Wait with a time-out, or use a <see cref="ClusterBarrier"/>, which notices the crash.
+/// <para>A countdown is in grain storage when the call returns, and survives any crash. A call that is retried because its reply was lost
+/// counts once.</para>
+/// <para>The latch does not detect a process that crashes before it counts down. Wait with a timeout, or use a
+/// <see cref="ClusterBarrier"/>, which detects the crash.</para>
 /// </remarks>
 public sealed class ClusterCountDownLatch
 {
-    /// <summary>The greatest count. Storage keeps which count-downs were done, so that none counts twice.</summary>
+    /// <summary>The maximum count. The latch stores each countdown, so that none counts twice.</summary>
     public const int MaxCount = 10_000;
 
     private readonly LockSession _session;
@@ -23,12 +26,14 @@ public sealed class ClusterCountDownLatch
         Name = ClusterLocks.Checked(name);
     }
 
-    /// <summary>The name. A latch has nothing to do with a lock of the same name.</summary>
+    /// <summary>Gets the name of the latch. A lock with the same name is unrelated.</summary>
     public string Name { get; }
 
     private ICountDownLatchGrain Grain => _session.Grains.GetGrain<ICountDownLatchGrain>(Name);
 
-    /// <summary>Sets the count, 1 to <see cref="MaxCount"/>, if it is zero; false when it is not, and nothing changes then.</summary>
+    /// <summary>
+    /// Sets the count to a value from 1 to <see cref="MaxCount"/> if it is currently zero. Otherwise returns false and changes nothing.
+    /// </summary>
     public async Task<bool> TrySetCountAsync(int count, CancellationToken cancellationToken = default)
     {
         if (count is < 1 or > MaxCount)
@@ -36,15 +41,17 @@ public sealed class ClusterCountDownLatch
         return await Grain.TrySetCountAsync(Guid.NewGuid(), count).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Counts down by one and returns the count that is left. At zero, or when it was never set, nothing changes.</summary>
+    /// <summary>Decrements the count and returns the remaining count. Does nothing if the count is zero or was never set.</summary>
     public async Task<int> CountDownAsync(CancellationToken cancellationToken = default) =>
         await Grain.CountDownAsync(Guid.NewGuid()).WaitAsync(cancellationToken).ConfigureAwait(false);
 
-    /// <summary>The count.</summary>
+    /// <summary>Gets the current count.</summary>
     public async Task<int> GetCountAsync(CancellationToken cancellationToken = default) => await Grain.GetCountAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Waits until the count is zero; false when it is not within <paramref name="timeout"/>. With a timeout of zero it looks once.</summary>
-    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    /// <summary>
+    /// Waits until the count is zero. Returns false if <paramref name="timeout"/> elapses first. A zero timeout checks once.
+    /// </summary>
+    /// <exception cref="OperationCanceledException">The call was canceled.</exception>
     public async Task<bool> TryWaitAsync(TimeSpan timeout, CancellationToken cancellationToken = default)
     {
         if (timeout == TimeSpan.Zero)
@@ -60,9 +67,9 @@ public sealed class ClusterCountDownLatch
         return news is not null;
     }
 
-    /// <summary>Waits until the count is zero, for as long as it takes, whether the cluster can be reached or not.</summary>
-    /// <exception cref="TimeoutException">It is not within <paramref name="timeout"/>.</exception>
-    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    /// <summary>Waits until the count is zero, by default indefinitely. Keeps waiting while the cluster is unreachable.</summary>
+    /// <exception cref="TimeoutException">The count did not reach zero within <paramref name="timeout"/>.</exception>
+    /// <exception cref="OperationCanceledException">The call was canceled.</exception>
     public async Task WaitAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         if (!await TryWaitAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false))

@@ -5,8 +5,9 @@ using Cluster.Locks.Session;
 namespace Cluster.Locks;
 
 /// <summary>
-/// An election of one leader among those who campaign, first come first: <c>Election</c> of etcd (campaign, resign, observe), <c>LeaderLatch</c> and <c>LeaderSelector</c> of
-/// Curator. It is the exclusive lock <c>election:NAME</c>, and all that holds for locks holds for it.
+/// Elects one leader among the candidates, first come, first served. It corresponds to etcd's <c>Election</c> (campaign, resign, observe)
+/// and Curator's <c>LeaderLatch</c> and <c>LeaderSelector</c>. An election is the exclusive lock <c>election:NAME</c> and has all the
+/// guarantees of a lock.
 /// </summary>
 /// <example><code>
 /// await using var leadership = await cluster.Locks.LeaderElection("scheduler").CampaignAsync(cancellationToken: cancellationToken);
@@ -31,17 +32,20 @@ public sealed class ClusterLeaderElection
         Name = name;
     }
 
-    /// <summary>The name.</summary>
+    /// <summary>Gets the name of the election.</summary>
     public string Name { get; }
 
-    /// <summary>Waits until this candidate leads.</summary>
-    /// <param name="candidate">A name for others to see, at most 200 characters; by default the process: machine and process number.</param>
+    /// <summary>Enters the election and waits until this candidate is the leader.</summary>
+    /// <param name="candidate">The name that others see, at most 200 characters. Defaults to the machine name and process ID.</param>
     /// <param name="cancellationToken">Withdraws the candidacy.</param>
-    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    /// <exception cref="OperationCanceledException">The call was canceled.</exception>
     public async Task<Leadership> CampaignAsync(string? candidate = null, CancellationToken cancellationToken = default) =>
         (await TryCampaignAsync(Timeout.InfiniteTimeSpan, candidate, cancellationToken).ConfigureAwait(false))!;
 
-    /// <summary>As <see cref="CampaignAsync"/>, but returns null when this candidate does not lead within <paramref name="timeout"/>, and withdraws the candidacy.</summary>
+    /// <summary>
+    /// Campaigns like <see cref="CampaignAsync"/>, but withdraws the candidacy and returns null if this candidate is not elected within
+    /// <paramref name="timeout"/>.
+    /// </summary>
     public async Task<Leadership?> TryCampaignAsync(TimeSpan timeout, string? candidate = null, CancellationToken cancellationToken = default)
     {
         var name = candidate ?? LockSession.Label;
@@ -49,7 +53,7 @@ public sealed class ClusterLeaderElection
         return held is null ? null : new Leadership(Name, name, held);
     }
 
-    /// <summary>The current leader, or null when there is none. Another one may lead by the time this is read.</summary>
+    /// <summary>Gets the current leader, or null if there is none. The leader may have changed by the time the call returns.</summary>
     public async Task<Leader?> GetLeaderAsync(CancellationToken cancellationToken = default)
     {
         using var patience = new Patience(_session.Time, Timeout.InfiniteTimeSpan, cancellationToken);
@@ -63,10 +67,13 @@ public sealed class ClusterLeaderElection
     }
 
     /// <summary>
-    /// The current leader at once, and again at each change, without end; null while there is none. Terms rise. A slow reader, or one that cannot reach the cluster, may miss
-    /// leaders in between but never the newest. A change arrives within milliseconds, or within two seconds when a silo crashed or a message was lost.
+    /// Returns the current leader immediately, then each change of leader until canceled. An item is null while there is no leader.
     /// </summary>
-    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    /// <remarks>
+    /// Terms arrive in increasing order. A slow or disconnected reader may miss intermediate leaders, but never the latest. A change
+    /// arrives within milliseconds, or within two seconds if a silo crashed or a message was lost.
+    /// </remarks>
+    /// <exception cref="OperationCanceledException">The call was canceled.</exception>
     public async IAsyncEnumerable<Leader?> ObserveAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         using var patience = new Patience(_session.Time, Timeout.InfiniteTimeSpan, cancellationToken);

@@ -4,7 +4,9 @@ using Medallion.Threading;
 
 namespace Cluster.Locks;
 
-/// <summary>An exclusive lock of the cluster. Cheap to create: all objects of one name are the same lock.</summary>
+/// <summary>
+/// An exclusive, cluster-wide lock. Instances are cheap to create, and all instances with the same name are the same lock.
+/// </summary>
 /// <example><code>
 /// await using var held = await cluster.Locks.Lock("orders/42").AcquireAsync(cancellationToken: cancellationToken);
 /// await database.ExecuteAsync(statement, held.FencingToken);
@@ -25,20 +27,23 @@ public sealed class ClusterLock : IFencedLock
     public string Name => _terms.Name;
 
     /// <summary>
-    /// True when this process keeps the lock between uses, until another process asks for it. Taking it again then costs no message, and the other process waits for one message more.
-    /// Use it where one process takes a lock most of the time.
+    /// Gets whether this process keeps the lock between uses until another process requests it. Reacquiring a sticky lock costs no message,
+    /// but the other process waits for one extra message. Use it when one process takes the lock most of the time.
     /// </summary>
     public bool IsSticky { get; }
 
-    /// <summary>Acquires the lock. Returns null when it is not granted within <paramref name="timeout"/> (by default: at once), and withdraws the request.</summary>
-    /// <exception cref="OperationCanceledException">It was cancelled. Nothing is held, and no request is left in the queue.</exception>
-    /// <exception cref="ClusterUnreachableException">The timeout was zero, and no silo could be asked.</exception>
+    /// <summary>
+    /// Tries to acquire the lock. Withdraws the request and returns null if the lock is not granted within <paramref name="timeout"/>. The
+    /// default timeout, zero, tries once.
+    /// </summary>
+    /// <exception cref="OperationCanceledException">The call was canceled. The lock is not held, and the request is withdrawn.</exception>
+    /// <exception cref="ClusterUnreachableException">The timeout was zero, and no silo could be reached.</exception>
     public ValueTask<LockHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
         _session.TryAcquireAsync(_terms, IsSticky, timeout, cancellationToken);
 
-    /// <summary>Acquires the lock, after all earlier requests.</summary>
-    /// <exception cref="TimeoutException">The lock was not granted within <paramref name="timeout"/>. The request is withdrawn.</exception>
-    /// <exception cref="OperationCanceledException">It was cancelled. Nothing is held, and no request is left in the queue.</exception>
+    /// <summary>Acquires the lock, waiting behind all earlier requests.</summary>
+    /// <exception cref="TimeoutException">The lock was not granted within the timeout. The request is withdrawn.</exception>
+    /// <exception cref="OperationCanceledException">The call was canceled. The lock is not held, and the request is withdrawn.</exception>
     public ValueTask<LockHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         _session.AcquireAsync(_terms, IsSticky, timeout, cancellationToken);
 

@@ -7,19 +7,20 @@ namespace Cluster.Locks;
 public sealed partial class ClusterLocks
 {
     /// <summary>
-    /// Acquires an exclusive lock that outlives this process: a silo keeps it while any process calls <see cref="RenewLeaseAsync"/> in
-    /// time. A program that keeps running uses <see cref="AcquireAsync"/>, which is faster and renews itself.
+    /// Tries to acquire an exclusive lock that outlives this process. A silo holds the lock as long as some process calls
+    /// <see cref="RenewLeaseAsync"/> in time. Long-running programs should use <see cref="AcquireAsync"/>, which is faster and renews
+    /// automatically.
     /// </summary>
-    /// <param name="name">The lock.</param>
-    /// <param name="timeout">How long to wait; zero tries once.</param>
+    /// <param name="name">The name of the lock.</param>
+    /// <param name="timeout">How long to wait. Zero tries once.</param>
     /// <param name="requestId">
-    /// Makes the call safe to repeat: while the lease lasts, the same id gets the same lease. Use a new random one, of 16 to 128
-    /// characters, for each acquisition. Callers that use the same id share the lock.
+    /// Makes the call safe to retry: while the lease lasts, the same ID returns the same lease. Use a new random ID of 16 to 128 characters
+    /// for each acquisition. Callers that use the same ID share the lock.
     /// </param>
-    /// <param name="owner">What lists of locks call the holder; at most 200 characters.</param>
-    /// <param name="cancellationToken">Stops waiting. The silo withdraws the request within seconds.</param>
-    /// <returns>Null when the lock was not granted in time.</returns>
-    /// <exception cref="ArgumentException">An argument is out of its range.</exception>
+    /// <param name="owner">The holder's name in lock listings, at most 200 characters.</param>
+    /// <param name="cancellationToken">Cancels the wait. The silo withdraws the request within seconds.</param>
+    /// <returns>The lease, or null if the lock was not granted in time.</returns>
+    /// <exception cref="ArgumentException">An argument is out of range.</exception>
     public async Task<LockLease?> TryAcquireLeaseAsync(
         string name,
         TimeSpan timeout = default,
@@ -47,18 +48,20 @@ public sealed partial class ClusterLocks
         }
     }
 
-    /// <summary>Renews a lease of <see cref="TryAcquireLeaseAsync"/>. Safe to repeat.</summary>
-    /// <returns>Null when it has expired, was released or broken, or the silo that kept it has ended.</returns>
-    /// <exception cref="ArgumentException">The name or the id is not valid.</exception>
+    /// <summary>Renews a lease acquired with <see cref="TryAcquireLeaseAsync"/>. Safe to retry.</summary>
+    /// <returns>The renewed lease, or null if the lease has expired, was released or broken, or its silo has exited.</returns>
+    /// <exception cref="ArgumentException">The name or the lease ID is invalid.</exception>
     public Task<LockLease?> RenewLeaseAsync(string name, string leaseId, CancellationToken cancellationToken = default)
     {
         var (request, token) = ParseLeaseId(leaseId);
         return Keeper(name).RenewAsync(name, request, token).WaitAsync(cancellationToken);
     }
 
-    /// <summary>Releases a lease of <see cref="TryAcquireLeaseAsync"/>. Safe to repeat: it never releases a later grant.</summary>
-    /// <returns>False when the lease had ended already.</returns>
-    /// <exception cref="ArgumentException">The name or the id is not valid.</exception>
+    /// <summary>
+    /// Releases a lease acquired with <see cref="TryAcquireLeaseAsync"/>. Safe to retry: it never releases a later grant.
+    /// </summary>
+    /// <returns>False if the lease had already ended.</returns>
+    /// <exception cref="ArgumentException">The name or the lease ID is invalid.</exception>
     public Task<bool> ReleaseLeaseAsync(string name, string leaseId, CancellationToken cancellationToken = default)
     {
         var (request, token) = ParseLeaseId(leaseId);

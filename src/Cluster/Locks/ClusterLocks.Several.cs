@@ -2,16 +2,21 @@ using Cluster.Locks.Session;
 
 namespace Cluster.Locks;
 
-/// <summary>Several locks at once.</summary>
+/// <summary>Can also acquire several locks in one call.</summary>
 public sealed partial class ClusterLocks
 {
     /// <summary>
-    /// Acquires exclusive locks of all these names, one after another in ordinal order of the names. All callers of this method take their locks in the same order, so they cannot deadlock with each other.
-    /// With locks taken before, or by other methods, they can: take those under a <see cref="LockOwner"/>. A name that is given twice is taken once.
+    /// Acquires an exclusive lock for each name, one at a time, in ordinal order of the names. A duplicate name is locked once.
     /// </summary>
-    /// <exception cref="ArgumentException">No name is given, or one is empty or too long.</exception>
-    /// <exception cref="TimeoutException">Not all were granted within <paramref name="timeout"/>. None is held, and no request is left in a queue.</exception>
-    /// <exception cref="OperationCanceledException">It was cancelled. None is held, and no request is left in a queue.</exception>
+    /// <remarks>
+    /// All callers of this method take their locks in the same order, so they cannot deadlock with each other. They can still deadlock over
+    /// locks that they already hold or take with other methods; use a <see cref="LockOwner"/> to detect that.
+    /// </remarks>
+    /// <exception cref="ArgumentException">No name was given, or a name is empty or too long.</exception>
+    /// <exception cref="TimeoutException">
+    /// Not all locks were granted within <paramref name="timeout"/>. None is held, and all requests are withdrawn.
+    /// </exception>
+    /// <exception cref="OperationCanceledException">The call was canceled. No lock is held, and all requests are withdrawn.</exception>
     public async ValueTask<LockHandles> AcquireAllAsync(IEnumerable<string> names, TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         string[] ordered = InOrder(names);
@@ -19,7 +24,10 @@ public sealed partial class ClusterLocks
             ?? throw new TimeoutException($"The locks {string.Join(", ", ordered)} were not all granted within {timeout}. None is held, and the requests are withdrawn.");
     }
 
-    /// <summary>As <see cref="AcquireAllAsync"/>, but returns null when not all are granted within <paramref name="timeout"/> (by default: at once). None is held then.</summary>
+    /// <summary>
+    /// Acquires locks like <see cref="AcquireAllAsync"/>, but returns null and holds none if they are not all granted within
+    /// <paramref name="timeout"/>. The default timeout, zero, tries once.
+    /// </summary>
     public async ValueTask<LockHandles?> TryAcquireAllAsync(IEnumerable<string> names, TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
         var taken = await TakeInOrderAsync(InOrder(names), timeout, cancellationToken).ConfigureAwait(false);

@@ -5,8 +5,8 @@ using Medallion.Threading;
 namespace Cluster.Locks;
 
 /// <summary>
-/// Locks of the cluster: held in the memory of its silos, with fencing tokens that rise for ever and leases that renew themselves.
-/// docs/guarantees.md says what holds when processes crash, pause and are cut off. Also a provider for all who use the interfaces of DistributedLock.
+/// Provides cluster-wide locks, which silos keep in memory. Fencing tokens always increase, and leases renew automatically. This class also
+/// implements the provider interfaces of DistributedLock. See docs/guarantees.md for the behavior under crashes, pauses and partitions.
 /// </summary>
 public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgradeableReaderWriterLockProvider, IDistributedSemaphoreProvider
 {
@@ -15,27 +15,30 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
 
     internal ClusterLocks(LockSession session) => _session = session;
 
-    /// <summary>An exclusive lock. With <paramref name="sticky"/> this process keeps it between uses, until another process asks for it.</summary>
+    /// <summary>
+    /// Gets an exclusive lock by name. With <paramref name="sticky"/>, this process keeps the lock between uses until another process
+    /// requests it.
+    /// </summary>
     /// <exception cref="ArgumentException">The name is empty or longer than 512 characters.</exception>
     public ClusterLock Lock(string name, bool sticky = false) => new(_session, name, sticky);
 
-    /// <summary>A lock for many readers or one writer.</summary>
+    /// <summary>Gets a reader-writer lock by name.</summary>
     /// <exception cref="ArgumentException">The name is empty or longer than 512 characters.</exception>
     public ClusterReaderWriterLock ReaderWriterLock(string name) => new(_session, name);
 
-    /// <summary>A number of permits. A semaphore has nothing to do with a lock of the same name.</summary>
+    /// <summary>Gets a semaphore by name. A lock with the same name is unrelated.</summary>
     /// <exception cref="ArgumentException">The name is empty or longer than 512 characters.</exception>
     public ClusterSemaphore Semaphore(string name, int maxCount) => new(_session, name, maxCount);
 
-    /// <summary>A count that others can wait for until it is zero.</summary>
+    /// <summary>Gets a countdown latch by name.</summary>
     /// <exception cref="ArgumentException">The name is empty or longer than 512 characters.</exception>
     public ClusterCountDownLatch CountDownLatch(string name) => new(_session, name);
 
-    /// <summary>A point that a number of participants, 1 to 1,000, reach together, phase by phase.</summary>
+    /// <summary>Gets a barrier by name, for 1 to 1,000 participants.</summary>
     /// <exception cref="ArgumentException">The name is empty or longer than 400 characters.</exception>
     public ClusterBarrier Barrier(string name, int participants) => new(_session, name, participants);
 
-    /// <summary>An election of one leader among those who campaign.</summary>
+    /// <summary>Gets a leader election by name.</summary>
     /// <exception cref="ArgumentException">The name is empty or longer than 400 characters.</exception>
     public ClusterLeaderElection LeaderElection(string name) => new(_session, name);
 
@@ -48,8 +51,8 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
         Lock(name).TryAcquireAsync(timeout, cancellationToken);
 
     /// <summary>
-    /// The locks and semaphores in use whose names begin with <paramref name="prefix"/>, in order of names. The shards of names are read one by one, so the
-    /// list as a whole is of no single moment.
+    /// Lists the locks and semaphores in use whose names start with <paramref name="prefix"/>, ordered by name. Each shard is read
+    /// separately, so the list is not a snapshot.
     /// </summary>
     public async Task<IReadOnlyList<LockStatus>> ListAsync(string prefix = "", int limit = 1000, CancellationToken cancellationToken = default)
     {
@@ -59,10 +62,13 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
         return [.. parts.SelectMany(part => part).OrderBy(status => status.Name, StringComparer.Ordinal).Take(limit)];
     }
 
-    /// <summary>The locks and semaphores in use that a filter asks for, in order of names. They are looked for where they are kept, however many there are.</summary>
-    /// <param name="filter">Which locks.</param>
-    /// <param name="limit">At most how many.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Finds the locks and semaphores in use that match a filter, ordered by name. The silos apply the filter, so the search covers all
+    /// locks, however many there are.
+    /// </summary>
+    /// <param name="filter">The conditions to match.</param>
+    /// <param name="limit">The maximum number of results.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<LockList> FindAsync(LockFilter filter, int limit = 1000, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(filter);
@@ -72,8 +78,8 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
     }
 
     /// <summary>
-    /// How many locks are held and waited for, and how often they were granted, lost and broken. Those counts begin anew when a shard of names moves to another silo:
-    /// for rates, take a fall for zero.
+    /// Gets the number of holders and waiters, and counts of granted, expired and broken locks. A shard's counts restart when it moves to
+    /// another silo, so treat a decrease as zero when you compute rates.
     /// </summary>
     public async Task<LockStatistics> StatisticsAsync(CancellationToken cancellationToken = default)
     {
@@ -81,7 +87,7 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
         return parts.Aggregate((a, b) => a + b);
     }
 
-    /// <summary>A lock in use, or null when nobody holds it or waits for it.</summary>
+    /// <summary>Gets the status of a lock or semaphore, or null if it has no holders or waiters.</summary>
     public async Task<LockStatus?> DescribeAsync(string name, bool isSemaphore = false, CancellationToken cancellationToken = default)
     {
         var found = await Shard(LockShards.Of(Checked(name))).ListAsync(name, int.MaxValue).WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -89,8 +95,8 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
     }
 
     /// <summary>
-    /// Who waits for whom: one entry for each waiter of a lock or semaphore whose name begins with <paramref name="prefix"/>, in order of names and then of
-    /// places in the queue. The shards of names are read one by one, so a cycle in the result may never have existed.
+    /// Gets the wait-for graph: one entry for each waiter of a lock or semaphore whose name starts with <paramref name="prefix"/>, ordered
+    /// by name and then by queue position. Each shard is read separately, so a cycle in the result may never have existed.
     /// </summary>
     public async Task<IReadOnlyList<LockWait>> WaitsAsync(string prefix = "", CancellationToken cancellationToken = default)
     {
@@ -106,14 +112,17 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
     }
 
     /// <summary>
-    /// Forces a lock open and writes so to the audit trail first. Returns null when nobody holds it. The former holder learns of it with the next message; its fencing token is older than the next holder's,
-    /// so a resource that checks tokens refuses it. A resource that does not may see two holders for a moment.
+    /// Breaks a lock: records the action in the audit trail, then takes the lock from its holders. Returns null if the lock is not held.
     /// </summary>
-    /// <param name="name">The lock.</param>
-    /// <param name="reason">Why, for those who read the audit trail.</param>
-    /// <param name="by">Who; by default the user and machine of this process.</param>
-    /// <param name="isSemaphore">Whether it is a semaphore: then all holders lose their permits.</param>
-    /// <param name="cancellationToken">Stops waiting for the answer; the lock may be forced open all the same.</param>
+    /// <remarks>
+    /// The former holder is notified with the next message. Its fencing token is older than the next holder's, so a resource that checks
+    /// tokens rejects it. A resource that does not check tokens may briefly see two holders.
+    /// </remarks>
+    /// <param name="name">The name of the lock.</param>
+    /// <param name="reason">The reason to record in the audit trail.</param>
+    /// <param name="by">The person to record in the audit trail. Defaults to this process's user and machine name.</param>
+    /// <param name="isSemaphore">True to break a semaphore, in which case all holders lose their permits.</param>
+    /// <param name="cancellationToken">Cancels the wait. The lock may still be broken.</param>
     public Task<LockBreakRecord?> BreakAsync(string name, string reason, string? by = null, bool isSemaphore = false, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(reason);
@@ -122,7 +131,7 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
             .WaitAsync(cancellationToken);
     }
 
-    /// <summary>The audit trail: locks that were forced open, oldest first.</summary>
+    /// <summary>Gets the audit trail of broken locks, oldest first.</summary>
     public async Task<IReadOnlyList<LockBreakRecord>> BreaksAsync(CancellationToken cancellationToken = default)
     {
         var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).BreaksAsync())).WaitAsync(cancellationToken).ConfigureAwait(false);

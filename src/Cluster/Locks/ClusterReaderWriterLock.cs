@@ -5,8 +5,8 @@ using Medallion.Threading;
 namespace Cluster.Locks;
 
 /// <summary>
-/// A lock that many readers or one writer can hold. Requests are granted in order of arrival: a reader behind a waiting writer waits too, so neither readers nor writers starve.
-/// The write lock and the <see cref="ClusterLock"/> of the same name are one lock.
+/// A lock that many readers or one writer can hold. Requests are granted in arrival order: a reader queues behind a waiting writer, so
+/// neither readers nor writers starve. The write lock is the same lock as the <see cref="ClusterLock"/> with the same name.
 /// </summary>
 public sealed class ClusterReaderWriterLock : IDistributedUpgradeableReaderWriterLock
 {
@@ -26,7 +26,10 @@ public sealed class ClusterReaderWriterLock : IDistributedUpgradeableReaderWrite
     /// <inheritdoc/>
     public string Name => _read.Name;
 
-    /// <summary>Acquires the lock for reading. Returns null when it is not granted within <paramref name="timeout"/> (by default: at once), and withdraws the request.</summary>
+    /// <summary>
+    /// Tries to acquire the lock for reading. Withdraws the request and returns null if the lock is not granted within
+    /// <paramref name="timeout"/>. The default timeout, zero, tries once.
+    /// </summary>
     public ValueTask<LockHandle?> TryAcquireReadLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
         _session.TryAcquireAsync(_read, sticky: false, timeout, cancellationToken);
 
@@ -35,16 +38,22 @@ public sealed class ClusterReaderWriterLock : IDistributedUpgradeableReaderWrite
     public ValueTask<LockHandle> AcquireReadLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         _session.AcquireAsync(_read, sticky: false, timeout, cancellationToken);
 
-    /// <summary>Acquires the lock for reading, with the right to write later. Returns null when it is not granted within <paramref name="timeout"/> (by default: at once), and withdraws the request.</summary>
+    /// <summary>
+    /// Tries to acquire a read lock that can be upgraded to a write lock. Withdraws the request and returns null if the lock is not granted
+    /// within <paramref name="timeout"/>. The default timeout, zero, tries once.
+    /// </summary>
     public async ValueTask<UpgradeableLockHandle?> TryAcquireUpgradeableReadLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
         (UpgradeableLockHandle?)await _session.TryAcquireAsync(_upgradeable, sticky: false, timeout, cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Acquires the lock for reading, with the right to write later.</summary>
+    /// <summary>Acquires a read lock that can be upgraded to a write lock.</summary>
     /// <exception cref="TimeoutException">The lock was not granted within <paramref name="timeout"/>. The request is withdrawn.</exception>
     public async ValueTask<UpgradeableLockHandle> AcquireUpgradeableReadLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         (UpgradeableLockHandle)await _session.AcquireAsync(_upgradeable, sticky: false, timeout, cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Acquires the lock for writing. Returns null when it is not granted within <paramref name="timeout"/> (by default: at once), and withdraws the request.</summary>
+    /// <summary>
+    /// Tries to acquire the lock for writing. Withdraws the request and returns null if the lock is not granted within
+    /// <paramref name="timeout"/>. The default timeout, zero, tries once.
+    /// </summary>
     public ValueTask<LockHandle?> TryAcquireWriteLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
         _session.TryAcquireAsync(_write, sticky: false, timeout, cancellationToken);
 

@@ -4,7 +4,9 @@ using Medallion.Threading;
 
 namespace Cluster.Locks;
 
-/// <summary>A number of permits that the clients of the cluster share. The permits of a crashed client are free when its lease ends.</summary>
+/// <summary>
+/// A semaphore whose permits are shared by all clients of the cluster. A crashed client's permits are released when its lease expires.
+/// </summary>
 public sealed class ClusterSemaphore : IDistributedSemaphore
 {
     private readonly LockSession _session;
@@ -20,17 +22,24 @@ public sealed class ClusterSemaphore : IDistributedSemaphore
     /// <inheritdoc/>
     public string Name => _terms.Name;
 
-    /// <summary>How many permits there are. All who use the semaphore at a time must agree on it.</summary>
+    /// <summary>Gets the total number of permits. All concurrent users of the semaphore must specify the same number.</summary>
     public int MaxCount => _terms.Limit;
 
-    /// <summary>Acquires permits. Returns null when they are not granted within <paramref name="timeout"/> (by default: at once), and withdraws the request.</summary>
-    /// <exception cref="LockRefusedException">The semaphore is in use with another number of permits.</exception>
+    /// <summary>
+    /// Tries to acquire permits. Withdraws the request and returns null if they are not granted within <paramref name="timeout"/>. The
+    /// default timeout, zero, tries once.
+    /// </summary>
+    /// <exception cref="LockRefusedException">The semaphore is in use with a different total number of permits.</exception>
     public ValueTask<LockHandle?> TryAcquireAsync(TimeSpan timeout = default, int permits = 1, CancellationToken cancellationToken = default) =>
         _session.TryAcquireAsync(For(permits), sticky: false, timeout, cancellationToken);
 
-    /// <summary>Acquires permits, all at once and in order of arrival: a request for few does not overtake one for many.</summary>
-    /// <exception cref="TimeoutException">The permits were not granted within <paramref name="timeout"/>. The request is withdrawn.</exception>
-    /// <exception cref="LockRefusedException">The semaphore is in use with another number of permits.</exception>
+    /// <summary>
+    /// Acquires permits, all at once. Requests are granted in arrival order, so a small request does not overtake a large one.
+    /// </summary>
+    /// <exception cref="TimeoutException">
+    /// The permits were not granted within <paramref name="timeout"/>. The request is withdrawn.
+    /// </exception>
+    /// <exception cref="LockRefusedException">The semaphore is in use with a different total number of permits.</exception>
     public ValueTask<LockHandle> AcquireAsync(TimeSpan? timeout = null, int permits = 1, CancellationToken cancellationToken = default) =>
         _session.AcquireAsync(For(permits), sticky: false, timeout, cancellationToken);
 

@@ -2,26 +2,31 @@ using Medallion.Threading;
 
 namespace Cluster.Locks;
 
-/// <summary>An exclusive lock that is held until it is disposed or lost. Safe for use by many threads at once.</summary>
+/// <summary>A handle to an exclusive lock, which is held until the handle is disposed or the lock is lost. Thread-safe.</summary>
 public interface IFencedLockHandle : IDistributedSynchronizationHandle
 {
-    /// <summary>The name of the lock.</summary>
+    /// <summary>Gets the name of the lock.</summary>
     string Name { get; }
 
     /// <summary>
-    /// The fencing token: greater than that of every earlier grant of the name. Pass it to the resource that the lock guards, and let the resource refuse tokens older than the newest it has seen:
-    /// then a holder that was replaced without noticing does no harm. docs/guarantees.md says over which failures tokens rise.
+    /// Gets the fencing token, which is greater than that of every earlier grant of this name. Pass it to the guarded resource, and have
+    /// the resource reject tokens older than the newest it has seen. A holder that was replaced without noticing can then do no harm. See
+    /// docs/guarantees.md for the failures across which tokens increase.
     /// </summary>
     long FencingToken { get; }
 
     /// <summary>
-    /// When the lease ends if it is not renewed, by this process's clock (UTC). Null when the lock has no lease: this process then holds it for as long as the process exists.
+    /// Gets the time at which the lease expires unless it is renewed, in UTC by this process's clock. Null if the lock has no lease, in
+    /// which case this process can hold it for as long as the process lives.
     /// </summary>
     DateTimeOffset? LeaseExpiry { get; }
 
-    /// <summary>True while the lock is neither disposed nor lost and its lease, if it has one, has not ended.</summary>
+    /// <summary>Gets whether the lock is still held: it is neither released nor lost, and its lease, if any, has not expired.</summary>
     bool IsHeld { get; }
 
-    /// <summary>Is cancelled when the lock is lost before it was disposed. Never for a lock that nothing can take away.</summary>
+    /// <summary>
+    /// Gets a token that is canceled if the lock is lost before the handle is disposed. For a lock that cannot be lost, it is never
+    /// canceled.
+    /// </summary>
     CancellationToken Lost { get; }
 }

@@ -1,6 +1,6 @@
 namespace Cluster.Locks;
 
-/// <summary>The leadership that a candidate has won. It lasts until it is resigned, disposed or lost.</summary>
+/// <summary>The leadership that a candidate has won. It lasts until the leader resigns, disposes this object or loses the lease.</summary>
 public sealed class Leadership : IAsyncDisposable, IDisposable
 {
     private readonly LockHandle _held;
@@ -12,30 +12,36 @@ public sealed class Leadership : IAsyncDisposable, IDisposable
         _held = held;
     }
 
-    /// <summary>The election.</summary>
+    /// <summary>Gets the name of the election.</summary>
     public string Election { get; }
 
-    /// <summary>The name under which the leader campaigned.</summary>
+    /// <summary>Gets the name under which the leader campaigned.</summary>
     public string Candidate { get; }
 
     /// <summary>
-    /// The term, a fencing token: greater than that of every earlier leader. Pass it to the resources that only the leader may change. Nothing else keeps out a leader that was paused
-    /// and has been replaced meanwhile.
+    /// Gets the term, a fencing token that is greater than that of every earlier leader. Pass it to resources that only the leader may
+    /// change. It is the only protection against a leader that was replaced while it was paused.
     /// </summary>
     public long Term => _held.FencingToken;
 
-    /// <summary>True while the leadership is neither resigned nor lost and its lease has not ended. While clocks run within one per cent of true time, no one else sees true.</summary>
+    /// <summary>
+    /// Gets whether this candidate is still the leader: it has neither resigned nor lost the leadership, and its lease has not expired.
+    /// While clocks drift by less than 1%, this is true for at most one candidate.
+    /// </summary>
     public bool IsLeader => _held.IsHeld;
 
-    /// <summary>Is cancelled when the leadership is lost: the lease could not be renewed in time, or somebody forced it open. See <see cref="LockHandle.Lost"/>.</summary>
+    /// <summary>
+    /// Gets a token that is canceled when the leadership is lost, because the lease was not renewed in time or the lock was broken. See
+    /// <see cref="LockHandle.Lost"/>.
+    /// </summary>
     public CancellationToken Lost => _held.Lost;
 
-    /// <summary>Throws when this is not the leader at this moment.</summary>
-    /// <exception cref="LeaseLostException">It was lost.</exception>
-    /// <exception cref="ObjectDisposedException">It was resigned.</exception>
+    /// <summary>Throws if this candidate is not currently the leader.</summary>
+    /// <exception cref="LeaseLostException">The leadership was lost.</exception>
+    /// <exception cref="ObjectDisposedException">The leader has resigned.</exception>
     public void ThrowIfLost() => _held.ThrowIfLost();
 
-    /// <summary>Gives the leadership up; the next candidate has it within milliseconds.</summary>
+    /// <summary>Resigns the leadership. The next candidate takes over within milliseconds.</summary>
     public ValueTask ResignAsync() => _held.DisposeAsync();
 
     /// <inheritdoc cref="ResignAsync"/>

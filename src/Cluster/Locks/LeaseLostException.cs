@@ -1,10 +1,10 @@
 namespace Cluster.Locks;
 
-/// <summary>Thrown when a lock is no longer held: its lease has ended, or somebody forced it open.</summary>
+/// <summary>Thrown when a lock has been lost, because its lease expired or the lock was broken.</summary>
 [GenerateSerializer, Alias("Cluster.Locks.LeaseLostException")]
 public sealed class LeaseLostException : ClusterException
 {
-    /// <summary>Creates the exception.</summary>
+    /// <summary>Initializes the exception with a message.</summary>
     public LeaseLostException(string message) : base(message)
     {
     }

@@ -1,13 +1,13 @@
 namespace Cluster.Locks;
 
-/// <summary>A lock that was forced open, as the audit trail has it. Storage keeps the newest hundred of each shard of names.</summary>
-/// <param name="Name">The lock's name.</param>
-/// <param name="IsSemaphore">Whether it is a semaphore.</param>
-/// <param name="Through">Holders with fencing tokens up to this one lost the lock.</param>
-/// <param name="At">When (UTC, by the silo's clock).</param>
-/// <param name="By">Who did it.</param>
-/// <param name="Reason">Why, in their words.</param>
-/// <param name="Holders">The client processes that held it.</param>
+/// <summary>An audit trail entry for a broken lock. Each shard keeps its latest 100 entries.</summary>
+/// <param name="Name">The name of the lock.</param>
+/// <param name="IsSemaphore">Whether the entry is for a semaphore.</param>
+/// <param name="Through">The highest fencing token affected. Holders with tokens up to this one lost the lock.</param>
+/// <param name="At">The time at which the lock was broken, in UTC by the silo's clock.</param>
+/// <param name="By">The person who broke the lock.</param>
+/// <param name="Reason">The reason that the person gave.</param>
+/// <param name="Holders">The client processes that held the lock.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.LockBreakRecord")]
 public sealed record LockBreakRecord(
     [property: Id(0)] string Name,

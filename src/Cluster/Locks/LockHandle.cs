@@ -6,13 +6,13 @@ using Medallion.Threading;
 namespace Cluster.Locks;
 
 /// <summary>
-/// A lock that is held. Its lease renews itself until the handle is disposed or the lock is lost. Safe for use by many threads at once.
+/// A handle to a held lock. The lease renews automatically until the handle is disposed or the lock is lost. Thread-safe.
 /// </summary>
 /// <remarks>
-/// <b>What holds under any failure</b>: the <see cref="FencingToken"/> is greater than that of every earlier exclusive grant of the name. A resource
-/// that refuses tokens older than the newest it has seen is never changed by a holder that has been replaced.
-/// <b>What holds while clocks run within one per cent of true time</b>: as long as <see cref="IsHeld"/>, no other client holds the lock in a mode that excludes this one.
-/// <b>What does not hold</b>: that nothing happens between looking at <see cref="IsHeld"/> and acting on it; a process can be paused in between.
+/// <para>Under any failure, <see cref="FencingToken"/> is greater than the token of every earlier exclusive grant of this name. A replaced
+/// holder can therefore never change a resource that rejects tokens older than the newest it has seen.</para>
+/// <para>While clocks drift by less than 1% and <see cref="IsHeld"/> is true, no other client holds the lock in a conflicting mode.
+/// However, a process can be paused, and lose the lock, between checking <see cref="IsHeld"/> and acting on it.</para>
 /// </remarks>
 [SuppressMessage("Design", "CA1063:Implement IDisposable correctly", Justification = "There is no finalizer, and the only derived type is here.")]
 [SuppressMessage("Usage", "CA1816:Dispose methods should call SuppressFinalize", Justification = "There is no finalizer, and the only derived type is here.")]
@@ -36,19 +36,23 @@ public class LockHandle : IFencedLockHandle
 
     private protected ClientShard Shard { get; }
 
-    /// <summary>The name of the lock.</summary>
+    /// <summary>Gets the name of the lock.</summary>
     public string Name { get; }
 
-    /// <summary>How it is held.</summary>
+    /// <summary>Gets the mode in which the lock is held.</summary>
     public LockMode Mode { get; private set; }
 
     /// <summary>
-    /// The fencing token: greater than that of every earlier exclusive grant of the name, over all crashes. Pass it to the resource that the lock guards. Readers who hold at the same time may
-    /// share a token. An upgrade brings a new one. Permits of a semaphore have rising tokens too, but a resource cannot tell by them who still holds one.
+    /// Gets the fencing token, which is greater than that of every earlier exclusive grant of this name, across all crashes. Pass it to the
+    /// resource that the lock guards.
     /// </summary>
+    /// <remarks>
+    /// Concurrent readers may share a token. An upgrade issues a new one. Semaphore permits also have increasing tokens, but a resource
+    /// cannot use them to determine which clients still hold a permit.
+    /// </remarks>
     public long FencingToken => Volatile.Read(ref _token);
 
-    /// <summary>When the lease ends if it is not renewed, by this process's clock (UTC).</summary>
+    /// <summary>Gets the time at which the lease expires unless it is renewed, in UTC by this process's clock.</summary>
     public DateTimeOffset LeaseExpiry
     {
         get
@@ -58,12 +62,16 @@ public class LockHandle : IFencedLockHandle
         }
     }
 
-    /// <summary>True while the lock is neither disposed nor lost and its lease has not ended. The lease also runs while the machine is suspended.</summary>
+    /// <summary>
+    /// Gets whether the lock is still held: it is neither released nor lost, and its lease has not expired. Time during which the machine
+    /// is suspended counts against the lease.
+    /// </summary>
     public bool IsHeld => Volatile.Read(ref _isReleased) == 0 && Volatile.Read(ref _whyLost) is null && Shard.Session.Now < Shard.Link.HeldUntil;
 
     /// <summary>
-    /// Is cancelled when the lock is lost before it was disposed: the lease could not be renewed in time, or somebody forced the lock open.
-    /// A lease that ends cancels it before anyone else can get the lock, unless this process or its machine is paused just then.
+    /// Gets a token that is canceled if the lock is lost before the handle is disposed, because the lease was not renewed in time or the
+    /// lock was broken. When the lease expires, the token is canceled before another client can get the lock, unless this process or its
+    /// machine is paused at that moment.
     /// </summary>
     public CancellationToken Lost
     {
@@ -85,9 +93,9 @@ public class LockHandle : IFencedLockHandle
 
     DateTimeOffset? IFencedLockHandle.LeaseExpiry => LeaseExpiry;
 
-    /// <summary>Throws when the lock is not held at this moment.</summary>
-    /// <exception cref="LeaseLostException">It was lost.</exception>
-    /// <exception cref="ObjectDisposedException">It was disposed.</exception>
+    /// <summary>Throws if the lock is not currently held.</summary>
+    /// <exception cref="LeaseLostException">The lock was lost.</exception>
+    /// <exception cref="ObjectDisposedException">The handle was disposed.</exception>
     public void ThrowIfLost()
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _isReleased) != 0, this);
@@ -96,7 +104,8 @@ public class LockHandle : IFencedLockHandle
     }
 
     /// <summary>
-    /// Releases the lock and returns at once. The cluster learns of it with the next message, within milliseconds, or immediately when somebody is known to wait.
+    /// Releases the lock without waiting for the cluster. The release is sent with the next message, within milliseconds, or immediately if
+    /// the lock is known to have a waiter.
     /// </summary>
     public ValueTask DisposeAsync()
     {

@@ -2,7 +2,7 @@ using System.Collections;
 
 namespace Cluster.Locks;
 
-/// <summary>Several locks that are held together, until this is disposed.</summary>
+/// <summary>A set of locks that are held together until the set is disposed.</summary>
 public sealed class LockHandles : IReadOnlyList<LockHandle>, IAsyncDisposable, IDisposable
 {
     private readonly List<LockHandle> _handles;
@@ -17,22 +17,24 @@ public sealed class LockHandles : IReadOnlyList<LockHandle>, IAsyncDisposable, I
     /// <inheritdoc/>
     public int Count => _handles.Count;
 
-    /// <summary>All of them are held at this moment. See <see cref="LockHandle.IsHeld"/>.</summary>
+    /// <summary>Gets whether all of the locks are currently held. See <see cref="LockHandle.IsHeld"/>.</summary>
     public bool IsHeld => _handles.TrueForAll(handle => handle.IsHeld);
 
-    /// <summary>Is cancelled when any of them is lost before this was disposed. See <see cref="LockHandle.Lost"/>.</summary>
+    /// <summary>
+    /// Gets a token that is canceled if any of the locks is lost before the set is disposed. See <see cref="LockHandle.Lost"/>.
+    /// </summary>
     public CancellationToken Lost => _lost.Value.Token;
 
-    /// <summary>The locks in the order in which they were acquired, the ordinal order of their names.</summary>
+    /// <summary>Gets the lock at the specified index. Locks are in acquisition order, which is the ordinal order of their names.</summary>
     public LockHandle this[int index] => _handles[index];
 
-    /// <summary>The lock of this name.</summary>
-    /// <exception cref="KeyNotFoundException">It is not among them.</exception>
+    /// <summary>Gets the lock with the specified name.</summary>
+    /// <exception cref="KeyNotFoundException">The set has no lock with that name.</exception>
     public LockHandle this[string name] =>
         _handles.Find(handle => handle.Name == name) ?? throw new KeyNotFoundException($"{name} is not among the locks that were acquired together: {string.Join(", ", _handles.Select(handle => handle.Name))}.");
 
-    /// <summary>Throws when any of them is not held at this moment.</summary>
-    /// <exception cref="LeaseLostException">One was lost.</exception>
+    /// <summary>Throws if any of the locks is not currently held.</summary>
+    /// <exception cref="LeaseLostException">A lock was lost.</exception>
     public void ThrowIfLost() => _handles.ForEach(handle => handle.ThrowIfLost());
 
     /// <inheritdoc/>
@@ -40,7 +42,7 @@ public sealed class LockHandles : IReadOnlyList<LockHandle>, IAsyncDisposable, I
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    /// <summary>Releases all of them, the last acquired first.</summary>
+    /// <summary>Releases all of the locks, in reverse order of acquisition.</summary>
     public void Dispose()
     {
         for (var i = _handles.Count - 1; i >= 0; i--)

@@ -1,13 +1,15 @@
 namespace Cluster.Locks;
 
-/// <summary>A holder of a lock.</summary>
-/// <param name="Client">The client process: machine and process number.</param>
-/// <param name="Mode">How it holds.</param>
-/// <param name="Permits">How many permits of a semaphore; 1 for a lock.</param>
-/// <param name="FencingToken">The token of the grant. A client that passes the lock on among its own callers may by now use greater ones.</param>
-/// <param name="HeldFor">For how long it has held.</param>
-/// <param name="LeaseLeft">What is left of the lease: when it is not renewed by then, the lock is taken away.</param>
-/// <param name="Owner">The name of the <see cref="LockOwner"/> or transaction that took it, or null when there was none.</param>
+/// <summary>The status of a lock holder.</summary>
+/// <param name="Client">The client's machine name and process ID.</param>
+/// <param name="Mode">The mode in which the lock is held.</param>
+/// <param name="Permits">The number of semaphore permits held, or 1 for a lock.</param>
+/// <param name="FencingToken">
+/// The token of the grant. A client that passes the lock among its own callers may already use greater tokens.
+/// </param>
+/// <param name="HeldFor">How long the client has held the lock.</param>
+/// <param name="LeaseLeft">The time left on the lease. The holder loses the lock unless it renews within this time.</param>
+/// <param name="Owner">The name of the <see cref="LockOwner"/> or transaction that acquired the lock, or null if there is none.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.LockHolderStatus")]
 public sealed record LockHolderStatus(
     [property: Id(0)] string Client,

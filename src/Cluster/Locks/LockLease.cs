@@ -1,11 +1,12 @@
 namespace Cluster.Locks;
 
-/// <summary>An exclusive lock that a silo keeps for a caller who renews it by hand, such as a client of the HTTP API.</summary>
-/// <param name="Id">Renews and releases the lock, from any process.</param>
-/// <param name="FencingToken">Greater than that of every earlier exclusive grant of the name.</param>
+/// <summary>An exclusive lock that a silo holds for a caller that renews it explicitly, such as a client of the HTTP API.</summary>
+/// <param name="Id">The ID with which any process can renew or release the lock.</param>
+/// <param name="FencingToken">The fencing token, which is greater than that of every earlier exclusive grant of this name.</param>
 /// <param name="Duration">
-/// How long the lock is held without a renewal, counted from <paramref name="Waited"/> after the call began. Nobody else gets the lock in
-/// that time, whichever process ends, unless an operator breaks it. It is usually 65 to 96 % of <c>Cluster:Locks:Lease</c>.
+/// How long the lock stays held without a renewal, counted from the start of the call plus <paramref name="Waited"/>. No other caller gets
+/// the lock in that time, even if processes exit, unless an operator breaks it. The duration is usually 65% to 96% of
+/// <c>Cluster:Locks:Lease</c>.
 /// </param>
 /// <param name="Waited">How long the call waited for the lock.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.LockLease")]

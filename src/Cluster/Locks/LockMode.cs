@@ -1,17 +1,19 @@
 namespace Cluster.Locks;
 
-/// <summary>What a holder shares its lock with.</summary>
+/// <summary>Specifies how a lock is held, and which other holders can share it.</summary>
 public enum LockMode
 {
-    /// <summary>With nobody.</summary>
+    /// <summary>The lock is not shared.</summary>
     Exclusive,
 
-    /// <summary>With other readers and with one upgradeable reader.</summary>
+    /// <summary>The lock is shared with other readers and at most one upgradeable reader.</summary>
     Shared,
 
-    /// <summary>With readers, but with no other upgradeable reader; may become exclusive without letting go.</summary>
+    /// <summary>
+    /// The lock is shared with readers, but not with another upgradeable reader. It can become exclusive without being released.
+    /// </summary>
     Upgradeable,
 
-    /// <summary>Permits of a semaphore: with as many others as its limit allows.</summary>
+    /// <summary>The holder has permits of a semaphore, which it shares with as many others as the limit allows.</summary>
     Permits,
 }

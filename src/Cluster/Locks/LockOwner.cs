@@ -4,19 +4,22 @@ using Cluster.Locks.Session;
 namespace Cluster.Locks;
 
 /// <summary>
-/// Names the owner of several locks that are taken for one purpose, such as a request, a transfer or a job, so that deadlocks are found. It owns what this flow of calls, and all that it awaits, acquires
-/// between <see cref="Begin"/> and <see cref="Dispose"/>. When owners wait for each other in a cycle, one of them gets a <see cref="DeadlockException"/> within a second.
+/// Groups the locks that are acquired for one purpose, such as a request, a transfer or a job, so that deadlocks can be detected. The owner
+/// holds every lock that the current async flow acquires between <see cref="Begin"/> and <see cref="Dispose"/>. When owners wait for each
+/// other in a cycle, one of them gets a <see cref="DeadlockException"/> within a second.
 /// </summary>
 /// <remarks>
-/// <para>An owner does one thing at a time: while one of its calls waits, all its locks count as held until that call ends. Flows that run side by side and release independently each need an owner of their own.</para>
-/// <para>Locks taken without an owner are in no cycle. Those that a transaction's code takes belong to the transaction, and a transaction that an owner runs is part of the owner's waiting.
-/// Outside of transactions an owner does not go along with a call to a grain.</para>
-/// <para>Each lock of an owner costs a message: the process neither passes it on among its callers nor keeps it when it is sticky.</para>
+/// <para>An owner does one thing at a time: while one of its calls waits, all of its locks count as held until that call ends. Concurrent
+/// flows that release their locks independently each need their own owner.</para>
+/// <para>A lock acquired without an owner is never part of a cycle. Locks acquired by a transaction's code belong to the transaction, and
+/// an owner that runs a transaction counts as waiting for it. Outside transactions, the owner does not flow with grain calls.</para>
+/// <para>Each lock that an owner acquires costs a message: the process neither passes it among its callers nor keeps it as a sticky
+/// lock.</para>
 /// </remarks>
 /// <example><code>
 /// using var transfer = LockOwner.Begin("transfer 42");
 /// await using var from = await cluster.Locks.AcquireAsync("accounts/1");
-/// await using var to = await cluster.Locks.AcquireAsync("accounts/2"); // DeadlockException when another transfer holds 2 and waits for 1
+/// await using var to = await cluster.Locks.AcquireAsync("accounts/2"); // DeadlockException if another transfer holds 2 and waits for 1
 /// </code></example>
 public sealed class LockOwner : IDisposable
 {
@@ -35,31 +38,36 @@ public sealed class LockOwner : IDisposable
         _outer = Ambient.Value;
     }
 
-    /// <summary>The owner that locks are acquired for in this flow of calls, or null.</summary>
+    /// <summary>Gets the owner of the current async flow, or null if there is none.</summary>
     public static LockOwner? Current => Ambient.Value;
 
-    /// <summary>The name that errors and lists of locks show.</summary>
+    /// <summary>Gets the name that appears in error messages and lock listings.</summary>
     public string Name { get; }
 
-    /// <summary>
-    /// Whether the owner can acquire a lock again that it holds: at once, with the same token, and released with the last handle. An exclusive holder can also acquire the lock for reading.
-    /// Without this, an owner that asks again waits for itself and gets a <see cref="DeadlockException"/>. Semaphores give further permits either way.
-    /// </summary>
+    /// <summary>Gets whether the owner can reacquire a lock that it already holds.</summary>
+    /// <remarks>
+    /// A reentrant acquisition succeeds immediately with the same token, and the lock is released with the last handle. An exclusive holder
+    /// can also acquire the lock for reading. A non-reentrant owner that requests the lock again waits for itself and gets a
+    /// <see cref="DeadlockException"/>. Semaphores grant additional permits in either case.
+    /// </remarks>
     public bool IsReentrant { get; }
 
     /// <summary>Tells owners of this process apart; 0 for one that is only a label.</summary>
     internal long Number { get; }
 
-    /// <summary>Begins a new owner. Within another owner it takes that one's place until it is disposed.</summary>
-    /// <param name="name">At most 200 characters; by default a number.</param>
-    /// <param name="isReentrant">See <see cref="IsReentrant"/>.</param>
+    /// <summary>Begins a new owner for the current async flow. It replaces any outer owner until it is disposed.</summary>
+    /// <param name="name">The name of the owner, at most 200 characters. Defaults to a numbered name.</param>
+    /// <param name="isReentrant">Whether the owner can reacquire a lock that it holds. See <see cref="IsReentrant"/>.</param>
     /// <exception cref="ArgumentException">The name is too long.</exception>
     public static LockOwner Begin(string? name = null, bool isReentrant = false)
     {
         return Ambient.Value = new LockOwner(Interlocked.Increment(ref _last), Checked(name), isReentrant);
     }
 
-    /// <summary>Ends the owner: later locks belong to the outer owner, if there is one. Locks already held stay held until their handles are disposed.</summary>
+    /// <summary>
+    /// Ends the owner. Later locks belong to the outer owner, if any. Locks that are already held stay held until their handles are
+    /// disposed.
+    /// </summary>
     public void Dispose()
     {
         if (Ambient.Value == this)

@@ -1,12 +1,15 @@
 namespace Cluster.Locks;
 
-/// <summary>How much the cluster's locks are used.</summary>
-/// <param name="Held">Claims that hold: a lock with three readers counts three times. What a process passes on among its own callers is one claim.</param>
-/// <param name="Waiting">Claims that wait.</param>
-/// <param name="Grants">Claims that were granted, at once or after waiting.</param>
-/// <param name="HandOffs">Claims that were granted after waiting for another holder.</param>
-/// <param name="Expired">Claims that held when their client's lease ended.</param>
-/// <param name="Broken">Claims that were forced open.</param>
+/// <summary>Usage counts for the cluster's locks.</summary>
+/// <param name="Held">
+/// The number of requests that currently hold a lock. A lock with three readers counts three times. A lock that a process passes among its
+/// own callers counts once.
+/// </param>
+/// <param name="Waiting">The number of requests that are currently waiting.</param>
+/// <param name="Grants">The number of requests granted, immediately or after waiting.</param>
+/// <param name="HandOffs">The number of requests granted after waiting for another holder.</param>
+/// <param name="Expired">The number of grants lost because the client's lease expired.</param>
+/// <param name="Broken">The number of grants lost because the lock was broken.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.LockStatistics")]
 public sealed record LockStatistics(
     [property: Id(0)] long Held,
@@ -16,10 +19,10 @@ public sealed record LockStatistics(
     [property: Id(4)] long Expired,
     [property: Id(5)] long Broken)
 {
-    /// <summary>Nothing at all.</summary>
+    /// <summary>Gets an instance in which all counts are zero.</summary>
     public static LockStatistics None { get; } = new(0, 0, 0, 0, 0, 0);
 
-    /// <summary>Both together.</summary>
+    /// <summary>Adds the counts of two instances.</summary>
     public static LockStatistics operator +(LockStatistics left, LockStatistics right)
     {
         ArgumentNullException.ThrowIfNull(left);

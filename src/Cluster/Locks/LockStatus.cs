@@ -1,10 +1,10 @@
 namespace Cluster.Locks;
 
-/// <summary>A lock or semaphore in use.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="IsSemaphore">A lock and a semaphore of the same name have nothing to do with each other.</param>
-/// <param name="Holders">Who holds it: one exclusive holder, or readers, or holders of permits.</param>
-/// <param name="Waiters">Who waits, first come first.</param>
+/// <summary>The status of a lock or semaphore that is in use.</summary>
+/// <param name="Name">The name of the lock or semaphore.</param>
+/// <param name="IsSemaphore">Whether this is a semaphore. A lock and a semaphore with the same name are unrelated.</param>
+/// <param name="Holders">The holders: one exclusive holder, the readers, or the holders of permits.</param>
+/// <param name="Waiters">The waiters, in queue order.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.LockStatus")]
 public sealed record LockStatus(
     [property: Id(0)] string Name,

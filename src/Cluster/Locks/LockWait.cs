@@ -2,11 +2,11 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Locks;
 
-/// <summary>A waiter and those it waits for: the edges of the graph of who waits for whom.</summary>
+/// <summary>A waiter and the parties that it waits for, as edges in the wait-for graph.</summary>
 /// <param name="Lock">The name of the lock or semaphore.</param>
-/// <param name="IsSemaphore">Whether it is a semaphore.</param>
-/// <param name="Waiter">Who waits.</param>
-/// <param name="WaitsFor">The holders that keep it out, and whoever is just before it in the queue.</param>
+/// <param name="IsSemaphore">Whether the waiter waits for a semaphore.</param>
+/// <param name="Waiter">The waiter.</param>
+/// <param name="WaitsFor">The holders that block the waiter, and the waiter directly ahead of it in the queue.</param>
 public sealed record LockWait(string Lock, bool IsSemaphore, LockParty Waiter, IReadOnlyList<LockParty> WaitsFor)
 {
     internal static IEnumerable<LockWait> Of(ContendedLock contended)

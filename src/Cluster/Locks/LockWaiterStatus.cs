@@ -1,12 +1,12 @@
 namespace Cluster.Locks;
 
-/// <summary>A waiter for a lock.</summary>
-/// <param name="Client">The client process: machine and process number.</param>
-/// <param name="Mode">How it wants to hold.</param>
-/// <param name="Permits">How many permits of a semaphore it wants; 1 for a lock.</param>
-/// <param name="Position">Its place, from 1. Place 0 is a holder that waits to be upgraded.</param>
-/// <param name="WaitingFor">For how long it has waited.</param>
-/// <param name="Owner">The name of the <see cref="LockOwner"/> or transaction that waits, or null when there is none.</param>
+/// <summary>The status of a lock waiter.</summary>
+/// <param name="Client">The client's machine name and process ID.</param>
+/// <param name="Mode">The requested mode.</param>
+/// <param name="Permits">The number of semaphore permits requested, or 1 for a lock.</param>
+/// <param name="Position">The position in the queue, starting at 1. Position 0 is a holder that is waiting to upgrade.</param>
+/// <param name="WaitingFor">How long the client has waited.</param>
+/// <param name="Owner">The name of the waiting <see cref="LockOwner"/> or transaction, or null if there is none.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.LockWaiterStatus")]
 public sealed record LockWaiterStatus(
     [property: Id(0)] string Client,

@@ -3,7 +3,7 @@ using Medallion.Threading;
 
 namespace Cluster.Locks;
 
-/// <summary>A lock held together with readers, that can become exclusive without letting go. It goes before all who wait.</summary>
+/// <summary>A handle to a read lock that can become exclusive without being released. The upgrade goes ahead of all waiters.</summary>
 public sealed class UpgradeableLockHandle : LockHandle, IDistributedLockUpgradeableHandle
 {
     private readonly OwnLock _own;
@@ -12,13 +12,16 @@ public sealed class UpgradeableLockHandle : LockHandle, IDistributedLockUpgradea
         _own = owner;
 
     /// <summary>
-    /// Makes the lock exclusive as soon as no one else holds it; false when that is not so within <paramref name="timeout"/> (by default: at once), and the lock is held as
-    /// before. An upgrade brings a new <see cref="LockHandle.FencingToken"/>.
+    /// Tries to upgrade to an exclusive lock, which succeeds once there are no other holders. Returns false and keeps the read lock if
+    /// <paramref name="timeout"/> elapses first. The default timeout, zero, tries once. An upgrade issues a new
+    /// <see cref="LockHandle.FencingToken"/>.
     /// </summary>
     /// <exception cref="LeaseLostException">The lock was lost.</exception>
-    /// <exception cref="DeadlockException">The readers that it waits for wait for this owner.</exception>
-    /// <exception cref="ClusterUnreachableException">The timeout was zero, and no silo could be asked. The lock is held as before while its lease lasts.</exception>
-    /// <exception cref="OperationCanceledException">It was cancelled; the lock is held as before.</exception>
+    /// <exception cref="DeadlockException">The readers that block the upgrade are waiting for this owner.</exception>
+    /// <exception cref="ClusterUnreachableException">
+    /// The timeout was zero, and no silo could be reached. The read lock stays held while its lease lasts.
+    /// </exception>
+    /// <exception cref="OperationCanceledException">The call was canceled. The read lock stays held.</exception>
     public async ValueTask<bool> TryUpgradeToWriteLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -45,11 +48,13 @@ public sealed class UpgradeableLockHandle : LockHandle, IDistributedLockUpgradea
             : false;
     }
 
-    /// <summary>Makes the lock exclusive as soon as no one else holds it.</summary>
-    /// <exception cref="TimeoutException">That is not so within <paramref name="timeout"/>; the lock is held as before.</exception>
+    /// <summary>Upgrades to an exclusive lock, waiting until there are no other holders.</summary>
+    /// <exception cref="TimeoutException">
+    /// The upgrade was not granted within <paramref name="timeout"/>. The read lock stays held.
+    /// </exception>
     /// <exception cref="LeaseLostException">The lock was lost.</exception>
-    /// <exception cref="DeadlockException">The readers that it waits for wait for this owner.</exception>
-    /// <exception cref="OperationCanceledException">It was cancelled; the lock is held as before.</exception>
+    /// <exception cref="DeadlockException">The readers that block the upgrade are waiting for this owner.</exception>
+    /// <exception cref="OperationCanceledException">The call was canceled. The read lock stays held.</exception>
     public async ValueTask UpgradeToWriteLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         await UpgradeAsync(timeout, cancellationToken).ConfigureAwait(false);
 

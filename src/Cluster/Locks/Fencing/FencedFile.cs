@@ -5,13 +5,15 @@ using Cluster.Storage;
 namespace Cluster.Locks.Fencing;
 
 /// <summary>
-/// A file that only the newest holder of a lock can replace. Beside it lies <c>NAME.fence</c> with the newest fencing token that was seen. Anybody may read the file as it is.
+/// A file that only the newest holder of a lock can replace. The newest accepted fencing token is stored next to it, in <c>NAME.fence</c>.
+/// Any program can read the file directly.
 /// </summary>
 /// <remarks>
-/// <b>What holds</b>: once a token has been accepted here, no call with an older one changes the file, whichever processes of the machine they come from, and whichever of
-/// them are killed or paused; a reader sees the content of one call as a whole; what a call that has returned has written survives a loss of power.
-/// <b>What it rests on</b>: a local file system (the token is compared and the file replaced under an operating system's lock on <c>NAME.fence</c>), and that nobody writes
-/// past this class. A process that is paused in the middle of a call keeps others waiting until it goes on or is killed.
+/// <para>Once a token is accepted, no call with an older token changes the file. This holds for all processes on the machine, even if some
+/// are killed or paused. Readers never see a partial write. A write that has returned survives a power loss.</para>
+/// <para>The file must be on a local file system, and all writes must go through this class. The class compares the token and replaces the
+/// file under an operating system lock on <c>NAME.fence</c>. A process that is paused during a call blocks the others until it resumes or
+/// is killed.</para>
 /// </remarks>
 /// <example><code>
 /// await using var held = await cluster.Locks.AcquireAsync("report", cancellationToken);
@@ -24,7 +26,7 @@ public sealed class FencedFile
 
     private readonly string _fence;
 
-    /// <summary>A fenced file. It need not exist yet; its folder has to.</summary>
+    /// <summary>Initializes a fenced file. The file does not have to exist, but its folder must.</summary>
     /// <exception cref="ArgumentException">The path is empty.</exception>
     public FencedFile(string path)
     {
@@ -33,14 +35,14 @@ public sealed class FencedFile
         _fence = Path + ".fence";
     }
 
-    /// <summary>The full path.</summary>
+    /// <summary>Gets the full path of the file.</summary>
     public string Path { get; }
 
-    /// <summary>Replaces the file's content as a whole.</summary>
+    /// <summary>Replaces the content of the file atomically.</summary>
     /// <param name="content">The new content.</param>
-    /// <param name="token">The fencing token of the lock that guards the file; greater than 0.</param>
-    /// <param name="cancellationToken">Cancelled while the call waits for another one, it has changed nothing.</param>
-    /// <exception cref="StaleTokenException">A newer token was seen.</exception>
+    /// <param name="token">The fencing token of the lock that guards the file. Must be greater than 0.</param>
+    /// <param name="cancellationToken">Cancels the call. A call that is canceled while it waits for another changes nothing.</param>
+    /// <exception cref="StaleTokenException">A newer token was already accepted.</exception>
     public async Task WriteAsync(ReadOnlyMemory<byte> content, long token, CancellationToken cancellationToken = default)
     {
         using var fence = await EnterAsync(token, cancellationToken).ConfigureAwait(false);
@@ -69,10 +71,10 @@ public sealed class FencedFile
         WriteAsync(Encoding.UTF8.GetBytes(content), token, cancellationToken);
 
     /// <summary>
-    /// Reads the content, or null when there is no file; from now on older tokens are refused, so that what is read can be changed and written back without overwriting
-    /// what an older holder writes in between.
+    /// Reads the content, or returns null if the file does not exist. Older tokens are rejected from then on, so a former holder cannot
+    /// write between this read and the caller's next write.
     /// </summary>
-    /// <exception cref="StaleTokenException">A newer token was seen.</exception>
+    /// <exception cref="StaleTokenException">A newer token was already accepted.</exception>
     public async Task<byte[]?> ReadAsync(long token, CancellationToken cancellationToken = default)
     {
         using var fence = await EnterAsync(token, cancellationToken).ConfigureAwait(false);

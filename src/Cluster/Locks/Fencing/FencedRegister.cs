@@ -3,16 +3,16 @@ using Cluster.Registers;
 namespace Cluster.Locks.Fencing;
 
 /// <summary>
-/// A replicated register that only the newest holder of a lock can change. The value and the newest fencing token that was seen are one value of the register, replaced by
-/// compare-and-set. Cheap to make; any number of objects of one name are the same register. Safe for use by many threads at once.
+/// A replicated register that only the newest holder of a lock can change. It stores the value and the newest accepted fencing token
+/// together, and replaces them by compare-and-set. Instances are cheap to create and thread-safe, and all instances with the same name are
+/// the same register.
 /// </summary>
 /// <remarks>
-/// <b>What holds</b>: once a token has been accepted here, no call with an older one changes the register, whatever crashes, pauses or is cut off and whatever clocks do: it rests on the
-/// register's compare-and-set alone, which is linearizable and outlives the crash of all silos.
-/// <b>What it rests on</b>: that nobody writes to the register of this name past this class.
-/// <b>What it costs</b>: a strong read and a compare-and-set for each change.
+/// <para>Once a token is accepted, no call with an older token changes the register, regardless of crashes, pauses, partitions and clocks.
+/// The guarantee depends only on the register's compare-and-set, which is linearizable and survives a crash of all silos.</para>
+/// <para>All writes to the register must go through this class. Each change costs a strong read and a compare-and-set.</para>
 /// </remarks>
-/// <typeparam name="T">The type of its values: what Orleans' serializer takes.</typeparam>
+/// <typeparam name="T">The type of the value. Orleans must be able to serialize it.</typeparam>
 /// <example><code>
 /// var balance = new FencedRegister&lt;decimal&gt;(cluster.Registers, "accounts/42");
 /// await using var held = await cluster.Locks.AcquireAsync("accounts/42", cancellationToken);
@@ -22,7 +22,7 @@ public sealed class FencedRegister<T>
 {
     private readonly Register<FencedValue<T>> _register;
 
-    /// <summary>A fenced register by its name.</summary>
+    /// <summary>Initializes a fenced register with the specified name.</summary>
     /// <exception cref="ArgumentException">The name is empty or longer than <see cref="ClusterRegisters.MaxNameLength"/>.</exception>
     public FencedRegister(ClusterRegisters registers, string name)
     {
@@ -30,24 +30,29 @@ public sealed class FencedRegister<T>
         _register = registers.Get<FencedValue<T>>(name);
     }
 
-    /// <summary>The register's name.</summary>
+    /// <summary>Gets the name of the register.</summary>
     public string Name => _register.Name;
 
-    /// <summary>Writes a value over whatever is there.</summary>
-    /// <param name="value">The value.</param>
-    /// <param name="token">The fencing token of the lock that guards the register; greater than 0.</param>
-    /// <param name="cancellationToken">Stops waiting; the write may have happened, or may yet.</param>
-    /// <returns>What the register holds after it.</returns>
-    /// <exception cref="StaleTokenException">A newer token was seen. Nothing was changed.</exception>
-    /// <exception cref="QuorumUnreachableException">Not enough replicas answered in time; its property says whether the write may have happened.</exception>
-    /// <exception cref="OutcomeUnknownException">The silo that was to carry it out was lost: the write may have happened, may yet (unless a newer token is accepted before), or never will.</exception>
+    /// <summary>Writes a value, replacing the current one.</summary>
+    /// <param name="value">The value to write.</param>
+    /// <param name="token">The fencing token of the lock that guards the register. Must be greater than 0.</param>
+    /// <param name="cancellationToken">Cancels the wait. The write may have taken effect, or may still do so.</param>
+    /// <returns>The register's value and newest token after the call.</returns>
+    /// <exception cref="StaleTokenException">A newer token was already accepted. Nothing was changed.</exception>
+    /// <exception cref="QuorumUnreachableException">
+    /// Too few replicas replied in time. <c>MayHaveTakenEffect</c> indicates whether the write may have happened.
+    /// </exception>
+    /// <exception cref="OutcomeUnknownException">
+    /// The silo that handled the write was lost. The write may have taken effect, may still do so (unless a newer token is accepted first),
+    /// or may never do so.
+    /// </exception>
     public ValueTask<FencedValue<T>> WriteAsync(T value, long token, CancellationToken cancellationToken = default) =>
         ChangeAsync(_ => new FencedValue<T>(true, value, token), token, cancellationToken);
 
-    /// <summary>Reads, computes and writes, again if a holder of the same token wrote in between.</summary>
-    /// <param name="change">Gives the new value for what the register holds. May be called several times.</param>
-    /// <param name="token">The fencing token of the lock that guards the register; greater than 0.</param>
-    /// <param name="cancellationToken">Stops waiting; the write may have happened, or may yet.</param>
+    /// <summary>Reads the value, computes a new one and writes it. Retries if a holder of the same token wrote in between.</summary>
+    /// <param name="change">Computes the new value from the current one. May be called more than once.</param>
+    /// <param name="token">The fencing token of the lock that guards the register. Must be greater than 0.</param>
+    /// <param name="cancellationToken">Cancels the wait. The write may have taken effect, or may still do so.</param>
     /// <inheritdoc cref="WriteAsync" path="/returns"/>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
     public ValueTask<FencedValue<T>> UpdateAsync(Func<FencedValue<T>, T> change, long token, CancellationToken cancellationToken = default)
@@ -56,25 +61,25 @@ public sealed class FencedRegister<T>
         return ChangeAsync(now => new FencedValue<T>(true, change(now), token), token, cancellationToken);
     }
 
-    /// <summary>Takes the value away; the newest token stays, so that older ones are refused as before.</summary>
+    /// <summary>Deletes the value. The register keeps the newest token and continues to reject older ones.</summary>
     /// <inheritdoc cref="WriteAsync"/>
     public ValueTask<FencedValue<T>> DeleteAsync(long token, CancellationToken cancellationToken = default) =>
         ChangeAsync(_ => new FencedValue<T>(false, default, token), token, cancellationToken);
 
     /// <summary>
-    /// Reads the value; from now on older tokens are refused, so that what is read can be changed and written back without overwriting what an older holder
-    /// writes in between.
+    /// Reads the value. Older tokens are rejected from then on, so a former holder cannot write between this read and the caller's next
+    /// write.
     /// </summary>
-    /// <param name="token">The fencing token of the lock that guards the register; greater than 0.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="token">The fencing token of the lock that guards the register. Must be greater than 0.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <inheritdoc cref="WriteAsync" path="/returns"/>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
     public ValueTask<FencedValue<T>> ReadAsync(long token, CancellationToken cancellationToken = default) =>
         ChangeAsync(now => now.NewestToken == token ? now : now with { NewestToken = token }, token, cancellationToken);
 
-    /// <summary>Reads the value as anybody may, without a token: it refuses nobody, and keeps nobody out.</summary>
-    /// <param name="level">What the read promises; <see cref="ConsistencyLevel.Strong"/> by default.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Reads the value without a token. Any caller can do so, and the read does not fence out former holders.</summary>
+    /// <param name="level">The consistency level. Defaults to <see cref="ConsistencyLevel.Strong"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <inheritdoc cref="Register{T}.ReadAsync" path="/exception"/>
     public async ValueTask<FencedValue<T>> PeekAsync(ConsistencyLevel? level = null, CancellationToken cancellationToken = default) =>
         Held(await _register.ReadAsync(level, cancellationToken).ConfigureAwait(false));

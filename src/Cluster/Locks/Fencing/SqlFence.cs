@@ -4,15 +4,16 @@ using System.Text.RegularExpressions;
 namespace Cluster.Locks.Fencing;
 
 /// <summary>
-/// A table in your own database that remembers the newest fencing token of each resource, for PostgreSQL and SQLite, over any ADO.NET provider.
-/// A transaction that enters with a token older than the newest is refused; one that has entered keeps others of the same resource waiting until it ends.
+/// Checks fencing tokens against a table in your own database that stores the newest token of each resource. Works with PostgreSQL and
+/// SQLite through any ADO.NET provider. A transaction that enters with an older token is rejected. One that has entered blocks other
+/// transactions on the same resource until it ends.
 /// </summary>
 /// <remarks>
-/// <b>What holds</b>: what a transaction does after <see cref="EnterAsync"/> is committed only if no transaction with a newer token has entered the resource before and been
-/// committed. It rests on the database alone, on no clock and no lease. A holder that is paused inside its transaction keeps its successor waiting: give the
-/// database a limit for that (PostgreSQL: <c>idle_in_transaction_session_timeout</c>).
-/// <b>Without the table</b>: a row that has a column for the token guards itself: <c>UPDATE orders SET state = @state, token = @token WHERE id = @id AND token &lt;= @token</c>
-/// changes no row when the token is too old.
+/// <para>Work that follows <see cref="EnterAsync"/> commits only if no transaction with a newer token has already entered the resource and
+/// committed. The guarantee depends only on the database, not on clocks or leases. A holder that is paused inside its transaction blocks
+/// its successor, so set a limit in the database (in PostgreSQL, <c>idle_in_transaction_session_timeout</c>).</para>
+/// <para>A row with its own token column does not need this table. This statement changes no row if the token is stale:
+/// <c>UPDATE orders SET state = @state, token = @token WHERE id = @id AND token &lt;= @token</c></para>
 /// </remarks>
 /// <example><code>
 /// await using var held = await cluster.Locks.AcquireAsync("orders/42", cancellationToken);
@@ -26,8 +27,10 @@ public sealed partial class SqlFence
     private const string UniqueViolation = "23505";
     private const string DuplicateTable = "42P07";
 
-    /// <summary>A fence whose table has this name, which may name a schema.</summary>
-    /// <exception cref="ArgumentException">It is no plain name: letters, digits and underscores, with at most one dot.</exception>
+    /// <summary>Initializes a fence that uses the specified table. The table name may include a schema.</summary>
+    /// <exception cref="ArgumentException">
+    /// The name is not a plain identifier: letters, digits and underscores, with at most one dot.
+    /// </exception>
     public SqlFence(string table = "cluster_fences")
     {
         if (!PlainName().IsMatch(table))
@@ -39,15 +42,18 @@ public sealed partial class SqlFence
         NewestStatement = $"SELECT token FROM {table} WHERE resource = @resource";
     }
 
-    /// <summary>Makes the table.</summary>
+    /// <summary>Gets the SQL statement that creates the table.</summary>
     public string CreateStatement { get; }
 
-    /// <summary>Accepts <c>@token</c> for <c>@resource</c> and changes one row, or changes none when a newer token was seen. For use with your own commands.</summary>
+    /// <summary>
+    /// Gets the SQL statement that accepts <c>@token</c> for <c>@resource</c>, for use in your own commands. It changes one row, or none if
+    /// a newer token was already accepted.
+    /// </summary>
     public string EnterStatement { get; }
 
     private string NewestStatement { get; }
 
-    /// <summary>Makes the table if it is not there; any number of processes may do so at once.</summary>
+    /// <summary>Creates the table if it does not exist. Any number of processes can call this concurrently.</summary>
     public async Task CreateAsync(DbConnection connection, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(connection);
@@ -63,12 +69,12 @@ public sealed partial class SqlFence
         }
     }
 
-    /// <summary>Lets a transaction in, before anything else that it does to the resource.</summary>
-    /// <param name="transaction">The transaction; roll it back when this throws.</param>
-    /// <param name="resource">What the lock guards, usually its name.</param>
-    /// <param name="token">The fencing token; greater than 0.</param>
-    /// <param name="cancellationToken">Stops waiting for a transaction that has entered before.</param>
-    /// <exception cref="StaleTokenException">A newer token was seen.</exception>
+    /// <summary>Checks and records a fencing token in a transaction. Call it before the transaction touches the resource.</summary>
+    /// <param name="transaction">The database transaction. Roll it back if this method throws.</param>
+    /// <param name="resource">The name of the guarded resource, usually the name of the lock.</param>
+    /// <param name="token">The fencing token. Must be greater than 0.</param>
+    /// <param name="cancellationToken">Cancels the wait for a transaction that entered earlier.</param>
+    /// <exception cref="StaleTokenException">A newer token was already accepted.</exception>
     public async Task EnterAsync(DbTransaction transaction, string resource, long token, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);

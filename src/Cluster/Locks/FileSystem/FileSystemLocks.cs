@@ -7,26 +7,29 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Locks.FileSystem;
 
 /// <summary>
-/// Locks in a folder, for processes that share nothing but a file system. The name of a file is the state of a lock: one of many processes wins the rename that grants it, which also
-/// raises the fencing token durably. docs/locks.md says what a network file system must provide.
+/// Provides locks in a folder, for processes that share only a file system. A lock's state is the name of a file. The process that wins the
+/// rename gets the lock, and the same rename durably increases the fencing token. See docs/locks.md for the requirements on network file
+/// systems.
 /// </summary>
 /// <remarks>
-/// <b>Holds under any failure</b>: tokens of a name rise, over all crashes of processes and machines, as long as the folder is kept and its file system keeps what it
-/// has flushed. <b>Holds while clocks run within one per cent of true time</b>: of all holders at most one has <see cref="IFencedLockHandle.IsHeld"/>.
-/// <b>Not promised</b>: an order among processes; callers of one process are served in order. A killed holder's lock is free at once for processes of the same
-/// machine and container, and after the lease for others.
+/// <para>A name's tokens increase across all process and machine crashes, as long as the folder is kept and the file system retains flushed
+/// data. While clocks drift by less than 1%, <see cref="IFencedLockHandle.IsHeld"/> is true for at most one holder.</para>
+/// <para>Callers within a process are served in order, but there is no order among processes. A killed holder's lock is free immediately
+/// for processes on the same machine and in the same container, and after the lease for all others.</para>
 /// </remarks>
 public sealed class FileSystemLocks : IFencedLockProvider
 {
     private readonly LocalTurns _turns = new();
     private readonly long _began;
 
-    /// <summary>Locks in a folder, which is created when the first lock is asked for.</summary>
-    /// <param name="folder">The folder. Nothing else may be kept in it, and nothing in it deleted while tokens that were given may still matter.</param>
-    /// <param name="options">Settings, or null for the defaults.</param>
-    /// <param name="time">The clock; the system's by default.</param>
-    /// <param name="logger">Logs leases that cannot be renewed.</param>
-    /// <exception cref="OptionsValidationException">A setting is out of its range.</exception>
+    /// <summary>Initializes a provider of locks in a folder. The folder is created when the first lock is requested.</summary>
+    /// <param name="folder">
+    /// The folder for the lock files. Store nothing else in it, and delete nothing from it while issued tokens may still matter.
+    /// </param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="time">The clock. Defaults to the system clock.</param>
+    /// <param name="logger">The logger for leases that cannot be renewed.</param>
+    /// <exception cref="OptionsValidationException">An option is out of range.</exception>
     public FileSystemLocks(string folder, FileSystemLocksOptions? options = null, TimeProvider? time = null, ILogger<FileSystemLocks>? logger = null)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(folder);
@@ -39,7 +42,7 @@ public sealed class FileSystemLocks : IFencedLockProvider
         _began = Time.GetTimestamp();
     }
 
-    /// <summary>The folder, with its full path.</summary>
+    /// <summary>Gets the full path of the folder.</summary>
     public string Folder { get; }
 
     internal FileSystemLocksOptions Options { get; }

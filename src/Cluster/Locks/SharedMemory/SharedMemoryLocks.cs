@@ -5,15 +5,17 @@ using Medallion.Threading;
 namespace Cluster.Locks.SharedMemory;
 
 /// <summary>
-/// Locks for the processes of one Linux machine, in files that each of them maps into its memory. A free lock is taken by one compare-and-swap. A waiter sleeps until the lock is released or the kernel
-/// reports that its holder is dead.
+/// Provides locks for the processes of one Linux machine, in memory-mapped files. Acquiring a free lock takes one compare-and-swap. A
+/// waiter sleeps until the lock is released or the kernel reports that the holder has died.
 /// </summary>
 /// <remarks>
-/// <b>Holds under any failure of processes</b>: one holder at a time, whatever clocks do; a holder keeps the lock until it releases it or dies, and a process that is merely stopped (SIGSTOP)
-/// does not lose its lock. A dead holder's lock is free at once. Tokens of a name rise, also over restarts of the machine if the folder is on a disk; on
-/// a file system in memory (/dev/shm) they begin anew when the machine does.
-/// <b>Among processes</b>: first come, first served, but for attempts that do not wait, and for one that does not take its turn within 100 ms.
-/// <b>Not for</b> network file systems: memory is not shared over them.
+/// <para>A lock has one holder at a time, regardless of process failures and clocks. The holder keeps the lock until it releases it or
+/// dies; a stopped process (SIGSTOP) does not lose it. A dead holder's lock is free immediately.</para>
+/// <para>A name's tokens always increase, including across reboots if the folder is on a disk. On an in-memory file system (/dev/shm), they
+/// start over after a reboot.</para>
+/// <para>Processes are served first come, first served, except for attempts that do not wait and for a waiter that does not take its turn
+/// within 100 ms.</para>
+/// <para>Network file systems are not supported, because they do not share memory.</para>
 /// </remarks>
 public sealed class SharedMemoryLocks : IFencedLockProvider, IDisposable
 {
@@ -22,14 +24,19 @@ public sealed class SharedMemoryLocks : IFencedLockProvider, IDisposable
     private readonly SharedMemorySession _session;
     private volatile bool _isDisposed;
 
-    /// <summary>Locks in a folder, which is created if need be. All processes that are to exclude each other name the same one.</summary>
+    /// <summary>
+    /// Initializes a provider of locks in a folder, and creates the folder if necessary. Processes exclude each other only if they use the
+    /// same folder.
+    /// </summary>
     /// <param name="folder">
-    /// The folder, on a file system of this machine. It holds 4 KiB for each name that was ever locked. Nothing in it may be deleted while a process uses it, nor while tokens
-    /// that were given may still matter.
+    /// A folder on a local file system. It holds 4 KiB for each name that was ever locked. Delete nothing from it while a process uses it
+    /// or while issued tokens may still matter.
     /// </param>
-    /// <exception cref="PlatformNotSupportedException">This is not Linux with 64 bits.</exception>
-    /// <exception cref="ArgumentException">The folder is on a network file system, or on one behind FUSE that is not known to be local.</exception>
-    /// <exception cref="IOException">The folder cannot be written to, or its file system knows no locks.</exception>
+    /// <exception cref="PlatformNotSupportedException">The platform is not 64-bit Linux.</exception>
+    /// <exception cref="ArgumentException">
+    /// The folder is on a network file system, or on a FUSE file system that is not known to be local.
+    /// </exception>
+    /// <exception cref="IOException">The folder is not writable, or its file system does not support locks.</exception>
     public SharedMemoryLocks(string folder)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(folder);
@@ -45,7 +52,7 @@ public sealed class SharedMemoryLocks : IFencedLockProvider, IDisposable
         Waiters = new SharedLockWaiters(_session, Time);
     }
 
-    /// <summary>The folder, with its full path.</summary>
+    /// <summary>Gets the full path of the folder.</summary>
     public string Folder { get; }
 
     internal TimeProvider Time { get; } = TimeProvider.System;
@@ -59,7 +66,9 @@ public sealed class SharedMemoryLocks : IFencedLockProvider, IDisposable
 
     IDistributedLock IDistributedLockProvider.CreateLock(string name) => CreateLock(name);
 
-    /// <summary>Leaves the folder. Locks that are still held are lost, and waiters get <see cref="ObjectDisposedException"/>.</summary>
+    /// <summary>
+    /// Closes the provider. Locks that are still held are lost, and waiters get an <see cref="ObjectDisposedException"/>.
+    /// </summary>
     public void Dispose()
     {
         if (_isDisposed)
