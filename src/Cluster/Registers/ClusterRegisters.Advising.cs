@@ -2,20 +2,22 @@ using Cluster.Registers.Advising;
 
 namespace Cluster.Registers;
 
-/// <content>Advice from what was observed.</content>
+/// <content>Recommends consistency levels from measurements.</content>
 public sealed partial class ClusterRegisters
 {
     /// <summary>
-    /// Names the cheapest levels that met a staleness and a latency target, by what silos measured since they started (probabilistically bounded staleness, Bailis et al., VLDB 2012).
-    /// Considered are, from the cheapest: weak, eventual, bounded by the age that is asked for, strong.
+    /// Recommends the cheapest consistency levels that met a staleness and latency target, based on what the silos have measured since they
+    /// started. The candidates, cheapest first, are weak, eventual, bounded by the target's age, and strong.
     /// </summary>
     /// <remarks>
-    /// An observation and no promise, but for the last two, whose staleness is enforced. Latencies are those of all clients, on the silo that each is connected to; the way there comes on top.
-    /// How long writes took to spread is told by silos' clocks and as exact as they agree. Of a level that was hardly used nothing is known, and it is not advised.
+    /// <para>The method uses probabilistically bounded staleness (Bailis et al., VLDB 2012). The result is an observation, not a guarantee,
+    /// except that the bounded and strong levels enforce their staleness. A level with too few measurements is not recommended.</para>
+    /// <para>Latencies cover all clients and are measured on the silo that each client is connected to, so they exclude the trip to that
+    /// silo. Propagation time is measured between two silos' clocks, and is only as accurate as those clocks agree.</para>
     /// </remarks>
-    /// <param name="target">What is wanted.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
-    /// <exception cref="ArgumentException">The target makes no sense.</exception>
+    /// <param name="target">The staleness and latency to meet.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ArgumentException">A value in the target is out of range.</exception>
     public async Task<ObservedAdvice> AdviseAsync(ObservedTarget target, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(target);

@@ -4,24 +4,24 @@ using Cluster.Registers.Watching;
 
 namespace Cluster.Registers;
 
-/// <content>Registers that end with their owner, and watches of many registers.</content>
+/// <content>Leases and prefix watches.</content>
 public sealed partial class ClusterRegisters
 {
     private static readonly TimeSpan DefaultLease = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Lists the registers whose names begin with a prefix, reports <see cref="PrefixEventKind.Listed"/>, and then reports each
-    /// creation, change, deletion and expiry, by strong reads.
+    /// Watches the registers whose names start with a prefix, using strong reads. Lists the existing registers, reports
+    /// <see cref="PrefixEventKind.Listed"/>, and then reports each creation, change, deletion and expiry.
     /// </summary>
     /// <remarks>
-    /// The last value of each register always arrives, whichever silos die. Changes of one register arrive in order, and quick ones may
-    /// arrive as one. Different registers have no order. Weaker writes are not seen.
+    /// The latest value of each register always arrives, even if silos fail. Changes to one register arrive in order, and rapid changes may
+    /// be merged into one event. There is no order across registers. Writes at weaker levels are not reported.
     /// </remarks>
-    /// <param name="prefix">How the names begin, compared ordinally; empty for all registers.</param>
-    /// <param name="durability">Which registers are meant.</param>
-    /// <param name="cancellationToken">Ends the stream.</param>
-    /// <exception cref="ArgumentException">The prefix is longer than a name can be, or is one of the platform's own.</exception>
-    /// <exception cref="QuorumUnreachableException">No majority answered for the first listing.</exception>
+    /// <param name="prefix">The name prefix, compared ordinally. An empty prefix matches all registers.</param>
+    /// <param name="durability">The durability of the registers to watch.</param>
+    /// <param name="cancellationToken">Ends the watch.</param>
+    /// <exception cref="ArgumentException">The prefix is longer than a name can be, or is reserved by the platform.</exception>
+    /// <exception cref="QuorumUnreachableException">No majority replied for the first listing.</exception>
     /// <exception cref="RegisterTypeException">A register under the prefix cannot be read as <typeparamref name="T"/>.</exception>
     /// <example><code>
     /// await foreach (var change in cluster.Registers.WatchPrefixAsync&lt;string&gt;("services/billing/"))
@@ -45,17 +45,19 @@ public sealed partial class ClusterRegisters
         }
     }
 
-    /// <summary>Creates a lease, whose registers end when it is disposed or its process dies. Nothing is sent.</summary>
-    /// <param name="duration">How long its registers outlast the last renewal: 1 s to 1 hour, 10 s by default.</param>
-    /// <exception cref="ArgumentException">The duration is out of its range.</exception>
+    /// <summary>
+    /// Creates a lease whose registers are removed when it is disposed or its process dies. Does not contact the cluster.
+    /// </summary>
+    /// <param name="duration">How long a register lasts after its last renewal. The range is 1 s to 1 hour; the default is 10 s.</param>
+    /// <exception cref="ArgumentException">The duration is out of range.</exception>
     public RegisterLease CreateLease(TimeSpan? duration = null) => new(CreateManualLease(duration), _time);
 
-    /// <summary>Creates a lease that the caller renews. Nothing is sent.</summary>
+    /// <summary>Creates a lease that the caller must renew. Does not contact the cluster.</summary>
     /// <inheritdoc cref="CreateLease"/>
     public ManualLease CreateManualLease(TimeSpan? duration = null) => new(this, duration ?? DefaultLease);
 
-    /// <summary>The lease with an id, which any process may have created. Nothing is sent.</summary>
-    /// <exception cref="ArgumentException">The text is not the id of a lease.</exception>
+    /// <summary>Gets a lease by its ID, regardless of which process created it. Does not contact the cluster.</summary>
+    /// <exception cref="ArgumentException">The string is not a lease ID.</exception>
     public ManualLease GetManualLease(string id) => new(this, id);
 
     /// <summary>How long an operation may take.</summary>

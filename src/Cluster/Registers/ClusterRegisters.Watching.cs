@@ -2,10 +2,10 @@ using Cluster.Registers.Protocol;
 
 namespace Cluster.Registers;
 
-/// <content>What there is, how it stands, and what it costs.</content>
+/// <content>Listings, status, statistics and partition drills.</content>
 public sealed partial class ClusterRegisters
 {
-    /// <summary>The longest time for which <see cref="StartPartitionDrillAsync"/> cuts silos off.</summary>
+    /// <summary>The maximum time for which <see cref="StartPartitionDrillAsync"/> can isolate silos.</summary>
     public static readonly TimeSpan LongestCut = TimeSpan.FromSeconds(60);
 
     private IRegisterInspector Inspector => _grains.GetGrain<IRegisterInspector>(0);
@@ -13,13 +13,14 @@ public sealed partial class ClusterRegisters
     private IPartitionDrillGrain Drill => _grains.GetGrain<IPartitionDrillGrain>(0);
 
     /// <summary>
-    /// The registers that exist and whose names begin with <paramref name="prefix"/>, in order of names, with their replicas. Each replica is looked at in its own
-    /// moment. It looks through all registers of the cluster: for people and tools, not for programs' every call.
+    /// Lists the existing registers whose names start with <paramref name="prefix"/>, with their replicas, ordered by name. Each replica is
+    /// read separately. The call scans all registers in the cluster, so it is meant for operators and tools, not for an application's hot
+    /// path.
     /// </summary>
-    /// <param name="prefix">With which names begin, ordinally.</param>
-    /// <param name="limit">At most how many.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
-    /// <exception cref="QuorumUnreachableException">The cluster cannot serve registers now; the message says why.</exception>
+    /// <param name="prefix">The name prefix, compared ordinally.</param>
+    /// <param name="limit">The maximum number of results.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="QuorumUnreachableException">The cluster cannot currently serve registers. The message gives the reason.</exception>
     public async Task<IReadOnlyList<RegisterStatus>> ListAsync(string prefix = "", int limit = 1000, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
@@ -27,11 +28,14 @@ public sealed partial class ClusterRegisters
         return await Inspector.ListAsync(prefix, limit).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>The replicas of a register, also of one that was deleted; null when no replica that was reached has ever heard of it.</summary>
-    /// <param name="name">The register.</param>
-    /// <param name="type">Its type.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
-    /// <exception cref="QuorumUnreachableException">Too few replicas answered to tell whether there is one.</exception>
+    /// <summary>
+    /// Gets the status of a register's replicas, even if the register was deleted. Returns null if no reachable replica has any record of
+    /// it.
+    /// </summary>
+    /// <param name="name">The name of the register.</param>
+    /// <param name="type">The type of the register.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="QuorumUnreachableException">Too few replicas replied to determine whether the register exists.</exception>
     /// <inheritdoc cref="Get" path="/exception"/>
     public async Task<RegisterStatus?> DescribeAsync(string name, RegisterType type = RegisterType.Value, CancellationToken cancellationToken = default)
     {
@@ -39,21 +43,29 @@ public sealed partial class ClusterRegisters
         return found.FirstOrDefault(status => status.Type == type);
     }
 
-    /// <summary>What each level has cost and how stale it was, as silos measured it since they started; silos that cannot be reached are left out.</summary>
+    /// <summary>
+    /// Gets the latency and staleness of each consistency level, as measured by the silos since they started. Unreachable silos are
+    /// omitted.
+    /// </summary>
     public Task<RegisterStatistics> StatisticsAsync(CancellationToken cancellationToken = default) => Inspector.StatisticsAsync().WaitAsync(cancellationToken);
 
-    /// <summary>Whether the cluster allows <see cref="StartPartitionDrillAsync"/>.</summary>
+    /// <summary>Returns whether the cluster allows <see cref="StartPartitionDrillAsync"/>.</summary>
     public Task<bool> AllowsDrillsAsync(CancellationToken cancellationToken = default) => Drill.IsAllowedAsync().WaitAsync(cancellationToken);
 
     /// <summary>
-    /// Cuts silos off from the others, for registers only, and shows what becomes of operations on both sides: the smaller one refuses strong ones and serves
-    /// eventual ones, and after the healing all agree. Programs that use registers meanwhile meet the partition, too. The cut ends by itself on each silo,
-    /// whatever becomes of the drill.
+    /// Starts a drill that isolates some silos from the others, for register traffic only, and records how operations fare on both sides.
     /// </summary>
-    /// <param name="cutOff">The names of the silos of one side.</param>
-    /// <param name="cutFor">For how long; 1 s to <see cref="LongestCut"/>.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
-    /// <exception cref="DrillRefusedException">Drills are not allowed (<c>Cluster:Registers:AllowDrills</c>), one is under way, or no such partition can be.</exception>
+    /// <remarks>
+    /// The minority side refuses strong operations and serves eventual ones. All silos converge after the partition heals. Applications
+    /// that use registers during the drill experience the partition too. Each silo ends the partition on its own, even if the drill fails.
+    /// </remarks>
+    /// <param name="cutOff">The names of the silos on one side of the partition.</param>
+    /// <param name="cutFor">The duration of the partition, from 1 s to <see cref="LongestCut"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="DrillRefusedException">
+    /// Drills are not allowed (<c>Cluster:Registers:AllowDrills</c>), another drill is running, or the silos do not form one side of a
+    /// partition.
+    /// </exception>
     public async Task StartPartitionDrillAsync(IReadOnlyCollection<string> cutOff, TimeSpan cutFor, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(cutOff);
@@ -63,9 +75,11 @@ public sealed partial class ClusterRegisters
             throw new DrillRefusedException(refusal);
     }
 
-    /// <summary>The last partition drill, as far as it has come; null when there was none, or the silo that led it is gone.</summary>
-    /// <param name="samplesFrom">How many of its operations are known already and are left out.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>
+    /// Gets the progress of the latest partition drill. Returns null if there has been no drill, or if the silo that ran it is gone.
+    /// </summary>
+    /// <param name="samplesFrom">The number of samples to skip because the caller already has them.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<PartitionDrill?> PartitionDrillAsync(int samplesFrom = 0, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(samplesFrom);

@@ -7,13 +7,15 @@ using Orleans.Serialization;
 
 namespace Cluster.Registers;
 
-/// <summary>Replicated registers: small named values on several silos' disks, read and written linearizably.</summary>
+/// <summary>
+/// Provides replicated registers: small named values that are stored on several silos' disks and are linearizable by default.
+/// </summary>
 public sealed partial class ClusterRegisters
 {
-    /// <summary>The longest name, in UTF-16 code units.</summary>
+    /// <summary>The maximum length of a name, in UTF-16 code units.</summary>
     public const int MaxNameLength = 512;
 
-    /// <summary>The largest value, in bytes as Orleans' serializer writes it: 64 KiB.</summary>
+    /// <summary>The maximum size of a value after Orleans serializes it, in bytes: 64 KiB.</summary>
     public const int MaxValueBytes = 64 << 10;
 
     private static readonly Lazy<Serializer> Fallback = new(() => new ServiceCollection().AddSerializer().BuildServiceProvider().GetRequiredService<Serializer>());
@@ -33,36 +35,43 @@ public sealed partial class ClusterRegisters
     /// <summary>What writes and reads values.</summary>
     internal Serializer Serializer => _serializer.Value;
 
-    /// <summary>A register by its name. Nothing is sent; a register that was never written is absent.</summary>
-    /// <param name="name">Its name, 1 to <see cref="MaxNameLength"/> characters.</param>
-    /// <param name="durability">Where its replicas keep it, which is part of what it is: the same everywhere the register is used.</param>
-    /// <exception cref="ArgumentException">The name is empty, longer than <see cref="MaxNameLength"/>, or one of the platform's own.</exception>
-    /// <exception cref="ArgumentOutOfRangeException">There is no such durability.</exception>
+    /// <summary>Gets a register by name. Does not contact the cluster. A register that was never written is absent.</summary>
+    /// <param name="name">The name of the register, 1 to <see cref="MaxNameLength"/> characters.</param>
+    /// <param name="durability">
+    /// Where the replicas store the register. It is part of the register's identity, so use the same value everywhere.
+    /// </param>
+    /// <exception cref="ArgumentException">
+    /// The name is empty, longer than <see cref="MaxNameLength"/>, or reserved by the platform.
+    /// </exception>
+    /// <exception cref="ArgumentOutOfRangeException">The durability is not a defined value.</exception>
     public Register<T> Get<T>(string name, RegisterDurability durability = RegisterDurability.Durable) => new(this, Checked(name), Checked(durability));
 
-    /// <summary>A counter that goes up and down.</summary>
+    /// <summary>Gets a counter that can increase and decrease.</summary>
     /// <inheritdoc cref="Get" path="/exception"/>
     public RegisterCounter Counter(string name) => new(this, Checked(name), ConvergentType.Counter);
 
-    /// <summary>A counter that only grows.</summary>
+    /// <summary>Gets a counter that can only increase.</summary>
     /// <inheritdoc cref="Get" path="/exception"/>
     public RegisterCounter GrowOnlyCounter(string name) => new(this, Checked(name), ConvergentType.GrowOnlyCounter);
 
-    /// <summary>A set whose replicas merge.</summary>
+    /// <summary>Gets a set whose replicas merge concurrent changes.</summary>
     /// <inheritdoc cref="Get" path="/exception"/>
     public RegisterSet<T> Set<T>(string name)
         where T : notnull => new(this, Checked(name));
 
-    /// <summary>A map whose replicas merge.</summary>
+    /// <summary>Gets a map whose replicas merge concurrent changes.</summary>
     /// <inheritdoc cref="Get" path="/exception"/>
     public RegisterMap<T> Map<T>(string name) => new(this, Checked(name));
 
-    /// <summary>A register that keeps all of several concurrent writes.</summary>
+    /// <summary>Gets a register that keeps the values of all concurrent writes.</summary>
     /// <inheritdoc cref="Get" path="/exception"/>
     public MultiValueRegister<T> MultiValue<T>(string name) => new(this, Checked(name));
 
-    /// <summary>Names the weakest levels that give a program what it needs.</summary>
-    /// <exception cref="ArgumentException">No level gives all of it: what sees others' latest writes cannot go on without a majority (Gilbert and Lynch, 2002).</exception>
+    /// <summary>Recommends the weakest consistency levels that meet an application's needs.</summary>
+    /// <exception cref="ArgumentException">
+    /// No level meets all of the needs. A level that sees other clients' latest writes cannot work without a majority (Gilbert and Lynch,
+    /// 2002).
+    /// </exception>
     public static ConsistencyAdvice Advise(ConsistencyNeeds needs)
     {
         ArgumentNullException.ThrowIfNull(needs);
@@ -91,8 +100,11 @@ public sealed partial class ClusterRegisters
         };
     }
 
-    /// <summary>Reads many registers of one type, in one message to each silo. Each is read by itself: they are not one snapshot.</summary>
-    /// <returns>What each name holds.</returns>
+    /// <summary>
+    /// Reads several registers of one type, with one message to each silo. Each register is read separately, so the result is not a
+    /// snapshot.
+    /// </summary>
+    /// <returns>The value of each register, by name.</returns>
     /// <inheritdoc cref="Register{T}.ReadAsync" path="/exception"/>
     public async Task<IReadOnlyDictionary<string, RegisterValue<T>>> ReadManyAsync<T>(
         IEnumerable<string> names,
@@ -106,9 +118,10 @@ public sealed partial class ClusterRegisters
     }
 
     /// <summary>
-    /// Writes many registers, in one message to each silo. Each is written by itself: this is no transaction, and when it fails some may be written and others not.
+    /// Writes several registers, with one message to each silo. This is not a transaction: if the call fails, some registers may have been
+    /// written and others not.
     /// </summary>
-    /// <returns>The version that each was given.</returns>
+    /// <returns>The new version of each register, by name.</returns>
     /// <inheritdoc cref="Register{T}.WriteAsync" path="/exception"/>
     public async Task<IReadOnlyDictionary<string, RegisterWrite>> WriteManyAsync<T>(
         IEnumerable<KeyValuePair<string, T>> values,

@@ -1,23 +1,23 @@
 namespace Cluster.Registers;
 
-/// <summary>What an operation on a register promises; see <see cref="ConsistencyLevel"/>.</summary>
+/// <summary>Specifies the guarantee of a register operation. See <see cref="ConsistencyLevel"/>.</summary>
 public enum ConsistencyKind
 {
-    /// <summary>Linearizable.</summary>
+    /// <summary>The operation is linearizable.</summary>
     Strong,
 
-    /// <summary>Not older than a bound.</summary>
+    /// <summary>A read is no staler than a specified bound.</summary>
     BoundedStaleness,
 
-    /// <summary>What the session has seen before, or newer.</summary>
+    /// <summary>A read returns what the session has already seen, or something newer.</summary>
     Session,
 
-    /// <summary>Any replica; all agree some time after the last write.</summary>
+    /// <summary>Any replica serves the operation. All replicas converge after the last write.</summary>
     Eventual,
 
-    /// <summary>Any replica; a write is acknowledged from its memory.</summary>
+    /// <summary>Any replica serves the operation, and acknowledges a write from memory.</summary>
     Weak,
 
-    /// <summary>As many replicas as the caller says.</summary>
+    /// <summary>The caller specifies how many replicas must reply.</summary>
     Replicas,
 }

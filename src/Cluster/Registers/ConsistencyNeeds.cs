@@ -1,23 +1,25 @@
 namespace Cluster.Registers;
 
-/// <summary>What a program needs of its operations on a register, for <see cref="ClusterRegisters.Advise"/>.</summary>
+/// <summary>An application's requirements for its register operations. The input of <see cref="ClusterRegisters.Advise"/>.</summary>
 public sealed record ConsistencyNeeds
 {
-    /// <summary>What is written depends on what was read, and others write, too: counting, claiming, moving from state to state.</summary>
+    /// <summary>
+    /// Gets whether a write depends on an earlier read while other clients also write, as in counting, claiming or state transitions.
+    /// </summary>
     public bool ReadsBeforeItWrites { get; init; }
 
-    /// <summary>Reads must see every write that was acknowledged before they began, whoever made it.</summary>
+    /// <summary>Gets whether a read must see every write that was acknowledged before it began, from any client.</summary>
     public bool SeesLatestWrite { get; init; }
 
-    /// <summary>How old a value may be that others wrote; null when any age will do.</summary>
+    /// <summary>Gets the maximum age of a value written by other clients, or null if any age is acceptable.</summary>
     public TimeSpan? MaxAge { get; init; }
 
-    /// <summary>A user must find what the same user has written, and never go back behind what was read.</summary>
+    /// <summary>Gets whether users must see their own writes, and never a value older than one they have already read.</summary>
     public bool ReadsItsOwnWrites { get; init; }
 
-    /// <summary>An acknowledged write must survive the crash of the silo that took it.</summary>
+    /// <summary>Gets whether an acknowledged write must survive a crash of the silo that accepted it. The default is true.</summary>
     public bool MustNotLoseWrites { get; init; } = true;
 
-    /// <summary>Operations must go on where no majority of the replicas can be reached.</summary>
+    /// <summary>Gets whether operations must continue when no majority of the replicas is reachable.</summary>
     public bool GoesOnWithoutMajority { get; init; }
 }

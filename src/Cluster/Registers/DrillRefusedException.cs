@@ -1,10 +1,13 @@
 namespace Cluster.Registers;
 
-/// <summary>A drill was not begun: the cluster does not allow drills, one is under way, or the silos it was to cut off are no side of a partition.</summary>
+/// <summary>
+/// Thrown when a partition drill cannot start: the cluster does not allow drills, another drill is running, or the specified silos do not
+/// form one side of a partition.
+/// </summary>
 [GenerateSerializer, Alias("Cluster.Registers.DrillRefusedException")]
 public sealed class DrillRefusedException : ClusterException
 {
-    /// <summary>Creates the exception.</summary>
+    /// <summary>Initializes the exception with a message.</summary>
     public DrillRefusedException(string message) : base(message)
     {
     }

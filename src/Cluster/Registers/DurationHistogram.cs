@@ -2,7 +2,10 @@ using System.Collections.Immutable;
 
 namespace Cluster.Registers;
 
-/// <summary>Many durations, counted in buckets whose bounds grow by the square root of 2 from 1 microsecond on: a quantile is right to within 42 %.</summary>
+/// <summary>
+/// A histogram of durations. Bucket bounds start at 1 microsecond and grow by a factor of the square root of 2, so a quantile is accurate
+/// to within 42%.
+/// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.DurationHistogram")]
 public sealed record DurationHistogram
 {
@@ -11,17 +14,19 @@ public sealed record DurationHistogram
 
     internal DurationHistogram(ImmutableArray<long> counts) => Counts = counts;
 
-    /// <summary>No durations.</summary>
+    /// <summary>Gets an empty histogram.</summary>
     public static DurationHistogram Empty { get; } = new([.. new long[Buckets]]);
 
-    /// <summary>How many durations there are.</summary>
+    /// <summary>Gets the number of recorded durations.</summary>
     public long Count => Counts.Sum();
 
     [Id(0)]
     internal ImmutableArray<long> Counts { get; init; }
 
-    /// <summary>The least bound that at least this part of the durations does not exceed; null when there are none.</summary>
-    /// <param name="part">From 0 to 1: 0.5 for the median.</param>
+    /// <summary>
+    /// Returns the smallest bucket bound that covers at least the specified fraction of the durations, or null if the histogram is empty.
+    /// </summary>
+    /// <param name="part">The fraction, from 0 to 1. Use 0.5 for the median.</param>
     public TimeSpan? Quantile(double part)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(part, 0);
@@ -38,10 +43,15 @@ public sealed record DurationHistogram
         }
     }
 
-    /// <summary>The part of the durations that surely did not exceed a bound, from 0 to 1; 0 when there are none.</summary>
+    /// <summary>
+    /// Returns the fraction of the durations, from 0 to 1, that are known not to exceed a bound. Returns 0 if the histogram is empty.
+    /// </summary>
     public double PartWithin(TimeSpan bound) => Count == 0 ? 0 : (double)Counts.Where((_, bucket) => UpTo(bucket) <= bound).Sum() / Count;
 
-    /// <summary>What came since an earlier reading of the same; where that is no earlier one, because a silo has gone, everything.</summary>
+    /// <summary>
+    /// Returns the durations recorded since an earlier reading of the same histogram. If a count has decreased because a silo is gone,
+    /// returns this whole histogram.
+    /// </summary>
     public DurationHistogram Since(DurationHistogram earlier)
     {
         ArgumentNullException.ThrowIfNull(earlier);
@@ -49,7 +59,7 @@ public sealed record DurationHistogram
         return counts.Any(count => count < 0) ? this : new DurationHistogram(counts);
     }
 
-    /// <summary>Both together.</summary>
+    /// <summary>Merges two histograms.</summary>
     public static DurationHistogram operator +(DurationHistogram left, DurationHistogram right)
     {
         ArgumentNullException.ThrowIfNull(left);

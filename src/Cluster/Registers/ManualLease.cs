@@ -6,10 +6,10 @@ using Cluster.Registers.Typing;
 namespace Cluster.Registers;
 
 /// <summary>
-/// A lease that the caller renews, register by register. Its whole state is its <see cref="Id"/>, so any process can continue it. A
-/// program that keeps running uses <see cref="RegisterLease"/>, which renews itself.
+/// A lease that the caller renews explicitly, one register at a time. Its only state is its <see cref="Id"/>, so any process can continue
+/// it. Long-running programs should use <see cref="RegisterLease"/>, which renews automatically.
 /// </summary>
-/// <remarks>Each call is strong, and safe to repeat when its outcome is unknown. Safe for use by many threads at once.</remarks>
+/// <remarks>Every call is strong, and is safe to retry when its outcome is unknown. This class is thread-safe.</remarks>
 public sealed class ManualLease
 {
     /// <summary>The last hexadecimal digits of an id are the duration in milliseconds.</summary>
@@ -40,33 +40,37 @@ public sealed class ManualLease
             throw new ArgumentException($"'{id}' is not the id of a lease. Use the id that the lease got when it was created.", nameof(id));
     }
 
-    /// <summary>Identifies the lease. It is no secret: every reader of its registers sees it.</summary>
+    /// <summary>Gets the ID of the lease. The ID is not a secret: every reader of the lease's registers can see it.</summary>
     public string Id { get; }
 
-    /// <summary>How long a register lasts after it was written or renewed.</summary>
+    /// <summary>Gets how long a register lasts after it is written or renewed.</summary>
     public TimeSpan Duration { get; }
 
-    /// <summary>Writes a value that ends with the lease, over whatever is there. Another lease that had the register loses it.</summary>
-    /// <exception cref="QuorumUnreachableException">Not enough replicas answered in time.</exception>
-    /// <exception cref="OutcomeUnknownException">The change may have happened, may still happen, or never will.</exception>
-    /// <exception cref="ArgumentException">The name is not valid, or the value is too large.</exception>
+    /// <summary>
+    /// Writes a value that expires with the lease, replacing any current value. If another lease held the register, that lease loses it.
+    /// </summary>
+    /// <exception cref="QuorumUnreachableException">Too few replicas replied in time.</exception>
+    /// <exception cref="OutcomeUnknownException">The change may have taken effect, may still do so, or may never do so.</exception>
+    /// <exception cref="ArgumentException">The name is invalid, or the value is too large.</exception>
     public async Task WriteAsync<T>(string name, T value, CancellationToken cancellationToken = default) =>
         await PutAsync(name, value, _ => true, cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Writes a value that ends with the lease, if the register is absent or this lease has it already.</summary>
-    /// <returns>False when another value is there; nothing was written.</returns>
+    /// <summary>Writes a value that expires with the lease, if the register is absent or this lease already holds it.</summary>
+    /// <returns>False if the register holds another value, in which case nothing is written.</returns>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
     public Task<bool> TryWriteAsync<T>(string name, T value, CancellationToken cancellationToken = default) =>
         PutAsync(name, value, found => found is null || Owns(found), cancellationToken);
 
-    /// <summary>Makes a register last for another <see cref="Duration"/>. It gets a new version, which watches do not report.</summary>
-    /// <returns>False when the register has expired, or was overwritten or deleted; nothing was written.</returns>
+    /// <summary>
+    /// Renews a register for another <see cref="Duration"/>. The register gets a new version, which watches do not report.
+    /// </summary>
+    /// <returns>False if the register has expired or was overwritten or deleted, in which case nothing is written.</returns>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
     public Task<bool> RenewAsync(string name, CancellationToken cancellationToken = default) =>
         ChangeAsync(name, Owns, found => found, cancellationToken);
 
-    /// <summary>Deletes a register if this lease still has it.</summary>
-    /// <returns>False when the register is absent or holds another value, which stays.</returns>
+    /// <summary>Deletes a register if this lease still holds it.</summary>
+    /// <returns>False if the register is absent or holds another value, which is left unchanged.</returns>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
     public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default) =>
         ChangeAsync(name, Owns, _ => null, cancellationToken);

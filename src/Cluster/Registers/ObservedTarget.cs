@@ -1,24 +1,31 @@
 namespace Cluster.Registers;
 
-/// <summary>How stale and how slow operations on registers may be, for <see cref="ClusterRegisters.AdviseAsync"/>.</summary>
+/// <summary>The acceptable staleness and latency of register operations. The input of <see cref="ClusterRegisters.AdviseAsync"/>.</summary>
 public sealed record ObservedTarget
 {
-    /// <summary>How long ago a write may have been acknowledged and yet be missed by a read. Zero asks for reads that miss nothing.</summary>
+    /// <summary>
+    /// Gets how long after its acknowledgment a write may still be missed by a read. Zero requires reads that miss nothing.
+    /// </summary>
     public required TimeSpan MaxStaleness { get; init; }
 
-    /// <summary>The part of reads that must keep to it, above 0 and up to 1; 1 asks for a promise and not for an observation. 0.999 by default.</summary>
+    /// <summary>
+    /// Gets the fraction of reads that must meet the staleness target: greater than 0 and at most 1. A value of 1 requires a guarantee
+    /// instead of a measurement. The default is 0.999.
+    /// </summary>
     public double Confidence { get; init; } = 0.999;
 
-    /// <summary>How long a read may take on the silo that the client is connected to; null when it does not matter.</summary>
+    /// <summary>Gets the maximum read latency, measured on the silo that the client is connected to, or null for no limit.</summary>
     public TimeSpan? ReadLatency { get; init; }
 
-    /// <summary>How long a write may take there; null when it does not matter.</summary>
+    /// <summary>Gets the maximum write latency, measured on the silo that the client is connected to, or null for no limit.</summary>
     public TimeSpan? WriteLatency { get; init; }
 
-    /// <summary>The part of operations that must keep to the latencies, above 0 and up to 1. 0.99 by default.</summary>
+    /// <summary>
+    /// Gets the fraction of operations that must meet the latency targets: greater than 0 and at most 1. The default is 0.99.
+    /// </summary>
     public double LatencyConfidence { get; init; } = 0.99;
 
-    /// <summary>An acknowledged write must survive the crash of the silo that took it. True by default.</summary>
+    /// <summary>Gets whether an acknowledged write must survive a crash of the silo that accepted it. The default is true.</summary>
     public bool MustNotLoseWrites { get; init; } = true;
 
     internal void Validate()

@@ -1,14 +1,14 @@
 namespace Cluster.Registers;
 
-/// <summary>What became of an operation during a partition drill.</summary>
+/// <summary>Specifies the outcome of an operation during a partition drill.</summary>
 public enum PartitionOutcome
 {
-    /// <summary>It was carried out.</summary>
+    /// <summary>The operation succeeded.</summary>
     Done,
 
-    /// <summary>It was refused, and surely had no effect: no majority could be reached.</summary>
+    /// <summary>The operation was refused because no majority was reachable. It had no effect.</summary>
     Refused,
 
-    /// <summary>It ended without anybody knowing whether it took effect, or may yet.</summary>
+    /// <summary>The outcome is unknown. The operation may have taken effect, or may still do so.</summary>
     Unknown,
 }

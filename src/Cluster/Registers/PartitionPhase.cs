@@ -1,17 +1,17 @@
 namespace Cluster.Registers;
 
-/// <summary>How far a partition drill has come.</summary>
+/// <summary>Specifies the phase of a partition drill.</summary>
 public enum PartitionPhase
 {
-    /// <summary>All silos can reach each other; it begins so.</summary>
+    /// <summary>All silos can reach each other. A drill starts in this phase.</summary>
     Whole,
 
-    /// <summary>The two sides drop each other's messages about registers.</summary>
+    /// <summary>The two sides drop each other's register messages.</summary>
     Cut,
 
-    /// <summary>They reach each other again, and come to agree.</summary>
+    /// <summary>The two sides can reach each other again, and are converging.</summary>
     Healed,
 
-    /// <summary>It is over.</summary>
+    /// <summary>The drill has ended.</summary>
     Ended,
 }

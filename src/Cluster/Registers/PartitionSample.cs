@@ -1,13 +1,13 @@
 namespace Cluster.Registers;
 
-/// <summary>One operation of a partition drill.</summary>
-/// <param name="At">When it began, from the drill's start.</param>
-/// <param name="Silo">The silo that it was asked of, as by a client that is connected to it.</param>
-/// <param name="Level">What it promised: strong or eventual.</param>
-/// <param name="IsRead">Whether it read; otherwise it wrote.</param>
-/// <param name="Outcome">What became of it.</param>
-/// <param name="Took">How long that took.</param>
-/// <param name="Value">What was read or written: the name of the silo that wrote it, and a number.</param>
+/// <summary>One operation in a partition drill.</summary>
+/// <param name="At">When the operation began, relative to the start of the drill.</param>
+/// <param name="Silo">The silo that received the operation, as if from a connected client.</param>
+/// <param name="Level">The consistency level: strong or eventual.</param>
+/// <param name="IsRead">True for a read, false for a write.</param>
+/// <param name="Outcome">The outcome of the operation.</param>
+/// <param name="Took">The duration of the operation.</param>
+/// <param name="Value">The value read or written: the name of the silo that wrote it, and a number.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.PartitionSample")]
 public sealed record PartitionSample(
     [property: Id(0)] TimeSpan At,

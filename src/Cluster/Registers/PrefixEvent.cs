@@ -1,29 +1,31 @@
 namespace Cluster.Registers;
 
-/// <summary>What a <see cref="PrefixEvent{T}"/> reports.</summary>
+/// <summary>Specifies what a <see cref="PrefixEvent{T}"/> reports.</summary>
 public enum PrefixEventKind
 {
-    /// <summary>The register holds this value: it existed when the watch began, or was created or changed since.</summary>
+    /// <summary>The register holds this value. It existed when the watch began, or has since been created or changed.</summary>
     Written,
 
-    /// <summary>A register that was reported before is absent: it was deleted, has expired, or its lease has ended.</summary>
+    /// <summary>A previously reported register is absent: it was deleted, it expired, or its lease ended.</summary>
     Deleted,
 
-    /// <summary>The events so far are a complete listing. Comes once after the first listing, and after each interruption.</summary>
+    /// <summary>
+    /// The events so far form a complete listing. Reported once after the first listing, and again after each interruption.
+    /// </summary>
     Listed,
 
-    /// <summary>No majority of replicas answers, so changes may go unreported until the next <see cref="Listed"/>.</summary>
+    /// <summary>No majority of the replicas is reachable, so changes may go unreported until the next <see cref="Listed"/>.</summary>
     Interrupted,
 }
 
-/// <summary>One event of <see cref="ClusterRegisters.WatchPrefixAsync"/>.</summary>
+/// <summary>An event from <see cref="ClusterRegisters.WatchPrefixAsync"/>.</summary>
 /// <typeparam name="T">The type of the registers' values.</typeparam>
-/// <param name="Kind">What happened.</param>
-/// <param name="Name">The register's whole name; empty for events that are about the watch itself.</param>
-/// <param name="Value">The value that was written; else the default of <typeparamref name="T"/>.</param>
-/// <param name="Version">The version of the value, or the one at which the register was found absent.</param>
+/// <param name="Kind">The kind of event.</param>
+/// <param name="Name">The full name of the register. Empty for events about the watch itself.</param>
+/// <param name="Value">The value that was written. For other events, the default of <typeparamref name="T"/>.</param>
+/// <param name="Version">The version of the value, or the version at which the register was found absent.</param>
 public sealed record PrefixEvent<T>(PrefixEventKind Kind, string Name, T? Value, RegisterVersion Version)
 {
-    /// <summary>The id of the lease that the value ends with; null when it has none.</summary>
+    /// <summary>Gets the ID of the lease that holds the value, or null if there is none.</summary>
     public string? Lease { get; init; }
 }

@@ -1,18 +1,18 @@
 namespace Cluster.Registers;
 
 /// <summary>
-/// A majority of a register's replicas could not be reached in time: silos are down, or this side of a partition is the smaller one.
-/// <see cref="MayHaveTakenEffect"/> says whether a write may have happened all the same.
+/// Thrown when a majority of a register's replicas cannot be reached in time, because silos are down or the caller is on the minority side
+/// of a partition. <see cref="MayHaveTakenEffect"/> indicates whether a write may still have happened.
 /// </summary>
 [GenerateSerializer, Alias("Cluster.Registers.QuorumUnreachableException")]
 public sealed class QuorumUnreachableException : ClusterException
 {
-    /// <summary>Creates the exception.</summary>
+    /// <summary>Initializes the exception with a message and whether the operation may have taken effect.</summary>
     public QuorumUnreachableException(string message, bool mayHaveTakenEffect) : base(message) => MayHaveTakenEffect = mayHaveTakenEffect;
 
     /// <summary>
-    /// False: it surely had and will have no effect. True: replicas were asked and did not answer, so it may have taken effect, may yet, or never will.
-    /// Always false for reads.
+    /// Gets whether the operation may have taken effect. If false, it had no effect and never will. If true, replicas were sent the write
+    /// but did not reply, so it may have taken effect, may still do so, or may never do so. Always false for reads.
     /// </summary>
     [Id(0)]
     public bool MayHaveTakenEffect { get; }

@@ -5,16 +5,18 @@ using Cluster.Registers.Typing;
 namespace Cluster.Registers;
 
 /// <summary>
-/// A replicated register: a named cell with one value, on the disks of several silos. Cheap to make; any number of objects of one name are
-/// the same register. Safe for use by many threads at once.
+/// A replicated register: one named value, stored on the disks of several silos. Instances are cheap to create and thread-safe, and all
+/// instances with the same name are the same register.
 /// </summary>
 /// <remarks>
-/// <para>Unless an operation is given another <see cref="ConsistencyLevel"/> it is linearizable: it takes effect at one moment between its call and its return,
-/// for all clients, whatever crashes, pauses or is cut off. What was acknowledged survives the crash of all silos at once, unless the register is kept in memory
-/// (<see cref="RegisterDurability.Replicated"/>).</para>
-/// <para>Values are what Orleans' serializer takes, up to <see cref="ClusterRegisters.MaxValueBytes"/>. A register is read as the type it was written as, or as another one that says the same: numbers convert where nothing is lost, classes by the ids of their members.</para>
+/// <para>An operation is linearizable unless it specifies another <see cref="ConsistencyLevel"/>: it takes effect for all clients at one
+/// moment between its call and its return, regardless of crashes, pauses and partitions. An acknowledged write survives a simultaneous
+/// crash of all silos, unless the register is kept in memory (<see cref="RegisterDurability.Replicated"/>).</para>
+/// <para>A value can be of any type that Orleans serializes, up to <see cref="ClusterRegisters.MaxValueBytes"/>. It can be read as the type
+/// that was written or as a compatible one: numbers convert if no information is lost, and classes are matched by the IDs of their
+/// members.</para>
 /// </remarks>
-/// <typeparam name="T">The type of its values.</typeparam>
+/// <typeparam name="T">The type of the value.</typeparam>
 /// <example><code>
 /// var limit = cluster.Registers.Get&lt;int&gt;("orders/limit");
 /// await limit.WriteAsync(100);
@@ -27,37 +29,42 @@ public sealed class Register<T>
 
     internal Register(ClusterRegisters registers, string name, RegisterDurability durability) => (_registers, Name, Durability) = (registers, name, durability);
 
-    /// <summary>The register's name.</summary>
+    /// <summary>Gets the name of the register.</summary>
     public string Name { get; }
 
-    /// <summary>Where its replicas keep it.</summary>
+    /// <summary>Gets where the replicas store the register.</summary>
     public RegisterDurability Durability { get; }
 
     internal byte[] Bytes(T value) => _registers.Bytes(value);
 
     /// <summary>Reads the value.</summary>
-    /// <param name="level">What the read promises; <see cref="ConsistencyLevel.Strong"/> by default.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
-    /// <exception cref="QuorumUnreachableException">Not enough replicas answered in time.</exception>
-    /// <exception cref="StaleReplicasException">No replica that could be reached has what the session has seen.</exception>
-    /// <exception cref="RegisterTypeException">The value was written as a type that cannot be read as <typeparamref name="T"/> without changing it.</exception>
+    /// <param name="level">The consistency level. Defaults to <see cref="ConsistencyLevel.Strong"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="QuorumUnreachableException">Too few replicas replied in time.</exception>
+    /// <exception cref="StaleReplicasException">No reachable replica has caught up with the session.</exception>
+    /// <exception cref="RegisterTypeException">The stored value cannot be read as <typeparamref name="T"/> without changing it.</exception>
     public async ValueTask<RegisterValue<T>> ReadAsync(ConsistencyLevel? level = null, CancellationToken cancellationToken = default)
     {
         var reply = await _registers.SendAsync(_registers.ReadOp(Name, Durability, level), level, cancellationToken).ConfigureAwait(false);
         return _registers.Value<T>(reply, level);
     }
 
-    /// <summary>Writes a value over whatever is there.</summary>
-    /// <param name="value">The value.</param>
-    /// <param name="level">What the write promises; <see cref="ConsistencyLevel.Strong"/> by default.</param>
+    /// <summary>Writes a value, replacing the current one.</summary>
+    /// <param name="value">The value to write.</param>
+    /// <param name="level">The consistency level. Defaults to <see cref="ConsistencyLevel.Strong"/>.</param>
     /// <param name="timeToLive">
-    /// How long the value lasts; for ever by default. It is judged by the clock of the silo that serves the read: silos' clocks should agree to within what you care for.
+    /// How long the value lasts. By default it never expires. The silo that serves a read checks expiry against its own clock, so the
+    /// silos' clocks must agree to within the precision that you need.
     /// </param>
-    /// <param name="cancellationToken">Stops waiting.</param>
-    /// <exception cref="QuorumUnreachableException">Not enough replicas answered in time; its property says whether the write may have happened.</exception>
-    /// <exception cref="OutcomeUnknownException">The silo that was to carry it out was lost: the write may have happened, may yet, or never will.</exception>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="QuorumUnreachableException">
+    /// Too few replicas replied in time. <c>MayHaveTakenEffect</c> indicates whether the write may have happened.
+    /// </exception>
+    /// <exception cref="OutcomeUnknownException">
+    /// The silo that handled the write was lost. The write may have taken effect, may still do so, or may never do so.
+    /// </exception>
     /// <exception cref="RegisterQuotaException">The register would grow, and a silo has reached its quota.</exception>
-    /// <exception cref="OperationCanceledException">It was cancelled. The write may have happened, or may yet.</exception>
+    /// <exception cref="OperationCanceledException">The call was canceled. The write may have taken effect, or may still do so.</exception>
     /// <exception cref="ArgumentException">The value is too large, or the time to live is not positive.</exception>
     public async ValueTask<RegisterWrite> WriteAsync(
         T value, ConsistencyLevel? level = null, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default)
@@ -66,11 +73,14 @@ public sealed class Register<T>
         return new RegisterWrite(reply.Version, reply.Replica);
     }
 
-    /// <summary>Writes a value if the register still has the version that was read. Always strong.</summary>
-    /// <param name="expectedVersion">From a strong read or write; <see cref="RegisterVersion.None"/> expects an absent register, whether never written, deleted or expired.</param>
+    /// <summary>Writes a value if the register still has the expected version. Always strong.</summary>
+    /// <param name="expectedVersion">
+    /// A version from a strong read or write. <see cref="RegisterVersion.None"/> matches any absent register: never written, deleted or
+    /// expired.
+    /// </param>
     /// <param name="value">The value to write.</param>
-    /// <param name="timeToLive">As with <see cref="WriteAsync"/>.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="timeToLive">How long the value lasts. See <see cref="WriteAsync"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
     public async ValueTask<CompareAndSetResult<T>> CompareAndSetAsync(
         RegisterVersion expectedVersion, T value, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default)
@@ -79,10 +89,10 @@ public sealed class Register<T>
         return reply.Kind == RegisterReplyKind.Mismatch ? Mismatch(reply) : new(true, ClusterRegisters.Value(value, reply));
     }
 
-    /// <summary>Deletes the register if it still has the version that was read. Always strong.</summary>
-    /// <param name="expectedVersion">From a strong read or write.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
-    /// <returns>Whether it was deleted, and what it holds now.</returns>
+    /// <summary>Deletes the register if it still has the expected version. Always strong.</summary>
+    /// <param name="expectedVersion">A version from a strong read or write.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>Whether the register was deleted, and its current content.</returns>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
     public async ValueTask<CompareAndSetResult<T>> CompareAndDeleteAsync(
         RegisterVersion expectedVersion, CancellationToken cancellationToken = default)
@@ -91,10 +101,10 @@ public sealed class Register<T>
         return reply.Kind == RegisterReplyKind.Mismatch ? Mismatch(reply) : new(true, _registers.Value<T>(reply, null));
     }
 
-    /// <summary>Reads, computes and writes, again if somebody else wrote in between. Always strong.</summary>
-    /// <param name="change">Gives the new value for what the register holds. May be called several times.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
-    /// <returns>What the register holds after the update.</returns>
+    /// <summary>Reads the value, computes a new one and writes it. Retries if another caller wrote in between. Always strong.</summary>
+    /// <param name="change">Computes the new value from the current one. May be called more than once.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The register's content after the update.</returns>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
     public async ValueTask<RegisterValue<T>> UpdateAsync(Func<RegisterValue<T>, T> change, CancellationToken cancellationToken = default)
     {
@@ -110,7 +120,7 @@ public sealed class Register<T>
         }
     }
 
-    /// <summary>Makes the register absent. It counts as a write: the deletion has a version.</summary>
+    /// <summary>Deletes the register, which makes it absent. A deletion is a write and has its own version.</summary>
     /// <inheritdoc cref="WriteAsync"/>
     public async ValueTask<RegisterWrite> DeleteAsync(ConsistencyLevel? level = null, CancellationToken cancellationToken = default)
     {
@@ -118,14 +128,15 @@ public sealed class Register<T>
         return new RegisterWrite(reply.Version, reply.Replica);
     }
 
-    /// <summary>
-    /// Gives what the register holds, and then again after each change, by strong reads: never an older value after a newer one, and never a stop while
-    /// a newer one is there. Changes that follow each other quickly may be told as one, by the last of them. Goes on over another silo when one dies, from
-    /// the version that was told last, for as long as it takes. Renewals of a lease are not reported.
-    /// A register in memory that is lost with a majority of its replicas is reported as absent, at <see cref="RegisterVersion.None"/>.
-    /// </summary>
-    /// <param name="after">Begin with what is newer than this version, told by an earlier watch.</param>
-    /// <param name="cancellationToken">Ends the stream.</param>
+    /// <summary>Returns the register's current value, then its value after each change, using strong reads.</summary>
+    /// <remarks>
+    /// <para>Values arrive in version order, and the latest value always arrives. Rapid changes may be merged into the last of them. Lease
+    /// renewals are not reported.</para>
+    /// <para>If a silo fails, the watch resumes on another silo from the last reported version, and retries indefinitely. An in-memory
+    /// register that is lost with a majority of its replicas is reported as absent, at <see cref="RegisterVersion.None"/>.</para>
+    /// </remarks>
+    /// <param name="after">A version from an earlier watch. If specified, the watch starts with the first newer value.</param>
+    /// <param name="cancellationToken">Ends the watch.</param>
     public async IAsyncEnumerable<RegisterValue<T>> WatchAsync(
         RegisterVersion? after = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {

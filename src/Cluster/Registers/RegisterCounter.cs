@@ -3,8 +3,8 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Registers;
 
 /// <summary>
-/// A counter that any silo counts by itself: no addition is lost or counted twice, in whatever order the silos hear of each other, and none needs a majority.
-/// What is read may lack additions that were made elsewhere. Safe for use by many threads at once.
+/// A counter that any silo can change without a majority. No addition is lost or counted twice, regardless of the order in which replicas
+/// exchange changes. A read may miss additions made on other silos. Thread-safe.
 /// </summary>
 public sealed class RegisterCounter
 {
@@ -13,14 +13,18 @@ public sealed class RegisterCounter
 
     internal RegisterCounter(ClusterRegisters registers, string name, ConvergentType type) => (_registers, Name, _type) = (registers, name, type);
 
-    /// <summary>The counter's name. Registers of other types with the same name are others.</summary>
+    /// <summary>Gets the name of the counter. Other register types with the same name are unrelated.</summary>
     public string Name { get; }
 
-    /// <summary>Adds; when it returns, the addition is on the disk of one replica and on its way to the others.</summary>
-    /// <param name="amount">Not 0; more than 0 for a counter that only grows.</param>
-    /// <param name="cancellationToken">Stops waiting. The addition may have happened, or may yet.</param>
-    /// <exception cref="ArgumentOutOfRangeException">The amount is 0, or negative for a counter that only grows.</exception>
-    /// <exception cref="OutcomeUnknownException">The silo was lost: it may have been added, may yet, or never will.</exception>
+    /// <summary>
+    /// Adds an amount to the counter. When the call returns, the addition is on one replica's disk and is being sent to the others.
+    /// </summary>
+    /// <param name="amount">The amount to add. Must be nonzero, and positive for a grow-only counter.</param>
+    /// <param name="cancellationToken">Cancels the wait. The addition may have taken effect, or may still do so.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The amount is 0, or is negative for a grow-only counter.</exception>
+    /// <exception cref="OutcomeUnknownException">
+    /// The silo was lost. The addition may have taken effect, may still do so, or may never do so.
+    /// </exception>
     public async ValueTask AddAsync(long amount, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfZero(amount);
@@ -29,7 +33,7 @@ public sealed class RegisterCounter
         await _registers.ChangeAsync(Name, new ConvergentChange(_type) { Amount = amount }, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>What the nearest replica counts.</summary>
+    /// <summary>Reads the count from the nearest replica.</summary>
     public async ValueTask<long> ReadAsync(CancellationToken cancellationToken = default) =>
         (await _registers.ReadAsync(Name, new ConvergentChange(_type), cancellationToken).ConfigureAwait(false)).Count;
 }

@@ -1,15 +1,22 @@
 namespace Cluster.Registers;
 
-/// <summary>Where a register's replicas keep it. Part of what the register is: of one name there can be one register of each kind, and they have nothing to do with each other.</summary>
+/// <summary>
+/// Specifies where a register's replicas store it. Durability is part of a register's identity: two registers with the same name and
+/// different durability are unrelated.
+/// </summary>
 public enum RegisterDurability : byte
 {
-    /// <summary>On the disks of a majority before a strong write is acknowledged: it survives the crash of all silos at once. The default.</summary>
+    /// <summary>
+    /// A strong write is on the disks of a majority before it is acknowledged, so it survives a simultaneous crash of all silos. This is
+    /// the default.
+    /// </summary>
     Durable,
 
-    /// <summary>
-    /// In the memory of a majority before a strong write is acknowledged. As linearizable as <see cref="Durable"/> while of each register's replicas no majority crashes before
-    /// those that crashed first have been replaced, which takes a moment each. When a majority does, and always when all silos stop, the register is absent afterwards; its versions go on
-    /// above those from before. Weaker writes are kept in memory, too.
-    /// </summary>
+    /// <summary>A strong write is in the memory of a majority before it is acknowledged. Weaker writes are also kept in memory.</summary>
+    /// <remarks>
+    /// The register is linearizable, like a <see cref="Durable"/> one, unless a majority of its replicas crashes before the first to crash
+    /// has been replaced. Each replacement takes a moment. After such a crash, and whenever all silos stop, the register is absent. Its
+    /// later versions are greater than the earlier ones.
+    /// </remarks>
     Replicated,
 }

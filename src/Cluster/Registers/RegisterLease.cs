@@ -3,12 +3,12 @@ using Cluster.Messaging;
 namespace Cluster.Registers;
 
 /// <summary>
-/// Keeps registers for as long as their owner lives. They are deleted when the lease is disposed, and expire <see cref="Duration"/>
-/// after the last renewal when the process dies. Safe for use by many threads at once.
+/// A lease that keeps registers alive for as long as their owner lives. The registers are deleted when the lease is disposed. If the
+/// process dies, they expire <see cref="Duration"/> after their last renewal. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A lease is for presence, such as service discovery. Silos judge expiry by their wall clocks, and there is no fencing token: for
-/// mutual exclusion use a lock.
+/// Use a lease to announce presence, as in service discovery. For mutual exclusion, use a lock: a lease has no fencing token, and silos
+/// check its expiry against their wall clocks.
 /// </remarks>
 /// <example><code>
 /// await using var lease = cluster.Registers.CreateLease();
@@ -39,12 +39,12 @@ public sealed class RegisterLease : IAsyncDisposable
     /// <inheritdoc cref="ManualLease.Id"/>
     public string Id => _lease.Id;
 
-    /// <summary>How long its registers outlast the last renewal. Each is renewed after a third of this time.</summary>
+    /// <summary>Gets how long a register lasts after its last renewal. Each register is renewed after a third of this time.</summary>
     public TimeSpan Duration => _lease.Duration;
 
     /// <summary>
-    /// Is cancelled when the lease loses one of its registers: it could not be renewed in time, or the next renewal found it overwritten
-    /// or deleted. A lost lease renews nothing any more: dispose it and create another.
+    /// Gets a token that is canceled when the lease loses a register, because a renewal did not succeed in time or found the register
+    /// overwritten or deleted. A lost lease stops all renewals: dispose it and create another.
     /// </summary>
     public CancellationToken Lost => _lost.Token;
 
@@ -58,7 +58,7 @@ public sealed class RegisterLease : IAsyncDisposable
     public Task<bool> TryWriteAsync<T>(string name, T value, CancellationToken cancellationToken = default) =>
         PutAsync(name, value, overwrites: false, cancellationToken);
 
-    /// <summary>Stops renewing one register, and deletes it if this lease still has it. The lease keeps its other registers.</summary>
+    /// <summary>Stops renewing a register, and deletes it if this lease still holds it. The lease keeps its other registers.</summary>
     /// <inheritdoc cref="ManualLease.DeleteAsync"/>
     public async Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default)
     {
@@ -76,7 +76,7 @@ public sealed class RegisterLease : IAsyncDisposable
         return isDeleted;
     }
 
-    /// <summary>Throws when the lease is lost at this moment, even if this process was paused and has not noticed yet.</summary>
+    /// <summary>Throws if the lease is lost, even if this process was paused and has not yet noticed the loss.</summary>
     /// <exception cref="RegisterLeaseLostException">The lease was lost.</exception>
     /// <exception cref="ObjectDisposedException">The lease was disposed.</exception>
     public void ThrowIfLost()
@@ -88,7 +88,9 @@ public sealed class RegisterLease : IAsyncDisposable
         }
     }
 
-    /// <summary>Deletes the registers that the lease still has. It does not throw: what cannot be deleted now expires.</summary>
+    /// <summary>
+    /// Deletes the registers that the lease still holds. Does not throw: a register that cannot be deleted expires instead.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         string[] names;

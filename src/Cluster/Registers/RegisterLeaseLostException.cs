@@ -4,7 +4,7 @@ namespace Cluster.Registers;
 [GenerateSerializer, Alias("Cluster.Registers.RegisterLeaseLostException")]
 public sealed class RegisterLeaseLostException : ClusterException
 {
-    /// <summary>Creates the exception.</summary>
+    /// <summary>Initializes the exception with a message.</summary>
     public RegisterLeaseLostException(string message) : base(message)
     {
     }

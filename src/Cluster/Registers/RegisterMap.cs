@@ -3,21 +3,25 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Registers;
 
 /// <summary>
-/// A map that any silo changes by itself, and whose replicas come to agree: of a put and a removal that did not know of each other the put wins, and of two such
-/// puts both values stay until a later put. Safe for use by many threads at once.
+/// A map that any silo can change without coordination, and whose replicas converge. A put wins over a concurrent removal. Two concurrent
+/// puts keep both values until a later put. Thread-safe.
 /// </summary>
-/// <typeparam name="T">The type of its values.</typeparam>
+/// <typeparam name="T">The type of the values.</typeparam>
 public sealed class RegisterMap<T>
 {
     private readonly ClusterRegisters _registers;
 
     internal RegisterMap(ClusterRegisters registers, string name) => (_registers, Name) = (registers, name);
 
-    /// <summary>The map's name. Registers of other types with the same name are others.</summary>
+    /// <summary>Gets the name of the map. Other register types with the same name are unrelated.</summary>
     public string Name { get; }
 
-    /// <summary>Puts a value; when it returns, that is on the disk of one replica and on its way to the others.</summary>
-    /// <exception cref="OutcomeUnknownException">The silo was lost: it may have been put, may yet, or never will.</exception>
+    /// <summary>
+    /// Sets the value of a key. When the call returns, the change is on one replica's disk and is being sent to the others.
+    /// </summary>
+    /// <exception cref="OutcomeUnknownException">
+    /// The silo was lost. The change may have taken effect, may still do so, or may never do so.
+    /// </exception>
     public ValueTask PutAsync(string key, T value, CancellationToken cancellationToken = default) =>
         _registers.ChangeAsync(Name, new ConvergentChange(ConvergentType.Map) { Key = ClusterRegisters.CheckLength(key, "key of a map"), Value = _registers.Bytes(value) }, cancellationToken);
 
@@ -26,7 +30,7 @@ public sealed class RegisterMap<T>
     public ValueTask RemoveAsync(string key, CancellationToken cancellationToken = default) =>
         _registers.ChangeAsync(Name, new ConvergentChange(ConvergentType.Map) { Key = ClusterRegisters.CheckLength(key, "key of a map") }, cancellationToken);
 
-    /// <summary>The values of each key, as the nearest replica has them; more than one when puts did not know of each other.</summary>
+    /// <summary>Reads the values of each key from the nearest replica. A key has several values after concurrent puts.</summary>
     public async ValueTask<ILookup<string, T>> ReadAsync(CancellationToken cancellationToken = default)
     {
         var reply = await _registers.ReadAsync(Name, new ConvergentChange(ConvergentType.Map), cancellationToken).ConfigureAwait(false);

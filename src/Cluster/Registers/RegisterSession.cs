@@ -3,8 +3,8 @@ using Cluster.Registers.Sessions;
 namespace Cluster.Registers;
 
 /// <summary>
-/// A session: what its user has seen of each register. Its text can be handed to another process, which then goes on in the same session. Safe for use by many
-/// threads at once.
+/// A session that tracks which version of each register its user has seen. Pass its string form to another process to continue the session
+/// there. Thread-safe.
 /// </summary>
 /// <example><code>
 /// var session = new RegisterSession();
@@ -15,22 +15,24 @@ public sealed class RegisterSession
 {
     private SessionToken _token;
 
-    /// <summary>Begins a session that has seen nothing.</summary>
+    /// <summary>Initializes an empty session.</summary>
     public RegisterSession() => _token = SessionToken.Empty;
 
     private RegisterSession(SessionToken token) => _token = token;
 
     internal SessionToken Token => Volatile.Read(ref _token);
 
-    /// <summary>Goes on with a session.</summary>
-    /// <exception cref="FormatException">The text is no session.</exception>
+    /// <summary>Restores a session from its string form.</summary>
+    /// <exception cref="FormatException">The string is not a valid session.</exception>
     public static RegisterSession Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
         return new RegisterSession(SessionToken.Parse(text));
     }
 
-    /// <summary>The session as text of letters, digits, - and _; some 60 bytes for each register that it has touched.</summary>
+    /// <summary>
+    /// Returns the session as a string of letters, digits, hyphens and underscores, about 60 bytes for each register that it has used.
+    /// </summary>
     public override string ToString() => Token.ToString();
 
     internal void Saw(string register, RegisterVersion version)

@@ -4,10 +4,10 @@ using Cluster.Registers.Typing;
 namespace Cluster.Registers;
 
 /// <summary>
-/// A set that any silo changes by itself, and whose replicas come to agree: a removal takes away the additions that its replica had seen, so of an addition and a
-/// removal that did not know of each other the addition wins. Safe for use by many threads at once.
+/// A set that any silo can change without coordination, and whose replicas converge. A removal cancels only the additions that its replica
+/// has seen, so an addition wins over a concurrent removal. Thread-safe.
 /// </summary>
-/// <typeparam name="T">The type of its elements; equal are those that Orleans' serializer writes alike.</typeparam>
+/// <typeparam name="T">The type of the elements. Two elements are equal if Orleans serializes them to the same bytes.</typeparam>
 public sealed class RegisterSet<T>
     where T : notnull
 {
@@ -15,11 +15,13 @@ public sealed class RegisterSet<T>
 
     internal RegisterSet(ClusterRegisters registers, string name) => (_registers, Name) = (registers, name);
 
-    /// <summary>The set's name. Registers of other types with the same name are others.</summary>
+    /// <summary>Gets the name of the set. Other register types with the same name are unrelated.</summary>
     public string Name { get; }
 
-    /// <summary>Adds an element; when it returns, that is on the disk of one replica and on its way to the others.</summary>
-    /// <exception cref="OutcomeUnknownException">The silo was lost: it may have been added, may yet, or never will.</exception>
+    /// <summary>Adds an element. When the call returns, the change is on one replica's disk and is being sent to the others.</summary>
+    /// <exception cref="OutcomeUnknownException">
+    /// The silo was lost. The change may have taken effect, may still do so, or may never do so.
+    /// </exception>
     public ValueTask AddAsync(T element, CancellationToken cancellationToken = default)
     {
         var bytes = _registers.Bytes(element);
@@ -31,7 +33,7 @@ public sealed class RegisterSet<T>
     public ValueTask RemoveAsync(T element, CancellationToken cancellationToken = default) =>
         _registers.ChangeAsync(Name, new ConvergentChange(ConvergentType.Set) { Key = KeyOf(_registers.Bytes(element)) }, cancellationToken);
 
-    /// <summary>The elements, as the nearest replica has them.</summary>
+    /// <summary>Reads the elements from the nearest replica.</summary>
     public async ValueTask<IReadOnlySet<T>> ReadAsync(CancellationToken cancellationToken = default)
     {
         var reply = await _registers.ReadAsync(Name, new ConvergentChange(ConvergentType.Set), cancellationToken).ConfigureAwait(false);

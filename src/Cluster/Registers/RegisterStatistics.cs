@@ -1,16 +1,16 @@
 namespace Cluster.Registers;
 
-/// <summary>How much registers are used, and what each level costs and how stale it is, since the silos started.</summary>
-/// <param name="Levels">One for each level and for reads and writes that there were.</param>
-/// <param name="Owed">Registers that are owed to replicas that could not be reached.</param>
-/// <param name="Spread">How long weaker writes took to reach another replica, by the two silos' clocks.</param>
+/// <summary>Register usage, latency and staleness by consistency level, measured since the silos started.</summary>
+/// <param name="Levels">One entry for the reads and one for the writes of each level, if there were any.</param>
+/// <param name="Owed">The number of registers with changes that are waiting to be sent to unreachable replicas.</param>
+/// <param name="Spread">How long weaker writes took to reach another replica, measured between the two silos' clocks.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.RegisterStatistics")]
 public sealed record RegisterStatistics([property: Id(0)] IReadOnlyList<RegisterUse> Levels, [property: Id(1)] int Owed, [property: Id(2)] DurationHistogram Spread)
 {
-    /// <summary>Nothing at all.</summary>
+    /// <summary>Gets an instance with no measurements.</summary>
     public static RegisterStatistics None { get; } = new([], 0, DurationHistogram.Empty);
 
-    /// <summary>The operations of one level; null when there were none.</summary>
+    /// <summary>Returns the measurements for the reads or the writes of one level, or null if there were none.</summary>
     public RegisterUse? Of(ConsistencyKind level, bool isRead) => Levels.FirstOrDefault(use => use.Level == level && use.IsRead == isRead);
 
     /// <summary>What several silos measured, together.</summary>

@@ -1,26 +1,26 @@
 namespace Cluster.Registers;
 
-/// <summary>What kind of value a register has; registers of different types have names of their own.</summary>
+/// <summary>Specifies the type of a register. Each type has its own namespace.</summary>
 public enum RegisterType
 {
-    /// <summary>One value, see <see cref="Register{T}"/>.</summary>
+    /// <summary>A single value. See <see cref="Register{T}"/>.</summary>
     Value,
 
-    /// <summary>A counter that goes up and down.</summary>
+    /// <summary>A counter that can increase and decrease.</summary>
     Counter,
 
-    /// <summary>A counter that only grows.</summary>
+    /// <summary>A counter that can only increase.</summary>
     GrowOnlyCounter,
 
-    /// <summary>A set whose replicas merge.</summary>
+    /// <summary>A set whose replicas merge concurrent changes.</summary>
     Set,
 
-    /// <summary>A map whose replicas merge.</summary>
+    /// <summary>A map whose replicas merge concurrent changes.</summary>
     Map,
 
-    /// <summary>Keeps all of several concurrent writes.</summary>
+    /// <summary>A register that keeps the values of all concurrent writes.</summary>
     MultiValue,
 
-    /// <summary>One value that is kept in memory, see <see cref="RegisterDurability.Replicated"/>.</summary>
+    /// <summary>A single value that is kept in memory. See <see cref="RegisterDurability.Replicated"/>.</summary>
     Replicated,
 }

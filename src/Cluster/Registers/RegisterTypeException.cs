@@ -1,10 +1,10 @@
 namespace Cluster.Registers;
 
-/// <summary>A register holds a value that cannot be read as the type that was asked for: it was written as another type.</summary>
+/// <summary>Thrown when a register's value was written as a type that cannot be read as the requested type.</summary>
 [GenerateSerializer, Alias("Cluster.Registers.RegisterTypeException")]
 public sealed class RegisterTypeException : ClusterException
 {
-    /// <summary>Creates the exception.</summary>
+    /// <summary>Initializes the exception with a message and an inner exception.</summary>
     public RegisterTypeException(string message, Exception innerException) : base(message, innerException)
     {
     }

@@ -1,30 +1,35 @@
 namespace Cluster.Registers;
 
-/// <summary>What silos have measured of the operations of one level, reads or writes, since they started.</summary>
+/// <summary>Measurements of the reads or the writes at one consistency level, taken since the silos started.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.RegisterUse")]
 public sealed record RegisterUse
 {
-    /// <summary>What the operations promised.</summary>
+    /// <summary>Gets the consistency level of the operations.</summary>
     [Id(0)]
     public required ConsistencyKind Level { get; init; }
 
-    /// <summary>Reads; otherwise writes, deletions and compare-and-sets. Watches and what transactions do are not counted.</summary>
+    /// <summary>
+    /// Gets whether the operations are reads. If false, they are writes, deletions and compare-and-sets. Watches and the operations of
+    /// transactions are not counted.
+    /// </summary>
     [Id(1)]
     public required bool IsRead { get; init; }
 
-    /// <summary>Operations that were refused or ended without anybody knowing what became of them.</summary>
+    /// <summary>Gets the number of operations that were refused or whose outcome is unknown.</summary>
     [Id(2)]
     public long Failed { get; init; }
 
-    /// <summary>How long the others took on the silo that the client is connected to, from message to answer.</summary>
+    /// <summary>
+    /// Gets the latency of the operations that did not fail, measured from request to reply on the silo that the client is connected to.
+    /// </summary>
     [Id(3)]
     public DurationHistogram Latency { get; init; } = DurationHistogram.Empty;
 
-    /// <summary>How old what was read may have been, of reads that told.</summary>
+    /// <summary>Gets how old the values read may have been, for the reads that reported a staleness.</summary>
     [Id(4)]
     public DurationHistogram Staleness { get; init; } = DurationHistogram.Empty;
 
-    /// <summary>What came since an earlier reading.</summary>
+    /// <summary>Returns the measurements taken since an earlier reading.</summary>
     public RegisterUse Since(RegisterUse earlier)
     {
         ArgumentNullException.ThrowIfNull(earlier);

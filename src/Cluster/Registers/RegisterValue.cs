@@ -1,36 +1,39 @@
 namespace Cluster.Registers;
 
-/// <summary>What a register held when it was read.</summary>
-/// <typeparam name="T">The type of its values.</typeparam>
+/// <summary>The content of a register at the time that it was read.</summary>
+/// <typeparam name="T">The type of the value.</typeparam>
 public sealed record RegisterValue<T>
 {
-    /// <summary>Whether the register held a value. A register that was never written, or was deleted, is absent; that is not the same as holding null.</summary>
+    /// <summary>
+    /// Gets whether the register held a value. A register that was never written or was deleted is absent, which differs from holding null.
+    /// </summary>
     public required bool Exists { get; init; }
 
-    /// <summary>The value; the default of <typeparamref name="T"/> when the register is absent.</summary>
+    /// <summary>Gets the value, or the default of <typeparamref name="T"/> if the register is absent.</summary>
     public required T? Value { get; init; }
 
-    /// <summary>The version of the value, or of the deletion; what <see cref="Register{T}.CompareAndSetAsync"/> expects.</summary>
+    /// <summary>Gets the version of the value or of the deletion. Pass it to <see cref="Register{T}.CompareAndSetAsync"/>.</summary>
     public required RegisterVersion Version { get; init; }
 
-    /// <summary>The name of the silo that answered.</summary>
+    /// <summary>Gets the name of the silo that served the read.</summary>
     public required string Replica { get; init; }
 
-    /// <summary>What the read promised.</summary>
+    /// <summary>Gets the consistency level of the read.</summary>
     public required ConsistencyKind Level { get; init; }
 
     /// <summary>
-    /// How old the value may be: zero for strong reads; for bounded ones how long ago the silo asked a majority; for the others, as an estimate, how long ago
-    /// the replica found itself in agreement with so many others that together they are a majority. Null when it has not compared since it started.
+    /// Gets how old the value may be. This is zero for a strong read. For a bounded read, it is the time since the silo queried a majority.
+    /// For other levels it is an estimate: the time since the replica last confirmed that it agreed with a majority, counting itself. Null
+    /// if the replica has not compared itself with the others since it started.
     /// </summary>
     public TimeSpan? Staleness { get; init; }
 
     /// <summary>
-    /// How many versions newer than this one may have been acknowledged before the read began, at most: zero for strong reads, no more than the bound for reads bounded by
-    /// versions. Null where that is not measured.
+    /// Gets the maximum number of newer versions that may have been acknowledged before the read began. This is zero for a strong read, and
+    /// at most the bound for a read bounded by versions. Null for levels that do not measure it.
     /// </summary>
     public long? VersionsBehind { get; init; }
 
-    /// <summary>The id of the <see cref="RegisterLease"/> that the value ends with; null when it has none.</summary>
+    /// <summary>Gets the ID of the <see cref="RegisterLease"/> that holds the value, or null if there is none.</summary>
     public string? Lease { get; init; }
 }

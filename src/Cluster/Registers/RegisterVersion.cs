@@ -3,11 +3,12 @@ using System.Globalization;
 namespace Cluster.Registers;
 
 /// <summary>
-/// Where a value stands in the order of its register's values: a later one is greater. Versions of different registers are not to be compared.
+/// The position of a value in its register's history. Later values have greater versions. Do not compare the versions of different
+/// registers.
 /// </summary>
 /// <remarks>
-/// Its text (<see cref="ToString"/>, <see cref="Parse"/>) is the same for ever and everywhere, so a version may be kept and used by another process.
-/// A weaker write stands behind the strong write that it was made over and before the next one.
+/// The string form (<see cref="ToString"/>, <see cref="Parse"/>) is stable, so a version can be stored and used by another process. A
+/// weaker write is ordered after the strong write that it was based on, and before the next strong write.
 /// </remarks>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.RegisterVersion")]
 public readonly record struct RegisterVersion : IComparable<RegisterVersion>
@@ -15,8 +16,8 @@ public readonly record struct RegisterVersion : IComparable<RegisterVersion>
     internal RegisterVersion(long time, long writer, long step) => (Time, Writer, Step) = (time, writer, step);
 
     /// <summary>
-    /// The version before all others. A register that was never written has it until deleted registers are first removed from its shard,
-    /// so test <see cref="RegisterValue{T}.Exists"/> for absence.
+    /// Gets the version that precedes all others. A register that was never written has this version only until deleted registers are first
+    /// removed from its shard, so use <see cref="RegisterValue{T}.Exists"/> to test for absence.
     /// </summary>
     public static RegisterVersion None => default;
 
@@ -46,11 +47,16 @@ public readonly record struct RegisterVersion : IComparable<RegisterVersion>
     internal RegisterVersion Over => new(Time, Writer, Step);
 
     /// <summary>
-    /// How many strong writes lie between an earlier strong version of the same register and this one, this one included: 1 for the very next. A write by a transaction counts twice or more, for what it
-    /// promises and what it keeps. Null when that is not known: one of the two is of a weaker write,
-    /// deleted registers were removed from the register's shard between the two, or the register was lost and is at <see cref="None"/>.
+    /// Returns the number of strong writes after an earlier strong version of the same register, up to and including this one. The next
+    /// version returns 1. A transaction's write counts at least twice: once for its prepare and once for its commit.
     /// </summary>
-    /// <exception cref="ArgumentException">The other version is a later one, and this one is not <see cref="None"/>.</exception>
+    /// <returns>
+    /// The number of writes, or null if it is unknown: either version belongs to a weaker write, deleted registers were removed from the
+    /// shard between the two versions, or the register was lost and is at <see cref="None"/>.
+    /// </returns>
+    /// <exception cref="ArgumentException">
+    /// <paramref name="earlier"/> is later than this version, and this version is not <see cref="None"/>.
+    /// </exception>
     public long? ChangesSince(RegisterVersion earlier)
     {
         if (earlier > this)
@@ -58,8 +64,8 @@ public readonly record struct RegisterVersion : IComparable<RegisterVersion>
         return IsStrong && earlier.IsStrong && (Time, Writer) == (earlier.Time, earlier.Writer) ? Step - earlier.Step : null;
     }
 
-    /// <summary>Reads the text of a version.</summary>
-    /// <exception cref="FormatException">It is no such text.</exception>
+    /// <summary>Parses the string form of a version.</summary>
+    /// <exception cref="FormatException">The string is not a valid version.</exception>
     public static RegisterVersion Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -83,7 +89,7 @@ public readonly record struct RegisterVersion : IComparable<RegisterVersion>
         return order == 0 ? CompareTimes((Physical, Logical, Actor), (other.Physical, other.Logical, other.Actor)) : order;
     }
 
-    /// <summary>The version as text, such as <c>0.0.12</c>.</summary>
+    /// <summary>Returns the version as a string, such as <c>0.0.12</c>.</summary>
     public override string ToString() => IsStrong
         ? string.Create(CultureInfo.InvariantCulture, $"{Time}.{Writer:x}.{Step}")
         : string.Create(CultureInfo.InvariantCulture, $"{Time}.{Writer:x}.{Step}.{Physical}.{Logical}.{Actor:x}");
@@ -94,15 +100,15 @@ public readonly record struct RegisterVersion : IComparable<RegisterVersion>
 
     private static bool Hexadecimal(string text, out long number) => long.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out number);
 
-    /// <summary>Whether <paramref name="left"/> comes before <paramref name="right"/>.</summary>
+    /// <summary>Returns whether <paramref name="left"/> is earlier than <paramref name="right"/>.</summary>
     public static bool operator <(RegisterVersion left, RegisterVersion right) => left.CompareTo(right) < 0;
 
-    /// <summary>Whether <paramref name="left"/> comes after <paramref name="right"/>.</summary>
+    /// <summary>Returns whether <paramref name="left"/> is later than <paramref name="right"/>.</summary>
     public static bool operator >(RegisterVersion left, RegisterVersion right) => left.CompareTo(right) > 0;
 
-    /// <summary>Whether <paramref name="left"/> does not come after <paramref name="right"/>.</summary>
+    /// <summary>Returns whether <paramref name="left"/> is earlier than or equal to <paramref name="right"/>.</summary>
     public static bool operator <=(RegisterVersion left, RegisterVersion right) => left.CompareTo(right) <= 0;
 
-    /// <summary>Whether <paramref name="left"/> does not come before <paramref name="right"/>.</summary>
+    /// <summary>Returns whether <paramref name="left"/> is later than or equal to <paramref name="right"/>.</summary>
     public static bool operator >=(RegisterVersion left, RegisterVersion right) => left.CompareTo(right) >= 0;
 }

@@ -1,6 +1,6 @@
 namespace Cluster.Registers;
 
-/// <summary>A write that took effect.</summary>
-/// <param name="Version">The version that the value was given.</param>
-/// <param name="Replica">The name of the silo that carried it out.</param>
+/// <summary>The result of a successful write.</summary>
+/// <param name="Version">The version assigned to the value.</param>
+/// <param name="Replica">The name of the silo that performed the write.</param>
 public sealed record RegisterWrite(RegisterVersion Version, string Replica);
