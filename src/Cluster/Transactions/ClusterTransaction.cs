@@ -7,7 +7,7 @@ using Cluster.Transactions.Running;
 
 namespace Cluster.Transactions;
 
-/// <summary>A transaction under way, as the code that runs in it sees it.</summary>
+/// <summary>The context of a running transaction, which is passed to the transaction's code.</summary>
 public sealed class ClusterTransaction
 {
     private readonly TransactionScope _scope;
@@ -15,21 +15,26 @@ public sealed class ClusterTransaction
 
     internal ClusterTransaction(TransactionScope scope, CancellationToken cancellationToken) => (_scope, CancellationToken) = (scope, cancellationToken);
 
-    /// <summary>A name that no other attempt at any transaction has.</summary>
+    /// <summary>Gets the name of this attempt, which is unique among all attempts of all transactions.</summary>
     public string Name => _scope.Context.Id.Name;
 
-    /// <summary>Which attempt this is, from 1.</summary>
+    /// <summary>Gets the number of this attempt, starting at 1.</summary>
     public int Attempt => _scope.Context.Id.Attempt;
 
-    /// <summary>Whether it was begun by <see cref="ClusterTransactions.ReadAsync"/> and can't write.</summary>
+    /// <summary>
+    /// Gets whether the transaction was started by <see cref="ClusterTransactions.ReadAsync"/> and therefore cannot write.
+    /// </summary>
     public bool IsReadOnly => _scope.Context.IsReadOnly;
 
     /// <summary>
-    /// Lets something beside grains take part: it is asked to prepare when the code has returned, and told what was decided. The transaction is then decided in a register of its
-    /// own, which takes one more round.
+    /// Enlists a participant that is not a grain. The participant is asked to prepare after the transaction's code returns, and then
+    /// receives the decision. The decision is stored in a separate register, which costs one more round.
     /// </summary>
-    /// <exception cref="InvalidOperationException">The transaction was begun elsewhere, by whoever called this grain: enlist where it was begun. Or its code has returned already.</exception>
-    /// <exception cref="ArgumentException">Another participant of the transaction has the same name.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The transaction was started elsewhere, by a caller of this grain, or its code has already returned. Enlist where the transaction was
+    /// started.
+    /// </exception>
+    /// <exception cref="ArgumentException">Another participant in the transaction has the same name.</exception>
     public void Enlist(ITransactionParticipant participant)
     {
         ArgumentNullException.ThrowIfNull(participant);
@@ -37,7 +42,7 @@ public sealed class ClusterTransaction
         _scope.Enlist(participant);
     }
 
-    /// <summary>Cancelled when nobody waits for this attempt any more.</summary>
+    /// <summary>Gets a token that is canceled when this attempt is abandoned.</summary>
     public CancellationToken CancellationToken { get; }
 
     /// <summary>What is lost with the silos' memory cannot keep a promise that others have on disk.</summary>
@@ -51,12 +56,12 @@ public sealed class ClusterTransaction
         $"Registers, databases, locks and participants of your own take part where the transaction was begun, not in a grain that was called in it (transaction {Name}).");
 
     /// <summary>
-    /// Reads a register in the transaction: what the transaction itself has written or read before, or else what a strong read finds. Nothing is locked; if the register has changed when the transaction commits, the
-    /// transaction is run again.
+    /// Reads a register in the transaction. Returns the value that the transaction has already read or written, or else the result of a
+    /// strong read. The read takes no lock: if the register has changed by commit time, the transaction is retried.
     /// </summary>
     /// <exception cref="ArgumentException">The register is kept in memory.</exception>
-    /// <exception cref="QuorumUnreachableException">No majority answered in time.</exception>
-    /// <exception cref="InvalidOperationException">The transaction is being committed, or was begun elsewhere.</exception>
+    /// <exception cref="QuorumUnreachableException">No majority replied in time.</exception>
+    /// <exception cref="InvalidOperationException">The transaction is committing, or was started elsewhere.</exception>
     public ValueTask<RegisterValue<T>> ReadAsync<T>(Register<T> register, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(register);
@@ -64,15 +69,18 @@ public sealed class ClusterTransaction
         return Outer.Registers.ReadAsync<T>(NameOf(register), cancellationToken);
     }
 
-    /// <summary>
-    /// Writes a register when the transaction commits, together with everything else. Whoever uses the register without a transaction sees all of the transaction or nothing: strong reads, writes and compare-and-sets
-    /// that come in between wait for its decision, and those of weaker levels see the value before.
-    /// </summary>
-    /// <param name="register">The register.</param>
-    /// <param name="value">The value.</param>
-    /// <param name="timeToLive">How long the value lasts, from when it is promised; for ever by default.</param>
-    /// <exception cref="ArgumentException">The value is too large, the time to live is not positive, or the register is kept in memory.</exception>
-    /// <exception cref="InvalidOperationException">The transaction can't write, is being committed, or was begun elsewhere.</exception>
+    /// <summary>Writes a register when the transaction commits, atomically with the transaction's other writes.</summary>
+    /// <remarks>
+    /// Callers outside transactions see all of the transaction or none of it. While it commits, their strong reads, writes and
+    /// compare-and-sets wait for the decision, and their weaker reads see the previous value.
+    /// </remarks>
+    /// <param name="register">The register to write.</param>
+    /// <param name="value">The value to write.</param>
+    /// <param name="timeToLive">How long the value lasts, counted from when the write is prepared. By default it never expires.</param>
+    /// <exception cref="ArgumentException">
+    /// The value is too large, the time to live is not positive, or the register is kept in memory.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">The transaction is read-only, is committing, or was started elsewhere.</exception>
     public void Write<T>(Register<T> register, T value, TimeSpan? timeToLive = null)
     {
         ArgumentNullException.ThrowIfNull(register);
@@ -81,9 +89,9 @@ public sealed class ClusterTransaction
         Write(work => work.Write(NameOf(register), register.Bytes(value), timeToLive));
     }
 
-    /// <summary>Makes a register absent when the transaction commits.</summary>
+    /// <summary>Deletes a register when the transaction commits.</summary>
     /// <exception cref="ArgumentException">The register is kept in memory.</exception>
-    /// <exception cref="InvalidOperationException">The transaction can't write, is being committed, or was begun elsewhere.</exception>
+    /// <exception cref="InvalidOperationException">The transaction is read-only, is committing, or was started elsewhere.</exception>
     public void Delete<T>(Register<T> register)
     {
         ArgumentNullException.ThrowIfNull(register);
@@ -91,17 +99,22 @@ public sealed class ClusterTransaction
     }
 
     /// <summary>
-    /// Makes the commit depend on a lock: the transaction commits only if no transaction that required the lock with a newer fencing token has committed before it. The lock's tokens never go down in the serial order of
-    /// the transactions that require it, whatever clocks, pauses and crashes do. A newer holder shuts out the earlier ones with the first transaction of its own that requires the lock, even an empty one.
+    /// Makes the commit depend on a lock. The transaction commits only if no transaction that required the lock with a newer fencing token
+    /// has already committed.
     /// </summary>
     /// <remarks>
-    /// That the lock is held is also looked at, before the commit, by this process's clock; what is guaranteed does not rest on it. Not guaranteed: that the transaction fails as soon as somebody else has been granted
-    /// the lock and has not committed anything yet.
+    /// <para>In the serial order of the transactions that require a lock, its tokens never decrease, regardless of clocks, pauses and
+    /// crashes. A new holder fences out earlier holders with its first transaction that requires the lock, even an empty one. A transaction
+    /// is not guaranteed to fail merely because another client has been granted the lock and has not yet committed.</para>
+    /// <para>Before the commit, this process also checks by its own clock that it still holds the lock. The guarantee does not depend on
+    /// that check.</para>
     /// </remarks>
-    /// <param name="handle">An exclusive lock of the cluster.</param>
-    /// <exception cref="LeaseLostException">The lock is not held any more. From the commit, too.</exception>
-    /// <exception cref="ArgumentException">The lock is shared, or a permit of a semaphore: their tokens don't tell who comes after whom.</exception>
-    /// <exception cref="InvalidOperationException">The transaction can't write, is being committed, or was begun elsewhere.</exception>
+    /// <param name="handle">A handle to an exclusive cluster lock.</param>
+    /// <exception cref="LeaseLostException">The lock was lost. The commit can also throw this exception.</exception>
+    /// <exception cref="ArgumentException">
+    /// The handle is for a shared lock or a semaphore, whose tokens do not order their holders.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">The transaction is read-only, is committing, or was started elsewhere.</exception>
     public void RequireLock(LockHandle handle)
     {
         ArgumentNullException.ThrowIfNull(handle);
@@ -111,18 +124,21 @@ public sealed class ClusterTransaction
     }
 
     /// <summary>
-    /// Sends a message if the transaction commits: it becomes durable with the commit, or not at all, and is then handed to the silos' handler of its type, registered with
-    /// <c>AddOutboxHandler</c>, until that took it.
+    /// Sends a message if the transaction commits. The message is stored atomically with the commit, and is then delivered until its
+    /// handler succeeds. Register a handler for the message type on the silos with <c>AddOutboxHandler</c>.
     /// </summary>
     /// <remarks>
-    /// The handler is given it at least once, whatever crashes, and takes effect once if it tells repetitions by the key (<see cref="Cluster.Sagas.IOutboxHandler{TMessage}"/>). Not guaranteed: an order among messages. What is
-    /// sent in an attempt that is run again does not leave.
+    /// The handler receives the message at least once, regardless of crashes. The message takes effect exactly once if the handler detects
+    /// duplicates by the key (see <see cref="Cluster.Sagas.IOutboxHandler{TMessage}"/>). Messages are not ordered. Messages from an attempt
+    /// that is retried are discarded.
     /// </remarks>
-    /// <param name="message">What Orleans' serializer takes; those of one transaction 32 KiB together at most.</param>
-    /// <param name="key">Its identity, the same each time it is handed over; by default one that no other message has.</param>
-    /// <exception cref="ArgumentException">The transaction's messages are too large, or it has sent one with this key.</exception>
-    /// <exception cref="ClusterException">From the commit: so many messages wait that there is no room. Nothing was changed.</exception>
-    /// <exception cref="InvalidOperationException">The transaction can't write, is being committed, or was begun elsewhere.</exception>
+    /// <param name="message">The message. Orleans must be able to serialize it. A transaction's messages may total at most 32 KiB.</param>
+    /// <param name="key">The key of the message, which is the same for every delivery. Defaults to a unique key.</param>
+    /// <exception cref="ArgumentException">The transaction's messages are too large, or it has already sent one with this key.</exception>
+    /// <exception cref="ClusterException">
+    /// Thrown by the commit if the outbox is full of undelivered messages. Nothing was changed.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">The transaction is read-only, is committing, or was started elsewhere.</exception>
     public void Send<TMessage>(TMessage message, string? key = null)
         where TMessage : class
     {

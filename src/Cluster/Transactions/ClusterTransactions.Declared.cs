@@ -10,27 +10,40 @@ namespace Cluster.Transactions;
 
 public sealed partial class ClusterTransactions
 {
-    /// <summary>The largest result of a declared transaction, and the largest exception that is passed on as it is, in bytes as Orleans' serializer writes them: 16 KiB.</summary>
+    /// <summary>
+    /// The maximum serialized size of a declared transaction's result, and of an exception that reaches the caller unchanged, in bytes: 16
+    /// KiB.
+    /// </summary>
     public const int MaxDeclaredResultBytes = 16 << 10;
 
-    /// <summary>How many states a declared transaction may name: 256.</summary>
+    /// <summary>The maximum number of states that a transaction can declare: 256.</summary>
     public const int MaxDeclaredStates = 256;
 
     /// <summary>
-    /// Runs a transaction that says ahead which states it touches: it is sent to a silo, put into an order with others, and carried out in a batch with them (as in Calvin, Thomson et al., SIGMOD 2012, and
-    /// the deterministic transactions of Snapper, Liu et al., SIGMOD 2022). Declared transactions are never aborted for a conflict with each other, however many touch the same states.
+    /// Runs a transaction that declares its states in advance. A silo orders waiting declared transactions and runs them as one batch, so
+    /// they never abort each other, however many use the same states.
     /// </summary>
     /// <remarks>
-    /// <para>They are strictly serializable together with those of <see cref="RunAsync{TResult}(Func{ClusterTransaction, Task{TResult}}, TransactionOptions?, CancellationToken)"/> over the same states, and durable on a majority
-    /// of silos before this returns. Each is carried out once, whichever silos die. </para>
-    /// <para>It works from a client and inside a grain, but is no part of a transaction that it is called in: there it throws.</para>
+    /// <para>Declared transactions are strictly serializable, together with those that use the same states through
+    /// <see cref="RunAsync{TResult}(Func{ClusterTransaction, Task{TResult}}, TransactionOptions?, CancellationToken)"/>. Each takes effect
+    /// once, even if silos fail, and is durable on a majority of replicas before this method returns.</para>
+    /// <para>The method works on a client and in a grain, but throws if it is called inside another transaction.</para>
+    /// <para>The design follows Calvin (Thomson et al., SIGMOD 2012) and the deterministic transactions of Snapper (Liu et al., SIGMOD
+    /// 2022).</para>
     /// </remarks>
-    /// <returns>What <see cref="IDeclaredTransaction{TResult}.Run"/> has returned.</returns>
-    /// <exception cref="TransactionInDoubtException">Its time was over without an answer: it was carried out, or will be within seconds, or never.</exception>
-    /// <exception cref="TransactionAbortedException">Its time was over before it could be sent: nothing takes effect.</exception>
-    /// <exception cref="OperationCanceledException">It was cancelled; it may take effect all the same.</exception>
-    /// <exception cref="InvalidOperationException">A state that it names is none of its grain, or the silo does not know its type; or it is called within a transaction. Nothing took effect.</exception>
-    /// <exception cref="ArgumentException">It names no state, or too many; or Orleans can't serialize it; or an option is out of its range.</exception>
+    /// <returns>The value that <see cref="IDeclaredTransaction{TResult}.Run"/> returned.</returns>
+    /// <exception cref="TransactionInDoubtException">
+    /// The transaction timed out without a reply. It has run, will run within seconds, or will never run.
+    /// </exception>
+    /// <exception cref="TransactionAbortedException">The transaction timed out before it could be sent. It has no effect.</exception>
+    /// <exception cref="OperationCanceledException">The call was canceled. The transaction may still take effect.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// A declared state does not exist in its grain, the silo does not have the transaction's type, or the call was made inside a
+    /// transaction. Nothing took effect.
+    /// </exception>
+    /// <exception cref="ArgumentException">
+    /// The transaction declares no states or too many, Orleans cannot serialize it, or an option is out of range.
+    /// </exception>
     public async Task<TResult> RunDeclaredAsync<TResult>(IDeclaredTransaction<TResult> transaction, TransactionOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);

@@ -2,18 +2,20 @@ using Cluster.Transactions.Watching;
 
 namespace Cluster.Transactions;
 
-/// <content>What there is and how it goes, for people and tools.</content>
+/// <content>Listings, status and statistics for operators and tools.</content>
 public sealed partial class ClusterTransactions
 {
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>
-    /// Attempts at transactions that silos remember, those under way among them, the newest first. Each silo remembers the last of those that its participants and coordinators have
-    /// seen (<c>Cluster:Transactions:Journal</c>, 1,000 by default) in its memory until it ends; clients tell silos of theirs twice a second, and when they end. Silos that cannot be reached are left out.
-    /// </summary>
-    /// <param name="state">Only those that stand so; null for all.</param>
-    /// <param name="limit">At most how many, 1 or more.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Lists recent transaction attempts, including running ones, newest first.</summary>
+    /// <remarks>
+    /// Each silo keeps the latest attempts that its participants and coordinators have seen (<c>Cluster:Transactions:Journal</c>, 1,000 by
+    /// default) in memory until it exits. Clients report their attempts to the silos twice a second and when they stop. Unreachable silos
+    /// are omitted.
+    /// </remarks>
+    /// <param name="state">The state to match, or null for all states.</param>
+    /// <param name="limit">The maximum number of results, at least 1.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<TransactionStatus>> ListAsync(TransactionState? state = null, int limit = 100, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
@@ -21,11 +23,12 @@ public sealed partial class ClusterTransactions
     }
 
     /// <summary>
-    /// Looks for attempts at transactions where they are remembered, at the silos, the newest first. What silos remember is described with <see cref="ListAsync"/>; the newest 10,000 of each silo are looked through.
+    /// Finds the transaction attempts that match a filter, newest first. Each silo searches its newest 10,000 attempts. See
+    /// <see cref="ListAsync"/> for which attempts the silos keep.
     /// </summary>
-    /// <param name="filter">Which attempts.</param>
-    /// <param name="limit">How many are listed at most, 1 or more; all are counted.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <param name="filter">The conditions to match.</param>
+    /// <param name="limit">The maximum number of results, at least 1. The total still counts all matches.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<TransactionList> FindAsync(TransactionFilter filter, int limit = 100, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(filter);
@@ -33,26 +36,30 @@ public sealed partial class ClusterTransactions
         return Inspector.FindAsync(filter, limit).WaitAsync(cancellationToken);
     }
 
-    /// <summary>An attempt at a transaction, with all that is remembered of it; null when nothing is.</summary>
-    /// <param name="name">Its name, as <see cref="ClusterTransaction.Name"/> tells it.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
+    /// <summary>Gets everything that the silos have recorded about a transaction attempt, or null if they have no record of it.</summary>
+    /// <param name="name">The name of the attempt, from <see cref="ClusterTransaction.Name"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<TransactionStatus?> DescribeAsync(string name, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         return Inspector.DescribeAsync(name).WaitAsync(cancellationToken);
     }
 
-    /// <summary>How many transactions committed and were aborted, why, how long they took, and how many are active, prepared and in doubt now, over all silos that can be reached.</summary>
+    /// <summary>
+    /// Gets transaction statistics from all reachable silos: commits, aborts by cause, latency, and the number of transactions that are
+    /// currently active, prepared and in doubt.
+    /// </summary>
     public Task<TransactionStatistics> StatisticsAsync(CancellationToken cancellationToken = default) => Inspector.StatisticsAsync().WaitAsync(cancellationToken);
 
     /// <summary>
-    /// Lets the participants that have promised to commit a transaction find out now what became of it, rather than when their patience is over, and waits for it. It never decides anything that they
-    /// would not have decided themselves: nobody can force an outcome, since others may have acted on the other one.
+    /// Makes a transaction's prepared participants resolve its outcome immediately, instead of after their usual delay, and waits for the
+    /// outcome. They reach the same decision that they would have reached on their own. An outcome cannot be forced, because others may
+    /// already have acted on the opposite one.
     /// </summary>
-    /// <param name="name">The attempt's name.</param>
-    /// <param name="patience">How long to wait; 5 s by default.</param>
-    /// <param name="cancellationToken">Stops waiting.</param>
-    /// <returns>How it stands then; null when nothing is remembered of it.</returns>
+    /// <param name="name">The name of the attempt.</param>
+    /// <param name="patience">How long to wait. The default is 5 s.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The status of the attempt after the wait, or null if the silos have no record of it.</returns>
     public async Task<TransactionStatus?> FinishAsync(string name, TimeSpan? patience = null, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);

@@ -6,12 +6,13 @@ using Cluster.Transactions.Watching;
 namespace Cluster.Transactions;
 
 /// <summary>
-/// Transactions over grains, strictly serializable: they take effect at one moment between their call and its return, all of it or nothing, for all clients, whatever
-/// crashes, pauses or is cut off. docs/guarantees.md says what holds and what it rests on. Safe for use by many threads at once.
+/// Runs strictly serializable transactions over grains. A transaction takes effect entirely or not at all, for all clients, at one moment
+/// between its call and its return, regardless of crashes, pauses and partitions. See docs/guarantees.md for the guarantees and their
+/// assumptions. Thread-safe.
 /// </summary>
 public sealed partial class ClusterTransactions
 {
-    /// <summary>The largest value of a transactional state, in bytes as Orleans' serializer writes it: 64 KiB.</summary>
+    /// <summary>The maximum size of a transactional state after Orleans serializes it, in bytes: 64 KiB.</summary>
     public const int MaxStateBytes = 64 << 10;
 
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(1);
@@ -21,25 +22,37 @@ public sealed partial class ClusterTransactions
     internal ClusterTransactions(TransactionRunner runner) => _runner = runner;
 
     /// <summary>
-    /// Runs code as one transaction: the calls of grains that are made in it, and in the grains that they lead to, take part with what they do to their
-    /// <see cref="ITransactionalState{T}"/>. Commits when the code returns, and aborts when it throws.
+    /// Runs code as one transaction, which commits when the code returns and aborts when it throws. The transaction includes all uses of
+    /// <see cref="ITransactionalState{T}"/> by the grains that the code calls, directly or indirectly.
     /// </summary>
     /// <remarks>
-    /// <para>The code may run several times, of which one counts: after a conflict with another transaction or the loss of a silo it is run again, until
-    /// <see cref="TransactionOptions.Timeout"/>. So it should have no other effects, and nothing that it saw should leave it but by its result. It awaits every call that it makes.</para>
-    /// <para>An exception of the code is passed on when what the code had read was the state at one moment; otherwise it is run again.</para>
-    /// <para>A call that throws after it has written can't be undone alone. The code, or a grain, may catch the exception, but the transaction can't commit any more: it ends with a
-    /// <see cref="TransactionAbortedException"/> that names the call. A call that throws before it writes leaves no trace.</para>
-    /// <para>Called within a transaction, in a grain, too, it joins that: its code is then part of the other and commits with it. If it throws, it counts as a call that does.</para>
-    /// <para>Registers, databases, locks and participants of your own take part through the <see cref="ClusterTransaction"/> that the code is given, where the transaction was begun.</para>
-    /// <para>Not transactional are one-way calls, streams, and whatever else is no <see cref="ITransactionalState{T}"/>: fields of grains, other storage.</para>
+    /// <para>The code may run several times, and only one run counts. After a conflict with another transaction or the loss of a silo, it
+    /// is retried until <see cref="TransactionOptions.Timeout"/>. It should therefore have no other side effects, and should expose what it
+    /// read only through its result. It must await every call that it makes.</para>
+    /// <para>An exception from the code reaches the caller only if everything that the code read was a consistent snapshot. Otherwise the
+    /// code is retried.</para>
+    /// <para>A call that throws before it writes leaves no trace. A call that throws after it has written cannot be undone on its own. The
+    /// code or a grain may catch its exception, but the transaction then cannot commit, and ends with a
+    /// <see cref="TransactionAbortedException"/> that names the call.</para>
+    /// <para>A call to this method inside a transaction, including from a grain, joins that transaction and commits with it. If the nested
+    /// code throws, it counts as a call that throws.</para>
+    /// <para>Registers, databases, locks and custom participants take part through the <see cref="ClusterTransaction"/> that is passed to
+    /// the code, and only where the transaction was started.</para>
+    /// <para>One-way calls, streams, grain fields and any storage other than <see cref="ITransactionalState{T}"/> are not
+    /// transactional.</para>
     /// </remarks>
-    /// <returns>What the code returned in the attempt that committed.</returns>
-    /// <exception cref="TransactionAbortedException">Its time was over, or a call in it threw after it had written and the exception was caught: nothing took effect.</exception>
-    /// <exception cref="TransactionInDoubtException">Its time was over while it was being decided.</exception>
-    /// <exception cref="OperationCanceledException">It was cancelled before the code had returned: nothing took effect; or later: then it may have.</exception>
-    /// <exception cref="InvalidOperationException">The code, or a grain that it called, returned while calls of its own were under way. Nothing took effect.</exception>
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <returns>The value that the code returned in the attempt that committed.</returns>
+    /// <exception cref="TransactionAbortedException">
+    /// The transaction timed out, or a call threw after it had written and the exception was caught. Nothing took effect.
+    /// </exception>
+    /// <exception cref="TransactionInDoubtException">The transaction timed out while it was being decided.</exception>
+    /// <exception cref="OperationCanceledException">
+    /// The call was canceled. If the code had not yet returned, nothing took effect; otherwise the transaction may have committed.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">
+    /// The code, or a grain that it called, returned while its own calls were still running. Nothing took effect.
+    /// </exception>
+    /// <exception cref="ArgumentException">An option is out of range.</exception>
     public Task<TResult> RunAsync<TResult>(
         Func<ClusterTransaction, Task<TResult>> code, TransactionOptions? options = null, CancellationToken cancellationToken = default)
     {
@@ -62,11 +75,12 @@ public sealed partial class ClusterTransactions
     }
 
     /// <summary>
-    /// Runs code that only reads, without locks: no writer waits for it. All that it read was the state at one moment between the call and its return. When others' commits
-    /// come between, it is run again, and after <see cref="TransactionOptions.LockAfterAttempts"/> attempts under shared locks.
+    /// Runs read-only code as a transaction without locks, so that no writer waits for it. The code sees a snapshot of one moment between
+    /// the call and its return. If other commits interfere, the code is retried, and takes shared locks after
+    /// <see cref="TransactionOptions.LockAfterAttempts"/> attempts.
     /// </summary>
-    /// <exception cref="InvalidOperationException">The code writes, or returned while calls of its own were under way.</exception>
-    /// <exception cref="TransactionAbortedException">Its time was over.</exception>
+    /// <exception cref="InvalidOperationException">The code wrote, or returned while its own calls were still running.</exception>
+    /// <exception cref="TransactionAbortedException">The transaction timed out.</exception>
     /// <inheritdoc cref="RunAsync{TResult}(Func{ClusterTransaction, Task{TResult}}, TransactionOptions?, CancellationToken)"/>
     public Task<TResult> ReadAsync<TResult>(
         Func<ClusterTransaction, Task<TResult>> code, TransactionOptions? options = null, CancellationToken cancellationToken = default)
@@ -76,13 +90,19 @@ public sealed partial class ClusterTransactions
     }
 
     /// <summary>
-    /// For participants of one's own (<see cref="ITransactionParticipant"/>) that are in doubt: tells what was decided of a transaction, after it was aborted if nothing was decided yet. What
-    /// it tells holds for ever. Only for what is still prepared: once all participants have committed, the decision is forgotten, and this would then tell of an abort.
+    /// Gets the decision of a transaction for a custom participant (<see cref="ITransactionParticipant"/>) that is in doubt. If the
+    /// transaction is undecided, this call aborts it, so the result is final.
     /// </summary>
-    /// <param name="transaction">The transaction's name, as it was given to <see cref="ITransactionParticipant.PrepareAsync"/>.</param>
-    /// <param name="cancellationToken">Stops waiting. The transaction may be aborted all the same.</param>
-    /// <exception cref="Cluster.Registers.QuorumUnreachableException">No majority answered in time: nothing is known. Ask again.</exception>
-    /// <exception cref="OutcomeUnknownException">Nothing is known. Ask again.</exception>
+    /// <remarks>
+    /// Call this method only for work that is still prepared. The decision is deleted once all participants have committed, and the method
+    /// would then report an abort.
+    /// </remarks>
+    /// <param name="transaction">The name of the transaction, as passed to <see cref="ITransactionParticipant.PrepareAsync"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait. The transaction may still be aborted.</param>
+    /// <exception cref="Cluster.Registers.QuorumUnreachableException">
+    /// No majority replied in time, so the decision is unknown. Retry the call.
+    /// </exception>
+    /// <exception cref="OutcomeUnknownException">The decision is unknown. Retry the call.</exception>
     public async Task<TransactionDecision> ResolveAsync(string transaction, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(transaction);
@@ -92,8 +112,9 @@ public sealed partial class ClusterTransactions
     }
 
     /// <summary>
-    /// Promises of grains that are older than <paramref name="age"/> and not decided, oldest first, as the silos know that this process is connected to: all of them, from a client. Empty
-    /// but for the seconds after the crash of a silo, while a majority lives.
+    /// Lists the transactions that are prepared at a grain, undecided and older than <paramref name="age"/>, oldest first. The call queries
+    /// the silos that this process is connected to, which for a client is all of them. While a majority is up, the list is empty except for
+    /// a few seconds after a silo crashes.
     /// </summary>
     public async Task<IReadOnlyList<UndecidedTransaction>> UndecidedAsync(TimeSpan age, CancellationToken cancellationToken = default) =>
         await _runner.Messenger.UndecidedAsync(age).WaitAsync(cancellationToken).ConfigureAwait(true);

@@ -2,21 +2,24 @@ using Orleans.Runtime;
 
 namespace Cluster.Transactions;
 
-/// <summary>Names a state of a grain: the one that the grain's constructor takes as <c>[TransactionalState(name)]</c>.</summary>
+/// <summary>Identifies a grain's transactional state: the one that its constructor takes as <c>[TransactionalState(name)]</c>.</summary>
 public abstract record DeclaredState
 {
     private protected DeclaredState(GrainId grain, string name) => (Grain, Name) = (grain, name);
 
-    /// <summary>The grain.</summary>
+    /// <summary>Gets the ID of the grain.</summary>
     public GrainId Grain { get; }
 
-    /// <summary>The state's name in the grain.</summary>
+    /// <summary>Gets the name of the state within the grain.</summary>
     public string Name { get; }
 
-    /// <summary>Names a state.</summary>
-    /// <param name="grain">The grain; it need not be active.</param>
-    /// <param name="name">The state's name in the grain.</param>
-    /// <typeparam name="T">The state's type: the same that the grain's <see cref="ITransactionalState{T}"/> has. Another one is not noticed before somebody reads what was written.</typeparam>
+    /// <summary>Creates a reference to a grain's state.</summary>
+    /// <param name="grain">The grain, which does not have to be active.</param>
+    /// <param name="name">The name of the state within the grain.</param>
+    /// <typeparam name="T">
+    /// The type of the state, which must match the grain's <see cref="ITransactionalState{T}"/>. A mismatch is not detected until the
+    /// written value is read.
+    /// </typeparam>
     /// <exception cref="ArgumentException">The name is empty.</exception>
     public static DeclaredState<T> Of<T>(IAddressable grain, string name)
     {
@@ -26,8 +29,8 @@ public abstract record DeclaredState
     }
 }
 
-/// <summary>A <see cref="DeclaredState"/> with its type.</summary>
-/// <typeparam name="T">The type of the grain's <see cref="ITransactionalState{T}"/>.</typeparam>
+/// <summary>A typed <see cref="DeclaredState"/>.</summary>
+/// <typeparam name="T">The type argument of the grain's <see cref="ITransactionalState{T}"/>.</typeparam>
 public sealed record DeclaredState<T> : DeclaredState
 {
     internal DeclaredState(GrainId grain, string name) : base(grain, name)

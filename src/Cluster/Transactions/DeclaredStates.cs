@@ -2,14 +2,19 @@ using Cluster.Transactions.Declared;
 
 namespace Cluster.Transactions;
 
-/// <summary>The states of a declared transaction while it runs. Not safe for use by several threads, or after it has returned.</summary>
+/// <summary>
+/// Provides access to a declared transaction's states while it runs. Not thread-safe, and not valid after the transaction returns.
+/// </summary>
 public sealed class DeclaredStates
 {
     private readonly IDeclaredAccess _access;
 
     internal DeclaredStates(IDeclaredAccess access) => _access = access;
 
-    /// <summary>What the state holds: what this transaction has written, or those before it. A state that was never written holds what <see cref="ITransactionalState{T}"/> says. The value is the transaction's own copy.</summary>
+    /// <summary>
+    /// Returns a private copy of the state's value, as written by this transaction or an earlier one. A state that was never written has
+    /// the initial value described in <see cref="ITransactionalState{T}"/>.
+    /// </summary>
     /// <exception cref="InvalidOperationException">The state is not declared.</exception>
     public T Read<T>(DeclaredState<T> state)
     {
@@ -17,18 +22,18 @@ public sealed class DeclaredStates
         return _access.Read(state);
     }
 
-    /// <summary>Writes a state; nobody else sees it before the transaction has committed.</summary>
+    /// <summary>Writes a state. The value is not visible outside the transaction until it commits.</summary>
     /// <exception cref="InvalidOperationException">The state is not declared.</exception>
-    /// <exception cref="ArgumentException">The value has more than <see cref="ClusterTransactions.MaxStateBytes"/> bytes.</exception>
+    /// <exception cref="ArgumentException">The value is larger than <see cref="ClusterTransactions.MaxStateBytes"/> bytes.</exception>
     public void Write<T>(DeclaredState<T> state, T value)
     {
         ArgumentNullException.ThrowIfNull(state);
         _access.Write(state, value);
     }
 
-    /// <summary>Reads, changes and writes.</summary>
-    /// <param name="state">The state.</param>
-    /// <param name="change">Gives the new value for the present one.</param>
+    /// <summary>Reads a state, computes a new value and writes it.</summary>
+    /// <param name="state">The state to update.</param>
+    /// <param name="change">Computes the new value from the current one.</param>
     /// <returns>The new value.</returns>
     /// <inheritdoc cref="Write" path="/exception"/>
     public T Update<T>(DeclaredState<T> state, Func<T, T> change)

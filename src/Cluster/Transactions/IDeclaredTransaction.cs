@@ -1,13 +1,17 @@
 namespace Cluster.Transactions;
 
 /// <summary>
-/// A transaction that says ahead which states it touches, and is a function of what they hold. It is sent to a silo, ordered with others, and carried out in a batch with them
-/// (<see cref="ClusterTransactions.RunDeclaredAsync{TResult}(IDeclaredTransaction{TResult}, TransactionOptions?, CancellationToken)"/>). Its type is one that Orleans serializes, and that the silos know.
+/// A transaction that declares its states in advance and is a function of their values. A silo orders it with other declared transactions
+/// and runs them as one batch. Orleans must be able to serialize the implementing type, and the silos must have it. See
+/// <see cref="ClusterTransactions.RunDeclaredAsync{TResult}(IDeclaredTransaction{TResult}, TransactionOptions?, CancellationToken)"/>.
 /// </summary>
-/// <typeparam name="TResult">What the caller is told: at most <see cref="ClusterTransactions.MaxDeclaredResultBytes"/> bytes as Orleans' serializer writes it.</typeparam>
+/// <typeparam name="TResult">
+/// The type of the result, whose serialized size is limited to <see cref="ClusterTransactions.MaxDeclaredResultBytes"/> bytes.
+/// </typeparam>
 /// <example><code>
 /// [GenerateSerializer, Immutable]
-/// public sealed record Transfer([property: Id(0)] IAccountGrain From, [property: Id(1)] IAccountGrain To, [property: Id(2)] long Amount) : IDeclaredTransaction&lt;long&gt;
+/// public sealed record Transfer([property: Id(0)] IAccountGrain From, [property: Id(1)] IAccountGrain To, [property: Id(2)] long Amount)
+///     : IDeclaredTransaction&lt;long&gt;
 /// {
 ///     private DeclaredState&lt;long&gt; Source => DeclaredState.Of&lt;long&gt;(From, "balance");
 ///
@@ -27,13 +31,19 @@ namespace Cluster.Transactions;
 /// </code></example>
 public interface IDeclaredTransaction<out TResult>
 {
-    /// <summary>All states that it reads or writes, at most <see cref="ClusterTransactions.MaxDeclaredStates"/>; the same whenever it is asked.</summary>
+    /// <summary>
+    /// Gets all states that the transaction reads or writes, at most <see cref="ClusterTransactions.MaxDeclaredStates"/>. Must return the
+    /// same states every time.
+    /// </summary>
     IEnumerable<DeclaredState> States { get; }
 
     /// <summary>
-    /// Reads and writes the declared states. It runs in a silo, between others of its batch, so it is short and only computes: it calls no grain and waits for nothing, and everybody waits for it. It may run several times, of
-    /// which one counts, so it has no other effect. When it throws, what it wrote is undone, and the caller gets the exception.
+    /// Reads and writes the declared states. If this method throws, its writes are undone and the caller gets the exception.
     /// </summary>
-    /// <param name="states">What the states hold at the transaction's place in the order.</param>
+    /// <remarks>
+    /// The method runs on a silo while the rest of its batch waits. It must be short and only compute, without grain calls or waiting. It
+    /// may run several times, and only one run counts, so it must have no side effects.
+    /// </remarks>
+    /// <param name="states">The values of the states at this transaction's position in the serial order.</param>
     TResult Run(DeclaredStates states);
 }

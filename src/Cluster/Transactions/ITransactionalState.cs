@@ -1,17 +1,22 @@
 namespace Cluster.Transactions;
 
 /// <summary>
-/// A named state of a grain. Reads and writes belong to the transaction that the grain was called in: nobody sees what is written before it commits, and what
-/// was read stays as it was until then. Its committed value is replicated and survives crashes of silos, of all at once, too.
+/// A named, transactional state of a grain. Reads and writes belong to the transaction in which the grain was called. Writes are invisible
+/// to others until it commits, and values that it read do not change until then. The committed value is replicated, and survives even a
+/// simultaneous crash of all silos.
 /// </summary>
 /// <remarks>
-/// <para>A grain may have several. They are kept together in one record that is written as a whole, so a grain is as large as its states are; each may have up to
-/// <see cref="ClusterTransactions.MaxStateBytes"/> when it is serialized.</para>
-/// <para>The grain must be <c>[Reentrant]</c>: while one call waits for a lock, the one that holds it must be let in. States, unlike fields, are safe under that.</para>
-/// <para>All methods throw <see cref="InvalidOperationException"/> outside of a transaction and <see cref="TransactionAbortedException"/> when the transaction has lost
-/// its locks here. Let that pass: the transaction is run again.</para>
+/// <para>A grain can have several states, each up to <see cref="ClusterTransactions.MaxStateBytes"/> when serialized. They are stored in
+/// one record that is written as a whole, so every write is as large as all of the grain's states together.</para>
+/// <para>The grain must be <c>[Reentrant]</c>, because the transaction that holds a lock must be able to call the grain while another call
+/// waits for that lock. Unlike fields, states are safe under reentrancy.</para>
+/// <para>All methods throw <see cref="InvalidOperationException"/> outside a transaction, and <see cref="TransactionAbortedException"/> if
+/// the transaction has lost its locks in this grain. Let the latter propagate, so that the transaction is retried.</para>
 /// </remarks>
-/// <typeparam name="T">What Orleans' serializer takes. A state that was never written is <c>new T()</c> if T has a public constructor without parameters, and default(T) otherwise.</typeparam>
+/// <typeparam name="T">
+/// The type of the state. Orleans must be able to serialize it. A state that was never written is <c>new T()</c> if the type has a public
+/// parameterless constructor, and <c>default(T)</c> otherwise.
+/// </typeparam>
 /// <example><code>
 /// [Reentrant]
 /// public sealed class AccountGrain([TransactionalState("balance")] ITransactionalState&lt;long&gt; balance) : Grain, IAccountGrain
@@ -22,27 +27,33 @@ namespace Cluster.Transactions;
 /// </code></example>
 public interface ITransactionalState<T>
 {
-    /// <summary>Reads under a shared lock; in a transaction of <see cref="ClusterTransactions.ReadAsync"/> without one. The value is the caller's own copy.</summary>
-    /// <exception cref="InvalidOperationException">There is no transaction.</exception>
-    /// <exception cref="TransactionAbortedException">The transaction is over here.</exception>
+    /// <summary>
+    /// Returns a private copy of the value. Takes a shared lock, except in a lock-free transaction of
+    /// <see cref="ClusterTransactions.ReadAsync"/>.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The call is not in a transaction.</exception>
+    /// <exception cref="TransactionAbortedException">The transaction has already ended in this grain.</exception>
     Task<T> ReadAsync();
 
-    /// <summary>Reads under an exclusive lock, since a write may follow: of two transactions that read and then write, none is aborted for it.</summary>
+    /// <summary>
+    /// Reads the value under an exclusive lock, in preparation for a write. When two transactions read this way and then write, neither is
+    /// aborted by a lock upgrade.
+    /// </summary>
     /// <inheritdoc cref="ReadAsync" path="/exception"/>
     Task<T> ReadForUpdateAsync();
 
-    /// <summary>Writes, under an exclusive lock.</summary>
-    /// <exception cref="ArgumentException">The value has more than <see cref="ClusterTransactions.MaxStateBytes"/> bytes.</exception>
+    /// <summary>Writes the value under an exclusive lock.</summary>
+    /// <exception cref="ArgumentException">The value is larger than <see cref="ClusterTransactions.MaxStateBytes"/> bytes.</exception>
     /// <inheritdoc cref="ReadAsync" path="/exception"/>
     Task WriteAsync(T value);
 
-    /// <summary>Reads, changes and writes, under an exclusive lock.</summary>
-    /// <param name="change">Gives the new value for the present one.</param>
+    /// <summary>Reads the value, computes a new one and writes it, under an exclusive lock.</summary>
+    /// <param name="change">Computes the new value from the current one.</param>
     /// <returns>The new value.</returns>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
     Task<T> UpdateAsync(Func<T, T> change);
 
-    /// <summary>Reads, changes the object that was read, and writes it, under an exclusive lock.</summary>
+    /// <summary>Reads the value, modifies it in place and writes it, under an exclusive lock.</summary>
     /// <inheritdoc cref="WriteAsync" path="/exception"/>
     Task UpdateAsync(Action<T> change);
 }

@@ -1,26 +1,28 @@
 namespace Cluster.Transactions;
 
-/// <summary>Why a transaction was aborted.</summary>
+/// <summary>Specifies why a transaction was aborted.</summary>
 public enum TransactionAbortCause
 {
-    /// <summary>Its own code asked for it.</summary>
+    /// <summary>The transaction's own code requested the abort.</summary>
     Requested,
 
-    /// <summary>Its time was over before anything was prepared.</summary>
+    /// <summary>The transaction timed out before anything was prepared.</summary>
     Deadline,
 
-    /// <summary>An older transaction needed what it had locked (wound-wait).</summary>
+    /// <summary>An older transaction needed one of this transaction's locks (wound-wait).</summary>
     Wounded,
 
-    /// <summary>A participant had lost what the transaction did there: it moved, crashed, or heard nothing for too long.</summary>
+    /// <summary>A participant lost the transaction's work because it moved, crashed or received no message for too long.</summary>
     ParticipantLost,
 
-    /// <summary>A participant refused to prepare, or one that was in doubt aborted first.</summary>
+    /// <summary>A participant refused to prepare, or a participant in doubt aborted the transaction first.</summary>
     Refused,
 
-    /// <summary>What was read without locks has changed meanwhile.</summary>
+    /// <summary>A value that was read without a lock has since changed.</summary>
     Overtaken,
 
-    /// <summary>A call in the transaction threw after it had written, and the exception was caught: what the call wrote can't be undone alone.</summary>
+    /// <summary>
+    /// A call in the transaction threw after it had written, and the exception was caught. The call's writes cannot be undone on their own.
+    /// </summary>
     CallFailed,
 }

@@ -1,13 +1,13 @@
 namespace Cluster.Transactions;
 
-/// <summary>The transaction was aborted: nothing that it wrote has taken or will take effect.</summary>
+/// <summary>Thrown when a transaction was aborted. None of its writes has taken effect or ever will.</summary>
 [GenerateSerializer, Alias("Cluster.Transactions.TransactionAbortedException")]
 public sealed class TransactionAbortedException : ClusterException
 {
-    /// <summary>Creates the exception.</summary>
+    /// <summary>Initializes the exception with a message, a cause and an optional inner exception.</summary>
     public TransactionAbortedException(string message, TransactionAbortCause cause, Exception? innerException = null) : base(message, innerException) => Cause = cause;
 
-    /// <summary>Why; of several attempts, the last one's cause.</summary>
+    /// <summary>Gets the cause of the abort. If there were several attempts, this is the cause of the last one.</summary>
     [Id(0)]
     public TransactionAbortCause Cause { get; }
 }

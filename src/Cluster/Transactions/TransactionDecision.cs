@@ -1,11 +1,11 @@
 namespace Cluster.Transactions;
 
-/// <summary>What was decided of a transaction, for ever.</summary>
+/// <summary>Specifies the final decision of a transaction.</summary>
 public enum TransactionDecision
 {
-    /// <summary>Nothing of it takes effect.</summary>
+    /// <summary>None of the transaction takes effect.</summary>
     Aborted,
 
-    /// <summary>All of it takes effect.</summary>
+    /// <summary>All of the transaction takes effect.</summary>
     Committed,
 }

@@ -1,35 +1,35 @@
 namespace Cluster.Transactions;
 
-/// <summary>What happened to a transaction.</summary>
+/// <summary>Specifies the kind of a transaction event.</summary>
 public enum TransactionEventKind
 {
-    /// <summary>A participant was called for the first time; at the coordinator: the attempt began.</summary>
+    /// <summary>A participant was called for the first time or, at the coordinator, the attempt began.</summary>
     Begun,
 
-    /// <summary>A participant lets it wait for the lock of an item that others hold.</summary>
+    /// <summary>The transaction is waiting at a participant for a lock that other transactions hold.</summary>
     Waits,
 
-    /// <summary>A lock that it waited for was granted.</summary>
+    /// <summary>A lock that the transaction was waiting for was granted.</summary>
     Granted,
 
-    /// <summary>A participant that it only read at was asked whether the reads hold, and they do.</summary>
+    /// <summary>A participant at which the transaction only read confirmed that the reads are still valid.</summary>
     Validated,
 
-    /// <summary>The coordinator asked for the commit.</summary>
+    /// <summary>The coordinator requested the commit.</summary>
     Asked,
 
-    /// <summary>A participant has voted yes: it promises to commit when told.</summary>
+    /// <summary>A participant voted yes, and so promised to commit on request.</summary>
     Prepared,
 
-    /// <summary>A participant that has promised heard nothing for long and asks the others.</summary>
+    /// <summary>A prepared participant received no decision in time, and is asking the other participants.</summary>
     InDoubt,
 
-    /// <summary>It is committed; a participant applies it.</summary>
+    /// <summary>The transaction committed. At a participant, its writes are applied.</summary>
     Committed,
 
-    /// <summary>It is aborted; at a participant: what was done there is undone.</summary>
+    /// <summary>The transaction aborted. At a participant, its work is undone.</summary>
     Aborted,
 
-    /// <summary>The coordinator's time was over while it was being decided.</summary>
+    /// <summary>The coordinator timed out while the transaction was being decided.</summary>
     Unknown,
 }

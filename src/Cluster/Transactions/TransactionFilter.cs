@@ -1,26 +1,26 @@
 namespace Cluster.Transactions;
 
-/// <summary>Which attempts at transactions are asked for. What is left out does not matter.</summary>
+/// <summary>Conditions that select transaction attempts. A property that is not set matches all of them.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.TransactionFilter")]
 public sealed record TransactionFilter
 {
-    /// <summary>A part of the attempt's name or of a participant's, in whatever case.</summary>
+    /// <summary>Gets the substring to find in the name of the attempt or of a participant. Case-insensitive.</summary>
     [Id(0)]
     public string? Text { get; init; }
 
-    /// <summary>Only transactions with a participant of this kind.</summary>
+    /// <summary>Gets the kind of participant that the transaction must have.</summary>
     [Id(1)]
     public TransactionParticipantKind? Kind { get; init; }
 
-    /// <summary>How they stand.</summary>
+    /// <summary>Gets the state to match.</summary>
     [Id(2)]
     public TransactionState? State { get; init; }
 
-    /// <summary>Transactions whose first attempt began then or later.</summary>
+    /// <summary>Gets the earliest start time of the first attempt to match, inclusive.</summary>
     [Id(3)]
     public DateTimeOffset? From { get; init; }
 
-    /// <summary>Transactions whose first attempt began before that.</summary>
+    /// <summary>Gets the latest start time of the first attempt to match, exclusive.</summary>
     [Id(4)]
     public DateTimeOffset? To { get; init; }
 }

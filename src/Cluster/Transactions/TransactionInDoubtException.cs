@@ -1,16 +1,17 @@
 namespace Cluster.Transactions;
 
 /// <summary>
-/// The transaction's time was over while it was being decided: it may have committed, may yet, or may be aborted. Its participants decide it among
-/// themselves as soon as a majority of silos can be reached; it never takes effect in part. Read what it would have written before you repeat it.
+/// Thrown when a transaction times out while it is being decided. It may have committed, may still commit, or may abort, but it never takes
+/// effect in part. Its participants decide among themselves once a majority of silos is reachable. Before you retry, read the data that it
+/// would have written.
 /// </summary>
 [GenerateSerializer, Alias("Cluster.Transactions.TransactionInDoubtException")]
 public sealed class TransactionInDoubtException : ClusterException
 {
-    /// <summary>Creates the exception.</summary>
+    /// <summary>Initializes the exception with a message and the name of the transaction.</summary>
     public TransactionInDoubtException(string message, string transaction) : base(message) => Transaction = transaction;
 
-    /// <summary>The transaction's name.</summary>
+    /// <summary>Gets the name of the transaction.</summary>
     [Id(0)]
     public string Transaction { get; }
 }

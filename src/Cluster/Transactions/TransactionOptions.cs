@@ -1,14 +1,15 @@
 namespace Cluster.Transactions;
 
-/// <summary>How a transaction is run.</summary>
+/// <summary>Options for running a transaction.</summary>
 public sealed record TransactionOptions
 {
-    /// <summary>How long all attempts together may take, 1 ms to 1 hour; 10 s by default.</summary>
+    /// <summary>Gets the time limit for all attempts together. The range is 1 ms to 1 hour; the default is 10 s.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// With <see cref="ClusterTransactions.ReadAsync"/>: after how many attempts that others' commits came between it takes shared locks, which make writers wait; 3 by default.
-    /// <see cref="int.MaxValue"/> to never make a writer wait, at the price that under steady writes it may not succeed before <see cref="Timeout"/>.
+    /// Gets the number of lock-free attempts that <see cref="ClusterTransactions.ReadAsync"/> makes before it takes shared locks, which
+    /// block writers. The default is 3. With <see cref="int.MaxValue"/> it never blocks a writer, but under steady writes it may not
+    /// succeed before <see cref="Timeout"/>.
     /// </summary>
     public int LockAfterAttempts { get; init; } = 3;
 

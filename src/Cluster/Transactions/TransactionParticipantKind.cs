@@ -1,6 +1,6 @@
 namespace Cluster.Transactions;
 
-/// <summary>What kinds of things take part in transactions.</summary>
+/// <summary>Specifies the kind of a transaction participant.</summary>
 public enum TransactionParticipantKind
 {
     /// <summary>A grain with transactional state.</summary>
@@ -9,9 +9,9 @@ public enum TransactionParticipantKind
     /// <summary>A register.</summary>
     Register,
 
-    /// <summary>A lock that was required.</summary>
+    /// <summary>A lock that the transaction required.</summary>
     Lock,
 
-    /// <summary>A database, or a participant of your own.</summary>
+    /// <summary>A database or a custom participant.</summary>
     Other,
 }

@@ -1,20 +1,20 @@
 namespace Cluster.Transactions;
 
-/// <summary>How an attempt at a transaction stands.</summary>
+/// <summary>Specifies the state of a transaction attempt.</summary>
 public enum TransactionState
 {
-    /// <summary>Its code runs, or it waits for a lock.</summary>
+    /// <summary>The attempt is running its code or waiting for a lock.</summary>
     Active,
 
-    /// <summary>A participant has promised to commit and has not heard yet what became of it.</summary>
+    /// <summary>A participant has voted yes and has not yet received the decision.</summary>
     Prepared,
 
-    /// <summary>It has taken effect.</summary>
+    /// <summary>The attempt has taken effect.</summary>
     Committed,
 
-    /// <summary>It has not taken effect and never will.</summary>
+    /// <summary>The attempt has not taken effect and never will.</summary>
     Aborted,
 
-    /// <summary>Its time was over before its coordinator had heard the outcome, and no participant has told it since.</summary>
+    /// <summary>The coordinator timed out before it learned the outcome, and no participant has reported one since.</summary>
     Unknown,
 }

@@ -2,49 +2,52 @@ using Cluster.Registers;
 
 namespace Cluster.Transactions;
 
-/// <summary>How transactions go. What has happened is counted by silos since they started, with what clients have told them of their own.</summary>
+/// <summary>Transaction statistics. The silos count events since they started, including those that clients report to them.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.TransactionStatistics")]
 public sealed record TransactionStatistics
 {
-    /// <summary>Nothing at all.</summary>
+    /// <summary>Gets an instance in which all counts are zero.</summary>
     public static TransactionStatistics None { get; } = new();
 
-    /// <summary>Transactions that have committed.</summary>
+    /// <summary>Gets the number of committed transactions.</summary>
     [Id(0)]
     public long Committed { get; init; }
 
-    /// <summary>Attempts that were aborted, by cause; after most of them the transaction was run again.</summary>
+    /// <summary>Gets the number of aborted attempts, by cause. Most aborted attempts are retried.</summary>
     [Id(1)]
     public IReadOnlyDictionary<TransactionAbortCause, long> Aborted { get; init; } = new Dictionary<TransactionAbortCause, long>();
 
-    /// <summary>Transactions whose caller was told that they are in doubt.</summary>
+    /// <summary>Gets the number of transactions that were reported to their caller as in doubt.</summary>
     [Id(2)]
     public long Unknown { get; init; }
 
-    /// <summary>How long those that have committed took, from the beginning of the first attempt.</summary>
+    /// <summary>Gets the durations of committed transactions, measured from the start of the first attempt.</summary>
     [Id(3)]
     public DurationHistogram Latency { get; init; } = DurationHistogram.Empty;
 
-    /// <summary>Now: at how many participants transactions are active and have not been asked to prepare.</summary>
+    /// <summary>Gets the current number of transactions that have not been asked to prepare, counted once for each participant.</summary>
     [Id(4)]
     public int Active { get; init; }
 
-    /// <summary>Now: at how many participants a transaction waits for a lock.</summary>
+    /// <summary>Gets the current number of participants at which a transaction is waiting for a lock.</summary>
     [Id(5)]
     public int Waiting { get; init; }
 
-    /// <summary>Now: promises to commit that participants have given and that are not decided there yet.</summary>
+    /// <summary>Gets the current number of yes votes whose participants have not yet received the decision.</summary>
     [Id(6)]
     public int Prepared { get; init; }
 
-    /// <summary>Now: of these promises, those whose participant has heard nothing for so long (<c>InDoubtPatience</c>) that it asks the others. Zero but for moments after a crash.</summary>
+    /// <summary>
+    /// Gets the current number of yes votes whose participants have waited for <c>InDoubtPatience</c> and are asking the others for the
+    /// decision. This is zero except briefly after a crash.
+    /// </summary>
     [Id(7)]
     public int InDoubt { get; init; }
 
-    /// <summary>All attempts that were aborted.</summary>
+    /// <summary>Gets the total number of aborted attempts.</summary>
     public long AllAborted => Aborted.Values.Sum();
 
-    /// <summary>Both together.</summary>
+    /// <summary>Adds the statistics of two instances.</summary>
     public static TransactionStatistics operator +(TransactionStatistics left, TransactionStatistics right)
     {
         ArgumentNullException.ThrowIfNull(left);

@@ -1,40 +1,44 @@
 namespace Cluster.Transactions;
 
-/// <summary>One attempt at a transaction, as its coordinator and its participants have seen it.</summary>
+/// <summary>The status of one transaction attempt, as seen by its coordinator and participants.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.TransactionStatus")]
 public sealed record TransactionStatus
 {
-    /// <summary>The attempt's name; see <see cref="ClusterTransaction.Name"/>.</summary>
+    /// <summary>Gets the name of the attempt. See <see cref="ClusterTransaction.Name"/>.</summary>
     [Id(0)]
     public required string Name { get; init; }
 
-    /// <summary>Which attempt at its transaction it is, from 1.</summary>
+    /// <summary>Gets the number of the attempt within its transaction, starting at 1.</summary>
     [Id(1)]
     public required int Attempt { get; init; }
 
-    /// <summary>How it stands.</summary>
+    /// <summary>Gets the state of the attempt.</summary>
     [Id(2)]
     public required TransactionState State { get; init; }
 
-    /// <summary>When the first attempt began, by its coordinator's clock.</summary>
+    /// <summary>Gets when the first attempt began, by the coordinator's clock.</summary>
     [Id(3)]
     public required DateTimeOffset StartedAt { get; init; }
 
-    /// <summary>Why it was aborted, where that is known.</summary>
+    /// <summary>Gets the cause of an abort, if it is known.</summary>
     [Id(4)]
     public TransactionAbortCause? Cause { get; init; }
 
     /// <summary>
-    /// Who took part, in order of names: grains by their identities, <c>register NAME</c>, <c>lock NAME</c>, databases and participants of your own by their names. All but grains are known when the attempt has ended.
+    /// Gets the participants, ordered by name. Grains appear by ID, registers as <c>register NAME</c>, locks as <c>lock NAME</c>, and
+    /// databases and custom participants by name. Participants other than grains appear only after the attempt has ended.
     /// </summary>
     [Id(5)]
     public IReadOnlyList<string> Participants { get; init; } = [];
 
-    /// <summary>What happened, in order of time by the clocks of the processes where it did, which may differ a little; at most the first 64 on each silo.</summary>
+    /// <summary>
+    /// Gets the events, at most the first 64 from each silo. They are ordered by the clocks of the processes that recorded them, which may
+    /// differ slightly.
+    /// </summary>
     [Id(6)]
     public IReadOnlyList<TransactionEvent> Events { get; init; } = [];
 
-    /// <summary>Whether nobody can change its outcome any more.</summary>
+    /// <summary>Gets whether the outcome is final.</summary>
     public bool IsDecided => State is TransactionState.Committed or TransactionState.Aborted;
 
     /// <summary>What several silos have seen of the same attempt, as one.</summary>
@@ -64,7 +68,7 @@ public sealed record TransactionStatus
         };
     }
 
-    /// <summary>The kind of a participant, by its name.</summary>
+    /// <summary>Determines the kind of a participant from its name.</summary>
     public static TransactionParticipantKind KindOf(string participant)
     {
         ArgumentNullException.ThrowIfNull(participant);

@@ -1,14 +1,16 @@
 namespace Cluster.Transactions;
 
-/// <summary>What a participant answers when it is asked to prepare.</summary>
+/// <summary>Specifies a participant's reply to a request to prepare.</summary>
 public enum TransactionVote
 {
-    /// <summary>It can't commit: the transaction is aborted.</summary>
+    /// <summary>The participant cannot commit, so the transaction aborts.</summary>
     No,
 
-    /// <summary>It has promised to commit when told, durably.</summary>
+    /// <summary>The participant has durably promised to commit on request.</summary>
     Yes,
 
-    /// <summary>It has nothing to commit, and what it read holds: it is over for it, and it is told nothing more.</summary>
+    /// <summary>
+    /// The participant has nothing to commit, and its reads are still valid. It receives no further calls for this transaction.
+    /// </summary>
     ReadOnly,
 }

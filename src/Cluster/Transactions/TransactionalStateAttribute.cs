@@ -2,7 +2,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Transactions;
 
-/// <summary>Names a state of a grain that takes part in transactions; on a constructor parameter of type <see cref="ITransactionalState{T}"/>.</summary>
-/// <param name="name">The state's name in its grain; it must stay the same for as long as the state is to be found again.</param>
+/// <summary>
+/// Names a grain's transactional state. Apply it to a constructor parameter of type <see cref="ITransactionalState{T}"/>.
+/// </summary>
+/// <param name="name">The name of the state within its grain. The stored value is found by this name, so do not change it.</param>
 [AttributeUsage(AttributeTargets.Parameter)]
 public sealed class TransactionalStateAttribute(string name) : FromKeyedServicesAttribute(name);
