@@ -1,7 +1,7 @@
 namespace Cluster.Sagas;
 
-/// <summary>The branches of a <see cref="TryConfirmCancel{TState}"/>.</summary>
-/// <typeparam name="TState">The type of its state.</typeparam>
+/// <summary>Defines the branches of a <see cref="TryConfirmCancel{TState}"/>.</summary>
+/// <typeparam name="TState">The type of the state.</typeparam>
 public sealed class BranchBuilder<TState>
     where TState : class
 {

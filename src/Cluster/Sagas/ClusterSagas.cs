@@ -5,12 +5,13 @@ using Orleans.Serialization;
 namespace Cluster.Sagas;
 
 /// <summary>
-/// Sagas and try-confirm-cancel: starting, awaiting, watching and mending them.
+/// Starts, finds and manages sagas and try-confirm-cancel transactions.
 /// <code>
 /// var trip = await cluster.Sagas.StartAsync("TripSaga", "trip-42", new Trip { Traveller = "Ada" });
 /// var result = await trip.WaitAsync&lt;Trip&gt;();
 /// </code>
-/// The classes themselves (<see cref="Saga{TState}"/>) live at the silos. Calls other than interventions are safe to repeat and are repeated while a silo's death keeps them from an answer.
+/// The saga classes (<see cref="Saga{TState}"/>) run on the silos. All calls except interventions are safe to retry, and are retried
+/// automatically if a silo fails before it replies.
 /// </summary>
 public sealed class ClusterSagas
 {
@@ -24,14 +25,20 @@ public sealed class ClusterSagas
     private IEnumerable<ISagaShardGrain> Shards => Enumerable.Range(0, SagaShards.Count).Select(shard => _grains.GetGrain<ISagaShardGrain>(shard));
 
     /// <summary>
-    /// Starts a saga. When this returns, the saga is durable: it ends completed or compensated, whichever silo dies and whether or not the caller lives. If there is a saga of
-    /// that identity, nothing is started, whatever the state given here: <see cref="SagaHandle.IsNew"/> tells.
+    /// Starts a saga. When the call returns, the saga is durable: it ends completed or compensated even if silos or the caller fail. If a
+    /// saga with this ID already exists, the call starts nothing, ignores the state, and returns a handle whose
+    /// <see cref="SagaHandle.IsNew"/> is false.
     /// </summary>
-    /// <param name="kind">The saga's name, <see cref="Saga.Name"/>.</param>
-    /// <param name="sagaId">1 to 128 letters, digits, <c>-</c>, <c>_</c>, <c>.</c>, <c>:</c> or <c>@</c>. Identities of ended sagas are remembered for <c>Cluster:Sagas:KeepFor</c>, 30 days by default.</param>
-    /// <param name="state">Its first state, of the type that the saga has.</param>
-    /// <param name="cancellationToken">Stops the waiting for the acceptance; the saga may have been accepted all the same.</param>
-    /// <exception cref="ArgumentException">No silo knows the kind, the identity belongs to a saga of another kind, or the state is of another type or too large.</exception>
+    /// <param name="kind">The name of the saga class. See <see cref="Saga.Name"/>.</param>
+    /// <param name="sagaId">
+    /// The ID of the saga: 1 to 128 letters, digits, <c>-</c>, <c>_</c>, <c>.</c>, <c>:</c> or <c>@</c>. The IDs of ended sagas are kept
+    /// for <c>Cluster:Sagas:KeepFor</c>, 30 days by default.
+    /// </param>
+    /// <param name="state">The initial state, which must be of the saga's state type.</param>
+    /// <param name="cancellationToken">Cancels the wait. The saga may still have been accepted.</param>
+    /// <exception cref="ArgumentException">
+    /// No silo has this kind of saga, the ID belongs to a saga of another kind, or the state has the wrong type or is too large.
+    /// </exception>
     public Task<SagaHandle> StartAsync<TState>(string kind, string sagaId, TState state, CancellationToken cancellationToken = default)
         where TState : class
     {
@@ -39,7 +46,7 @@ public sealed class ClusterSagas
         return StartAsync(sagaId, new SagaStart(kind, NewRequest(), TypedValue.Write(Serializer, state), null), cancellationToken);
     }
 
-    /// <summary>Starts a saga with a state written as JSON (camel case, enumerations by name).</summary>
+    /// <summary>Starts a saga with an initial state given as JSON (camel case, enums by name).</summary>
     /// <inheritdoc cref="StartAsync"/>
     public Task<SagaHandle> StartFromJsonAsync(string kind, string sagaId, string json, CancellationToken cancellationToken = default)
     {
@@ -47,13 +54,13 @@ public sealed class ClusterSagas
         return StartAsync(sagaId, new SagaStart(kind, NewRequest(), null, json), cancellationToken);
     }
 
-    /// <summary>A handle on a saga by its identity; no call is made.</summary>
-    /// <exception cref="ArgumentException">It is no identity of a saga.</exception>
+    /// <summary>Gets a handle to a saga by its ID. Does not contact the cluster.</summary>
+    /// <exception cref="ArgumentException">The string is not a valid saga ID.</exception>
     public SagaHandle Get(string sagaId) => new(this, _grains, SagaNames.CheckedId(sagaId), isNew: false);
 
-    /// <summary>The sagas that the cluster lists, those that have not ended first, then newest first; without their states.</summary>
-    /// <param name="limit">How many at most, 1 to 10,000.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <summary>Lists sagas without their state data. Unfinished sagas come first, and each group is ordered newest first.</summary>
+    /// <param name="limit">The maximum number of results, from 1 to 10,000.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<SagaStatus>> ListAsync(int limit = 100, CancellationToken cancellationToken = default)
     {
         CheckLimit(limit);
@@ -61,10 +68,13 @@ public sealed class ClusterSagas
         return await Task.WhenAll(InOrder(shards.SelectMany(shard => shard), null).Take(limit).Select(entry => StatusAsync(entry, cancellationToken))).ConfigureAwait(false);
     }
 
-    /// <summary>Looks for sagas where they are listed, at the silos: those that have not ended first, then the newest; without their states.</summary>
-    /// <param name="filter">Which sagas.</param>
-    /// <param name="limit">How many are listed at most, 1 to 10,000; all are counted.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <summary>
+    /// Finds the sagas that match a filter, without their state data. The silos apply the filter. Unfinished sagas come first, and each
+    /// group is ordered newest first.
+    /// </summary>
+    /// <param name="filter">The conditions to match.</param>
+    /// <param name="limit">The maximum number of results, from 1 to 10,000. The total still counts all matches.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<SagaList> FindAsync(SagaFilter filter, int limit = 100, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(filter);
@@ -88,7 +98,7 @@ public sealed class ClusterSagas
         return new SagaList(sagas, total, endedSince);
     }
 
-    /// <summary>The kinds of sagas that a silo can run.</summary>
+    /// <summary>Lists the kinds of sagas that a silo can run.</summary>
     public Task<IReadOnlyList<SagaKind>> ListKindsAsync(CancellationToken cancellationToken = default) =>
         _grains.GetGrain<ISagaShardGrain>(0).ListKindsAsync(cancellationToken);
 

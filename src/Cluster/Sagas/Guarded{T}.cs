@@ -1,11 +1,11 @@
 namespace Cluster.Sagas;
 
-/// <summary>A register's value with the barrier of the steps that change it, see <see cref="StepRegisters"/>.</summary>
+/// <summary>A register value together with the barrier for the steps that change it. See <see cref="StepRegisters"/>.</summary>
 /// <typeparam name="T">The type of the value.</typeparam>
 [GenerateSerializer, Alias("Cluster.Sagas.Guarded`1")]
 public sealed class Guarded<T>
 {
-    /// <summary>The value.</summary>
+    /// <summary>Gets or sets the value.</summary>
     [Id(0)]
     public T? Value { get; set; }
 

@@ -1,20 +1,23 @@
 namespace Cluster.Sagas;
 
-/// <summary>What a participant is to do with a request, as its <see cref="StepLedger"/> says.</summary>
+/// <summary>Specifies what a participant must do with a request, as determined by its <see cref="StepLedger"/>.</summary>
 public enum LedgerVerdict
 {
-    /// <summary>Carry the effect out, and make it durable together with the ledger.</summary>
+    /// <summary>Apply the effect, and store it together with the ledger.</summary>
     Proceed,
 
-    /// <summary>It was carried out before: answer as if it had been done now.</summary>
+    /// <summary>The request is a duplicate. Report success without applying the effect again.</summary>
     AlreadyDone,
 
     /// <summary>
-    /// A compensation of what has not happened. There is nothing to undo; make the ledger durable all the same, for it now keeps the request
-    /// that is undone from taking effect when it arrives after all.
+    /// The request compensates a step that has not happened, so there is nothing to undo. Store the ledger anyway: it keeps the step from
+    /// taking effect if it arrives later.
     /// </summary>
     NothingToUndo,
 
-    /// <summary>It was compensated before it arrived, or is confirmed and cannot be compensated: it must not take effect. Refuse it.</summary>
+    /// <summary>
+    /// Refuse the request, because it must not take effect. The step was already compensated, the request compensates a confirmed step, or
+    /// it confirms a step that has not run.
+    /// </summary>
     TooLate,
 }

@@ -6,26 +6,27 @@ namespace Cluster.Sagas;
 // Delays, and waits for signals.
 public sealed partial class SagaBuilder<TState>
 {
-    /// <summary>
-    /// A step that waits for a time. Its due time is stored when it begins, so it survives restarts and does not begin again. A
-    /// waiting saga holds no activation. Cancelling the saga ends the wait; skipping the step lets the saga go on at once.
-    /// </summary>
-    /// <param name="name">Its name, which no other step has: 1 to 64 letters, digits, <c>-</c> or <c>_</c>.</param>
-    /// <param name="duration">How long, by the silos' clocks; up to 100 years.</param>
-    /// <exception cref="ArgumentException">The name is taken or unfit, or the duration is negative or too long.</exception>
+    /// <summary>Adds a step that waits for a fixed duration.</summary>
+    /// <remarks>
+    /// The due time is stored when the step begins, so a restart does not reset it. A waiting saga holds no activation. Canceling the saga
+    /// ends the wait, and skipping the step lets the saga continue immediately.
+    /// </remarks>
+    /// <param name="name">A unique step name: 1 to 64 letters, digits, <c>-</c> or <c>_</c>.</param>
+    /// <param name="duration">How long to wait, by the silos' clocks. At most 100 years.</param>
+    /// <exception cref="ArgumentException">The name is invalid or already used, or the duration is negative or too long.</exception>
     public SagaBuilder<TState> Delay(string name, TimeSpan duration)
     {
         CheckDuration(name, duration);
         return Delay(name, _ => duration);
     }
 
-    /// <summary>A step that waits for a time that depends on the state.</summary>
-    /// <param name="name">Its name, which no other step has.</param>
+    /// <summary>Adds a step that waits for a duration computed from the state.</summary>
+    /// <param name="name">A unique step name.</param>
     /// <param name="duration">
-    /// Computes the duration when the step begins; it must not block. The step fails if this throws, or returns a negative duration or
-    /// more than 100 years.
+    /// Computes the duration when the step begins, and must not block. The step fails if the function throws, or returns a negative
+    /// duration or more than 100 years.
     /// </param>
-    /// <exception cref="ArgumentException">The name is taken or unfit.</exception>
+    /// <exception cref="ArgumentException">The name is invalid or already used.</exception>
     public SagaBuilder<TState> Delay(string name, Func<TState, TimeSpan> duration)
     {
         ArgumentNullException.ThrowIfNull(duration);
@@ -33,10 +34,10 @@ public sealed partial class SagaBuilder<TState>
         return this;
     }
 
-    /// <summary>A step that waits until a time that the state names. A time in the past does not wait.</summary>
-    /// <param name="name">Its name, which no other step has.</param>
-    /// <param name="time">Computes the time when the step begins; it must not block. The step fails if this throws.</param>
-    /// <exception cref="ArgumentException">The name is taken or unfit.</exception>
+    /// <summary>Adds a step that waits until a time computed from the state. If the time is in the past, the step does not wait.</summary>
+    /// <param name="name">A unique step name.</param>
+    /// <param name="time">Computes the time when the step begins, and must not block. The step fails if the function throws.</param>
+    /// <exception cref="ArgumentException">The name is invalid or already used.</exception>
     public SagaBuilder<TState> DelayUntil(string name, Func<TState, DateTimeOffset> time)
     {
         ArgumentNullException.ThrowIfNull(time);
@@ -45,21 +46,23 @@ public sealed partial class SagaBuilder<TState>
     }
 
     /// <summary>
-    /// A step that waits for the signal of its name, see <see cref="SagaHandle.SignalAsync"/>. A signal that comes early is kept.
-    /// Either the signal or the time-out ends the wait, never both.
+    /// Adds a step that waits for the signal with the same name (see <see cref="SagaHandle.SignalAsync"/>). A signal that arrives early is
+    /// kept. Either the signal or the timeout ends the wait, never both.
     /// </summary>
-    /// <typeparam name="TPayload">The signal's payload, as System.Text.Json reads it.</typeparam>
-    /// <param name="name">The name of the step and of its signal, which no other step has.</param>
-    /// <param name="timeout">How long to wait once the step has begun: up to 100 years, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
+    /// <typeparam name="TPayload">The type of the signal's payload, which System.Text.Json deserializes.</typeparam>
+    /// <param name="name">A unique name for the step and its signal.</param>
+    /// <param name="timeout">How long to wait after the step begins: at most 100 years, or <see cref="Timeout.InfiniteTimeSpan"/>.</param>
     /// <param name="received">
-    /// Returns the new state for the signal, or throws <see cref="SagaStepRefusedException"/> to turn the saga back. It may be called
-    /// more than once and must have no effects: put those into the next step.
+    /// Computes the new state from the signal, or throws <see cref="SagaStepRefusedException"/> to roll the saga back. It may be called
+    /// more than once and must have no side effects; put those in the next step.
     /// </param>
     /// <param name="timedOut">
-    /// Returns the new state at the time-out, and the saga goes on. Null turns the saga back, which is not possible after the pivot.
+    /// Computes the new state after a timeout, and the saga continues. If null, a timeout rolls the saga back, which is not allowed after
+    /// the pivot.
     /// </param>
     /// <exception cref="ArgumentException">
-    /// The name is taken or unfit, the time-out is out of its range, or a time-out after the pivot has no <paramref name="timedOut"/>.
+    /// The name is invalid or already used, the timeout is out of range, or a step after the pivot has a timeout but no
+    /// <paramref name="timedOut"/>.
     /// </exception>
     public SagaBuilder<TState> WaitForSignal<TPayload>(
         string name, TimeSpan timeout, Func<TState, TPayload, TState> received, Func<TState, TState>? timedOut = null)
@@ -68,7 +71,9 @@ public sealed partial class SagaBuilder<TState>
         return this;
     }
 
-    /// <summary>A step that waits for the signal of its name, with a time-out that is computed from the state when it begins.</summary>
+    /// <summary>
+    /// Adds a step that waits for the signal with the same name. The timeout is computed from the state when the step begins.
+    /// </summary>
     /// <inheritdoc cref="WaitForSignal{TPayload}(string, TimeSpan, Func{TState, TPayload, TState}, Func{TState, TState})"/>
     public SagaBuilder<TState> WaitForSignal<TPayload>(
         string name, Func<TState, TimeSpan> timeout, Func<TState, TPayload, TState> received, Func<TState, TState>? timedOut = null)
@@ -78,7 +83,7 @@ public sealed partial class SagaBuilder<TState>
         return this;
     }
 
-    /// <summary>A step that waits for the signal of its name, which has no payload.</summary>
+    /// <summary>Adds a step that waits for the signal with the same name. The signal has no payload.</summary>
     /// <inheritdoc cref="WaitForSignal{TPayload}(string, TimeSpan, Func{TState, TPayload, TState}, Func{TState, TState})"/>
     public SagaBuilder<TState> WaitForSignal(string name, TimeSpan timeout, Func<TState, TState>? timedOut = null)
     {

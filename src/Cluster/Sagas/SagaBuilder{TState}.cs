@@ -3,12 +3,12 @@ using Orleans.Serialization;
 
 namespace Cluster.Sagas;
 
-/// <summary>Says what the steps of a saga are, in their order.</summary>
+/// <summary>Defines the steps of a saga and their order.</summary>
 /// <typeparam name="TState">The type of the saga's state.</typeparam>
 public sealed partial class SagaBuilder<TState>
     where TState : class
 {
-    /// <summary>The most steps of a saga, confirmations included.</summary>
+    /// <summary>The maximum number of steps in a saga, including confirmations.</summary>
     public const int MostSteps = 40;
 
     private readonly string _name;
@@ -20,19 +20,21 @@ public sealed partial class SagaBuilder<TState>
 
     internal SagaBuilder(string name, int version) => (_name, _version) = (name, version);
 
-    /// <summary>A step, after all that stand before it.</summary>
-    /// <param name="name">Its name, which no other step has: 1 to 64 letters, digits, <c>-</c> or <c>_</c>.</param>
-    /// <param name="run">What it does.</param>
-    /// <param name="compensate">What undoes it; null when there is nothing to undo. None after a pivot.</param>
-    /// <param name="configure">How it is tried.</param>
-    /// <exception cref="ArgumentException">The name is taken or unfit, an option is out of its range, or the step cannot stand here.</exception>
+    /// <summary>Adds a step, which runs after all earlier stages are done.</summary>
+    /// <param name="name">A unique step name: 1 to 64 letters, digits, <c>-</c> or <c>_</c>.</param>
+    /// <param name="run">The code of the step.</param>
+    /// <param name="compensate">The code that undoes the step, or null if there is nothing to undo. Must be null after the pivot.</param>
+    /// <param name="configure">Configures retries and the timeout.</param>
+    /// <exception cref="ArgumentException">
+    /// The name is invalid or already used, an option is out of range, or the step is not allowed at this position.
+    /// </exception>
     public SagaBuilder<TState> Step(string name, SagaStepBody<TState> run, SagaStepBody<TState>? compensate = null, Action<SagaStepOptions>? configure = null)
     {
         AddStep(_stages++, name, run, compensate, configure);
         return this;
     }
 
-    /// <summary>Steps that run side by side; the next ones begin when all of them are done.</summary>
+    /// <summary>Adds a stage of steps that run in parallel. The next stage begins when all of them are done.</summary>
     public SagaBuilder<TState> Parallel(Action<SagaStage<TState>> stage)
     {
         ArgumentNullException.ThrowIfNull(stage);
@@ -44,15 +46,19 @@ public sealed partial class SagaBuilder<TState>
     }
 
     /// <summary>
-    /// A branch: tried here, confirmed once the saga can no longer turn back (after its pivot, or at its end when it has none), and cancelled if it turns back. This is how
-    /// try-confirm-cancel is nested in a saga.
+    /// Adds a try-confirm-cancel branch. The branch is tried at this position, and is canceled if the saga rolls back. It is confirmed once
+    /// the saga cannot roll back: after the pivot, or at the end if there is no pivot.
     /// </summary>
-    /// <param name="name">Its name; the confirmation is the step <c>name.confirm</c>.</param>
-    /// <param name="attempt">Reserves what is needed, so that confirming cannot fail for want of it.</param>
-    /// <param name="confirm">Makes use of what was reserved. Attempted until it succeeds.</param>
-    /// <param name="cancel">Gives back what was reserved. Attempted until it succeeds, and also when it is not known whether the try happened.</param>
-    /// <param name="configure">How it is tried.</param>
-    /// <exception cref="ArgumentException">The name is taken or unfit, an option is out of its range, or the branch stands after the pivot.</exception>
+    /// <param name="name">The name of the branch. Its confirmation is the step <c>name.confirm</c>.</param>
+    /// <param name="attempt">Reserves the resources, so that the confirmation cannot fail for lack of them.</param>
+    /// <param name="confirm">Uses the reservation. Retried until it succeeds.</param>
+    /// <param name="cancel">
+    /// Releases the reservation. Retried until it succeeds, and also called when the outcome of the try is unknown.
+    /// </param>
+    /// <param name="configure">Configures retries and the timeout.</param>
+    /// <exception cref="ArgumentException">
+    /// The name is invalid or already used, an option is out of range, or the branch comes after the pivot.
+    /// </exception>
     public SagaBuilder<TState> Branch(
         string name, SagaStepBody<TState> attempt, SagaStepBody<TState> confirm, SagaStepBody<TState> cancel, Action<SagaStepOptions>? configure = null)
     {
@@ -61,7 +67,8 @@ public sealed partial class SagaBuilder<TState>
     }
 
     /// <summary>
-    /// The point of no return: when it has happened the saga can only go forward. It cannot be undone; it is attempted until it succeeds or is surely refused.
+    /// Adds the pivot, the step after which the saga can only go forward. The pivot has no compensation, and is retried until it succeeds
+    /// or is definitely refused.
     /// </summary>
     /// <inheritdoc cref="Step" path="/exception"/>
     public SagaBuilder<TState> Pivot(string name, SagaStepBody<TState> run, Action<SagaStepOptions>? configure = null)

@@ -1,30 +1,30 @@
 namespace Cluster.Sagas;
 
-/// <summary>Which sagas are asked for. What is left out does not matter.</summary>
+/// <summary>Conditions that select sagas. A property that is not set matches all of them.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaFilter")]
 public sealed record SagaFilter
 {
-    /// <summary>A part of the saga's identity, in whatever case.</summary>
+    /// <summary>Gets the substring to find in the saga's ID. Case-insensitive.</summary>
     [Id(0)]
     public string? Text { get; init; }
 
-    /// <summary>The name of its class.</summary>
+    /// <summary>Gets the kind of saga to match.</summary>
     [Id(1)]
     public string? Kind { get; init; }
 
-    /// <summary>Where it stands.</summary>
+    /// <summary>Gets the state to match.</summary>
     [Id(2)]
     public SagaState? State { get; init; }
 
-    /// <summary>Only sagas that an operator should look at, see <see cref="SagaStatus.NeedsAttention"/>.</summary>
+    /// <summary>Gets whether to match only sagas that need an operator's attention. See <see cref="SagaStatus.NeedsAttention"/>.</summary>
     [Id(3)]
     public bool NeedsAttention { get; init; }
 
-    /// <summary>Sagas that were started then or later.</summary>
+    /// <summary>Gets the earliest start time to match, inclusive.</summary>
     [Id(4)]
     public DateTimeOffset? From { get; init; }
 
-    /// <summary>Sagas that were started before that.</summary>
+    /// <summary>Gets the latest start time to match, exclusive.</summary>
     [Id(5)]
     public DateTimeOffset? To { get; init; }
 

@@ -4,7 +4,7 @@ using Cluster.Registers.Typing;
 
 namespace Cluster.Sagas;
 
-/// <summary>A handle on one saga. It holds no resources; the saga lives in the cluster.</summary>
+/// <summary>A handle to one saga. The saga runs in the cluster, and the handle holds no resources.</summary>
 public sealed class SagaHandle
 {
     // Well below the time after which a client makes a second attempt beside a call that has no answer.
@@ -14,26 +14,38 @@ public sealed class SagaHandle
 
     internal SagaHandle(ClusterSagas sagas, IGrainFactory grains, string id, bool isNew) => (_sagas, _grains, Id, IsNew) = (sagas, grains, id, isNew);
 
-    /// <summary>The saga's identity.</summary>
+    /// <summary>Gets the ID of the saga.</summary>
     public string Id { get; }
 
-    /// <summary>Whether the call that gave this handle started the saga; false when it was there, and on a handle from <see cref="ClusterSagas.Get"/>.</summary>
+    /// <summary>
+    /// Gets whether the call that returned this handle started the saga. False if the saga already existed, or if the handle came from
+    /// <see cref="ClusterSagas.Get"/>.
+    /// </summary>
     public bool IsNew { get; }
 
     private ISagaGrain Grain => _grains.GetGrain<ISagaGrain>(Id);
 
-    /// <summary>The saga as it stands now.</summary>
-    /// <exception cref="SagaNotFoundException">The cluster knows no such saga (any more).</exception>
+    /// <summary>Gets the current status of the saga.</summary>
+    /// <exception cref="SagaNotFoundException">The saga does not exist or is past its retention period.</exception>
     public Task<SagaStatus> GetStatusAsync(CancellationToken cancellationToken = default) => GetStatusAsync(null, cancellationToken);
 
-    /// <summary>How its steps went, in the order in which they began: what each was given, what it made of the state, its errors, attempts and times, and those of compensations.</summary>
-    /// <remarks>The saga keeps up to 16 KiB of it, beside its state; of what is more, the longest changes are left out first, and with them what the steps before them were given.</remarks>
-    /// <exception cref="SagaNotFoundException">The cluster knows no such saga (any more).</exception>
+    /// <summary>
+    /// Gets the history of the saga's steps and compensations, in the order in which they began. Each entry has the input state, the
+    /// changes to the state, and the errors, attempts and times.
+    /// </summary>
+    /// <remarks>
+    /// A saga keeps up to 16 KiB of history in addition to its state. Beyond that, it drops the largest changes first, and with them the
+    /// input of the earlier steps.
+    /// </remarks>
+    /// <exception cref="SagaNotFoundException">The saga does not exist or is past its retention period.</exception>
     public async Task<IReadOnlyList<SagaStepRun>> GetHistoryAsync(CancellationToken cancellationToken = default) =>
         await Grain.GetHistoryAsync(cancellationToken).ConfigureAwait(false) ?? throw Unknown();
 
-    /// <summary>The saga's status now and at each change, ending with the final one. Changes that follow each other quickly may be told as one.</summary>
-    /// <exception cref="SagaNotFoundException">The cluster knows no such saga (any more).</exception>
+    /// <summary>
+    /// Returns the saga's current status, then its status after each change, and ends with the final status. Rapid changes may be merged
+    /// into one.
+    /// </summary>
+    /// <exception cref="SagaNotFoundException">The saga does not exist or is past its retention period.</exception>
     public async IAsyncEnumerable<SagaStatus> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         string? revision = null;
@@ -48,11 +60,11 @@ public sealed class SagaHandle
         }
     }
 
-    /// <summary>Waits for the end. Cancelling stops the waiting, not the saga.</summary>
+    /// <summary>Waits for the saga to end, and returns its result. Canceling the call ends the wait, not the saga.</summary>
     /// <typeparam name="TState">The type of the saga's state.</typeparam>
-    /// <exception cref="SagaNotFoundException">The cluster knows no such saga (any more).</exception>
+    /// <exception cref="SagaNotFoundException">The saga does not exist or is past its retention period.</exception>
     /// <exception cref="SagaTerminatedException">An operator terminated the saga.</exception>
-    /// <exception cref="RegisterTypeException">The saga's state is of a type that cannot be read as <typeparamref name="TState"/>.</exception>
+    /// <exception cref="RegisterTypeException">The saga's state cannot be read as <typeparamref name="TState"/>.</exception>
     public async Task<SagaResult<TState>> WaitAsync<TState>(CancellationToken cancellationToken = default)
         where TState : class
     {
@@ -60,8 +72,8 @@ public sealed class SagaHandle
         return new SagaResult<TState>(end.State, TypedValue.Read<TState>(_sagas.Serializer, end.Serialized!), end.Failure);
     }
 
-    /// <summary>Waits for the end, and gives it without the typed state.</summary>
-    /// <exception cref="SagaNotFoundException">The cluster knows no such saga (any more).</exception>
+    /// <summary>Waits for the saga to end, and returns its final status without the typed state.</summary>
+    /// <exception cref="SagaNotFoundException">The saga does not exist or is past its retention period.</exception>
     /// <exception cref="SagaTerminatedException">An operator terminated the saga.</exception>
     public async Task<SagaStatus> WaitAsync(CancellationToken cancellationToken = default)
     {
@@ -78,23 +90,23 @@ public sealed class SagaHandle
     }
 
     /// <summary>
-    /// Sends the saga a signal. When this returns, the signal is durable and its wait cannot time out, even if the saga has not reached
-    /// that step yet. Repeating the call with an equal payload succeeds and changes nothing, also after the saga's end.
+    /// Sends a signal to the saga. When the call returns, the signal is durable and its wait cannot time out, even if the saga has not
+    /// reached that step yet. Repeating the call with an equal payload succeeds and changes nothing, even after the saga has ended.
     /// </summary>
-    /// <param name="name">The name of the step that waits for it.</param>
-    /// <param name="payload">Its payload, which is sent as JSON; null for none. A saga's signals have at most 8 KiB together.</param>
-    /// <param name="by">Who sends it; the user of this process by default.</param>
-    /// <param name="cancellationToken">Stops the waiting; the signal may have been accepted.</param>
+    /// <param name="name">The name of the step that waits for the signal.</param>
+    /// <param name="payload">The payload, which is sent as JSON, or null for none. A saga's signals may total at most 8 KiB.</param>
+    /// <param name="by">The sender to record. Defaults to this process's user name.</param>
+    /// <param name="cancellationToken">Cancels the wait. The signal may still have been accepted.</param>
     /// <exception cref="ArgumentException">The saga has no such signal, or the payload has the wrong shape or size.</exception>
     /// <exception cref="SagaInterventionException">
-    /// The wait timed out, was skipped or has a signal with another payload; or the saga has ended or is turning back.
+    /// The wait timed out, was skipped or already has a signal with a different payload; or the saga has ended or is compensating.
     /// </exception>
-    /// <exception cref="SagaNotFoundException">The cluster knows no such saga (any more).</exception>
-    /// <exception cref="OutcomeUnknownException">No answer came. Repeat the call.</exception>
+    /// <exception cref="SagaNotFoundException">The saga does not exist or is past its retention period.</exception>
+    /// <exception cref="OutcomeUnknownException">No reply arrived. Retry the call.</exception>
     public Task SignalAsync(string name, object? payload = null, string? by = null, CancellationToken cancellationToken = default) =>
         SignalFromJsonAsync(name, SagaPayload.Write(payload), by, cancellationToken);
 
-    /// <summary>Sends the saga a signal whose payload is written as JSON (camel case, enumerations by name).</summary>
+    /// <summary>Sends a signal to the saga, with a payload given as JSON (camel case, enums by name).</summary>
     /// <inheritdoc cref="SignalAsync"/>
     public Task SignalFromJsonAsync(string name, string payload, string? by = null, CancellationToken cancellationToken = default)
     {
@@ -106,20 +118,22 @@ public sealed class SagaHandle
         return OnUpgradedSiloAsync(Grain.SignalAsync(signal, cancellationToken), "take signals");
     }
 
-    /// <summary>Tries now what waits for its next attempt. Noted with the saga.</summary>
-    /// <param name="reason">Why; 1 to 500 characters.</param>
-    /// <param name="step">The step, or null for all that wait.</param>
-    /// <param name="by">Who; the user of this process by default.</param>
-    /// <param name="cancellationToken">Stops the waiting; it may have happened.</param>
-    /// <exception cref="SagaInterventionException">Nothing is being tried.</exception>
-    /// <exception cref="SagaNotFoundException">The cluster knows no such saga (any more).</exception>
-    /// <exception cref="OutcomeUnknownException">No answer came: it may have happened.</exception>
+    /// <summary>Immediately retries steps that are waiting for their next attempt. The action is recorded with the saga.</summary>
+    /// <param name="reason">The reason to record, 1 to 500 characters.</param>
+    /// <param name="step">The name of the step. For a retry, null selects all waiting steps.</param>
+    /// <param name="by">The operator to record. Defaults to this process's user name.</param>
+    /// <param name="cancellationToken">Cancels the wait. The action may still have taken effect.</param>
+    /// <exception cref="SagaInterventionException">
+    /// The saga's state does not allow the action. For a retry, no step is being attempted.
+    /// </exception>
+    /// <exception cref="SagaNotFoundException">The saga does not exist or is past its retention period.</exception>
+    /// <exception cref="OutcomeUnknownException">No reply arrived. The action may have taken effect.</exception>
     public Task RetryAsync(string reason, string? step = null, string? by = null, CancellationToken cancellationToken = default) =>
         InterveneAsync(SagaAction.Retry, step, reason, by, cancellationToken);
 
     /// <summary>
-    /// Takes a step that is running, or a compensation, as carried out, because somebody has seen to it outside. An attempt under way is not waited for and may
-    /// still take effect. Noted with the saga.
+    /// Marks a running step or compensation as done, because it was handled outside the saga. The call does not wait for an attempt in
+    /// progress, which may still take effect. The action is recorded with the saga.
     /// </summary>
     /// <inheritdoc cref="RetryAsync"/>
     public Task SkipAsync(string step, string reason, string? by = null, CancellationToken cancellationToken = default)
@@ -128,21 +142,24 @@ public sealed class SagaHandle
         return InterveneAsync(SagaAction.Skip, step, reason, by, cancellationToken);
     }
 
-    /// <summary>Turns the saga back: what may have happened is compensated. Not possible once its pivot may have happened. Noted with the saga.</summary>
+    /// <summary>
+    /// Rolls the saga back by compensating every step that may have happened. This is not possible once the pivot may have happened. The
+    /// action is recorded with the saga.
+    /// </summary>
     /// <inheritdoc cref="RetryAsync"/>
     public Task CancelAsync(string reason, string? by = null, CancellationToken cancellationToken = default) =>
         InterveneAsync(SagaAction.Cancel, null, reason, by, cancellationToken);
 
     /// <summary>
-    /// Ends the saga at once, without compensation, even if no silo has its code any more. Steps that are done stay done, attempts
-    /// under way may still take effect, and messages that no handler has taken are dropped. Prefer <see cref="CancelAsync"/>.
+    /// Ends the saga immediately, without compensation, even if no silo has its code. Completed steps stay in effect, attempts in progress
+    /// may still take effect, and undelivered messages are dropped. Prefer <see cref="CancelAsync"/>.
     /// </summary>
-    /// <param name="reason">Why; 1 to 500 characters. It is kept with the saga.</param>
-    /// <param name="by">Who; the user of this process by default.</param>
-    /// <param name="cancellationToken">Stops the waiting; it may have happened.</param>
-    /// <exception cref="SagaInterventionException">The saga has ended, and has no messages left to drop.</exception>
-    /// <exception cref="SagaNotFoundException">The cluster knows no such saga (any more).</exception>
-    /// <exception cref="OutcomeUnknownException">No answer came: it may have happened.</exception>
+    /// <param name="reason">The reason to record with the saga, 1 to 500 characters.</param>
+    /// <param name="by">The operator to record. Defaults to this process's user name.</param>
+    /// <param name="cancellationToken">Cancels the wait. The saga may still have been terminated.</param>
+    /// <exception cref="SagaInterventionException">The saga has already ended and has no messages left to drop.</exception>
+    /// <exception cref="SagaNotFoundException">The saga does not exist or is past its retention period.</exception>
+    /// <exception cref="OutcomeUnknownException">No reply arrived. The saga may have been terminated.</exception>
     public Task TerminateAsync(string reason, string? by = null, CancellationToken cancellationToken = default) =>
         OnUpgradedSiloAsync(Grain.TerminateAsync(Order(SagaAction.Terminate, null, reason, by), cancellationToken), "terminate sagas");
 

@@ -1,11 +1,11 @@
 namespace Cluster.Sagas;
 
-/// <summary>What an operator did to a saga. It is kept with the saga as long as the cluster remembers it.</summary>
-/// <param name="At">When (UTC).</param>
+/// <summary>An operator's action on a saga. It is stored with the saga for as long as the cluster keeps the saga.</summary>
+/// <param name="At">When the action was taken, in UTC.</param>
 /// <param name="Action"><c>retry</c>, <c>skip</c>, <c>cancel</c> or <c>terminate</c>.</param>
-/// <param name="Step">The step, or null when it was about the whole saga.</param>
-/// <param name="By">Who, as the caller said.</param>
-/// <param name="Reason">Why, as the caller said.</param>
+/// <param name="Step">The name of the step, or null if the action applied to the whole saga.</param>
+/// <param name="By">The operator, as named by the caller.</param>
+/// <param name="Reason">The reason that the caller gave.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaIntervention")]
 public sealed record SagaIntervention(
     [property: Id(0)] DateTimeOffset At,

@@ -1,9 +1,14 @@
 namespace Cluster.Sagas;
 
-/// <summary>What was found of the sagas that were looked for.</summary>
-/// <param name="Sagas">Those that have not ended first, then the newest; without their states.</param>
-/// <param name="Total">How many there are. When it is more than <paramref name="Sagas"/> has, the list is cut at its limit.</param>
+/// <summary>The result of a search for sagas.</summary>
+/// <param name="Sagas">
+/// The matching sagas, without their state data. Unfinished sagas come first, and each group is ordered newest first.
+/// </param>
+/// <param name="Total">
+/// The total number of matches. It exceeds the length of <paramref name="Sagas"/> if the list was cut off at the limit.
+/// </param>
 /// <param name="EndedSince">
-/// Null when all sagas that the cluster remembers were looked through. Otherwise so many have ended that the index has dropped some which ended before this moment: these are found by their whole identity only.
+/// Null if the search covered all sagas that the cluster keeps. Otherwise the index is full and has dropped some sagas that ended before
+/// this time. Those can be found only by their full ID.
 /// </param>
 public sealed record SagaList(IReadOnlyList<SagaStatus> Sagas, int Total, DateTimeOffset? EndedSince);

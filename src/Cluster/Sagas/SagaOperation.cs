@@ -1,14 +1,16 @@
 namespace Cluster.Sagas;
 
-/// <summary>What an attempt of a step is to do. A barrier at the participant tells these apart, see <see cref="StepLedger"/>.</summary>
+/// <summary>
+/// Specifies what an attempt of a step does. A participant's barrier distinguishes these operations. See <see cref="StepLedger"/>.
+/// </summary>
 public enum SagaOperation
 {
-    /// <summary>A step, or the try of a branch.</summary>
+    /// <summary>Runs a step, or tries a branch.</summary>
     Run,
 
-    /// <summary>The confirmation of a branch whose try was done.</summary>
+    /// <summary>Confirms a branch whose try succeeded.</summary>
     Confirm,
 
-    /// <summary>The compensation of a step, or the cancellation of a branch.</summary>
+    /// <summary>Compensates a step, or cancels a branch.</summary>
     Compensate,
 }

@@ -1,12 +1,12 @@
 namespace Cluster.Sagas;
 
-/// <summary>How a saga ended.</summary>
-/// <typeparam name="TState">The type of its state.</typeparam>
-/// <param name="State">Completed or compensated.</param>
-/// <param name="Value">Its state at the end.</param>
-/// <param name="Failure">Why it turned back; null when it completed.</param>
+/// <summary>The result of a saga that has ended.</summary>
+/// <typeparam name="TState">The type of the saga's state.</typeparam>
+/// <param name="State">The outcome: completed or compensated.</param>
+/// <param name="Value">The final state data.</param>
+/// <param name="Failure">The reason why the saga rolled back, or null if it completed.</param>
 public sealed record SagaResult<TState>(SagaState State, TState Value, string? Failure)
 {
-    /// <summary>Whether every step was done.</summary>
+    /// <summary>Gets whether the saga completed all of its steps.</summary>
     public bool IsCompleted => State == SagaState.Completed;
 }

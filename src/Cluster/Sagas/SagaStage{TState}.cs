@@ -1,6 +1,6 @@
 namespace Cluster.Sagas;
 
-/// <summary>Steps and branches that run side by side.</summary>
+/// <summary>Defines steps and branches that run in parallel.</summary>
 /// <typeparam name="TState">The type of the saga's state.</typeparam>
 public sealed class SagaStage<TState>
     where TState : class
@@ -25,7 +25,10 @@ public sealed class SagaStage<TState>
         return this;
     }
 
-    /// <summary>Waits for a signal beside the stage's other steps, with the parameters of the builder's <c>WaitForSignal</c>.</summary>
+    /// <summary>
+    /// Adds a step that waits for a signal in parallel with the stage's other steps. The parameters are those of the builder's
+    /// <c>WaitForSignal</c>.
+    /// </summary>
     public SagaStage<TState> WaitForSignal<TPayload>(
         string name, TimeSpan timeout, Func<TState, TPayload, TState> received, Func<TState, TState>? timedOut = null)
     {
@@ -33,7 +36,9 @@ public sealed class SagaStage<TState>
         return this;
     }
 
-    /// <summary>Waits for a signal beside the stage's other steps, with a time-out that is computed from the state.</summary>
+    /// <summary>
+    /// Adds a step that waits for a signal in parallel with the stage's other steps. The timeout is computed from the state.
+    /// </summary>
     public SagaStage<TState> WaitForSignal<TPayload>(
         string name, Func<TState, TimeSpan> timeout, Func<TState, TPayload, TState> received, Func<TState, TState>? timedOut = null)
     {
@@ -42,7 +47,7 @@ public sealed class SagaStage<TState>
         return this;
     }
 
-    /// <summary>Waits for a signal without a payload beside the stage's other steps.</summary>
+    /// <summary>Adds a step that waits for a signal without a payload, in parallel with the stage's other steps.</summary>
     public SagaStage<TState> WaitForSignal(string name, TimeSpan timeout, Func<TState, TState>? timedOut = null)
     {
         _saga.AddSignal(_stage, name, _saga.FixedTimeout(name, timeout), timedOut);

@@ -1,19 +1,22 @@
 namespace Cluster.Sagas;
 
-/// <summary>A saga as seen at one moment.</summary>
-/// <param name="Id">Its identity.</param>
-/// <param name="Kind">The name of its class.</param>
-/// <param name="Version">The version of the steps it runs under.</param>
-/// <param name="State">Where it stands.</param>
-/// <param name="Failure">Why it turned back or was terminated, or null.</param>
-/// <param name="Problem">Why it does not go on though it has not ended, or null: the silo does not know its kind and version.</param>
-/// <param name="StartedAt">When it was accepted (UTC).</param>
-/// <param name="EndedAt">When it reached a final state (UTC), or null.</param>
-/// <param name="Data">The user's state as JSON; null in lists, and when it cannot be written as JSON.</param>
-/// <param name="Steps">Its steps in the order of their stages; none in lists of sagas that have ended.</param>
-/// <param name="PendingMessages">How many messages of its steps have not been taken yet.</param>
-/// <param name="Interventions">What operators did, the last 20.</param>
-/// <param name="Silo">The silo that drives it, or null.</param>
+/// <summary>The status of a saga at one moment.</summary>
+/// <param name="Id">The ID of the saga.</param>
+/// <param name="Kind">The kind of saga, which is the name of its class by default.</param>
+/// <param name="Version">The version of the steps that the saga runs.</param>
+/// <param name="State">The current state of the saga.</param>
+/// <param name="Failure">The reason why the saga rolled back or was terminated, or null.</param>
+/// <param name="Problem">
+/// The reason why the saga cannot make progress, or null. Either the silo does not have the saga's kind and version, or one of the saga's
+/// messages cannot be delivered.
+/// </param>
+/// <param name="StartedAt">When the saga was accepted, in UTC.</param>
+/// <param name="EndedAt">When the saga reached a final state, in UTC, or null.</param>
+/// <param name="Data">The state data as JSON. Null in lists, and if the data cannot be written as JSON.</param>
+/// <param name="Steps">The steps, in stage order. Empty for ended sagas in lists.</param>
+/// <param name="PendingMessages">The number of messages from the saga's steps that are not yet delivered.</param>
+/// <param name="Interventions">The last 20 operator actions.</param>
+/// <param name="Silo">The silo that runs the saga, or null.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaStatus")]
 public sealed record SagaStatus(
     [property: Id(0)] string Id,
@@ -30,10 +33,12 @@ public sealed record SagaStatus(
     [property: Id(11)] IReadOnlyList<SagaIntervention> Interventions,
     [property: Id(12)] string? Silo)
 {
-    /// <summary>True in a state that nothing will change any more. Messages may still be on their way.</summary>
+    /// <summary>Gets whether the saga is in a final state. Its messages may still be undelivered.</summary>
     public bool IsFinal => State is SagaState.Completed or SagaState.Compensated or SagaState.Terminated;
 
-    /// <summary>Whether an operator should look: something that cannot be given up keeps failing, or the saga cannot go on.</summary>
+    /// <summary>
+    /// Gets whether the saga needs an operator's attention: a step that must succeed keeps failing, or the saga cannot make progress.
+    /// </summary>
     public bool NeedsAttention => Problem is not null || Steps.Any(step => step.IsStuck);
 
     /// <summary>The state as Orleans' serializer wrote it, for whoever knows its type.</summary>

@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Sagas;
 
-/// <summary>One attempt of a step, a confirmation or a compensation, as the saga's code sees it.</summary>
+/// <summary>The context of one attempt of a step, a confirmation or a compensation.</summary>
 public abstract class SagaStep
 {
     private readonly IServiceProvider _services;
@@ -10,34 +10,34 @@ public abstract class SagaStep
     private protected SagaStep(SagaStepIdentity identity, int attempt, IServiceProvider services) =>
         (Identity, Attempt, _services) = (identity, attempt, services);
 
-    /// <summary>The saga's identity.</summary>
+    /// <summary>Gets the ID of the saga.</summary>
     public string SagaId => Identity.SagaId;
 
-    /// <summary>The step's name; of a confirmation the branch's.</summary>
+    /// <summary>Gets the name of the step. For a confirmation, this is the name of the branch.</summary>
     public string Name => Identity.Name;
 
     /// <summary>
-    /// Names the step of this saga, for ever the same and no other's: what a participant's barrier (<see cref="StepLedger"/>, <see cref="StepBarrier"/>) keeps.
-    /// The step, its confirmation and its compensation have the same key and differ by <see cref="Operation"/>.
+    /// Gets the unique, stable key of this step in this saga. A participant's barrier (<see cref="StepLedger"/>, <see cref="StepBarrier"/>)
+    /// stores it. A step, its confirmation and its compensation share the key and differ in <see cref="Operation"/>.
     /// </summary>
     public string Key => Identity.Key;
 
-    /// <summary>What is to be done: the step itself, its confirmation or its compensation.</summary>
+    /// <summary>Gets what this attempt does: run the step, confirm it or compensate it.</summary>
     public SagaOperation Operation => Identity.Operation;
 
     /// <summary>
-    /// <see cref="Key"/> and <see cref="Operation"/> in one text, the same at every attempt: for services that take an idempotency key
-    /// (<c>Idempotency-Key</c> headers, unique columns).
+    /// Gets <see cref="Key"/> and <see cref="Operation"/> as one string, which is the same for every attempt. Use it for services that
+    /// accept an idempotency key, such as an <c>Idempotency-Key</c> header or a unique column.
     /// </summary>
     public string IdempotencyKey => $"{Key}/{Identity.Operation.ToString().ToLowerInvariant()}";
 
-    /// <summary>Which attempt this is, from 1; counted anew when another silo takes over.</summary>
+    /// <summary>Gets the number of the attempt, starting at 1. Numbering restarts when another silo takes over.</summary>
     public int Attempt { get; }
 
-    /// <summary>The cluster: grains, registers, locks, transactions.</summary>
+    /// <summary>Gets the cluster client, for access to grains, registers, locks and transactions.</summary>
     public ClusterClient Cluster => _services.GetRequiredService<ClusterClient>();
 
-    /// <summary>The silo's services.</summary>
+    /// <summary>Gets the silo's service provider.</summary>
     public IServiceProvider Services => _services;
 
     internal SagaStepIdentity Identity { get; }

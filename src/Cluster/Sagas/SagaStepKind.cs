@@ -1,14 +1,14 @@
 namespace Cluster.Sagas;
 
-/// <summary>What a step of a saga does.</summary>
+/// <summary>Specifies what a saga step does.</summary>
 public enum SagaStepKind
 {
-    /// <summary>It runs the saga's code: a step, a pivot, a branch or a confirmation.</summary>
+    /// <summary>The step runs the saga's code: an ordinary step, a pivot, a branch or a confirmation.</summary>
     Action,
 
-    /// <summary>It waits until a time.</summary>
+    /// <summary>The step waits until a due time.</summary>
     Delay,
 
-    /// <summary>It waits for the signal of its name.</summary>
+    /// <summary>The step waits for the signal with the same name.</summary>
     Signal,
 }

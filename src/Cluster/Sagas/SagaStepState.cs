@@ -1,32 +1,34 @@
 namespace Cluster.Sagas;
 
-/// <summary>Where a step of a saga stands.</summary>
+/// <summary>Specifies the state of a saga step.</summary>
 public enum SagaStepState
 {
-    /// <summary>Its turn has not come; nothing of it has happened.</summary>
+    /// <summary>The step has not started and has had no effect.</summary>
     Waiting,
 
-    /// <summary>It is durable that it may be attempted: from here on it may have happened.</summary>
+    /// <summary>The saga has durably recorded the start of the step, so the step may have happened.</summary>
     Running,
 
-    /// <summary>It happened.</summary>
+    /// <summary>The step succeeded.</summary>
     Done,
 
-    /// <summary>It was refused, and surely nothing of it happened.</summary>
+    /// <summary>The step was refused and definitely had no effect.</summary>
     Refused,
 
-    /// <summary>It was given up with an unknown outcome. It is compensated as if it had happened, unless the saga is terminated.</summary>
+    /// <summary>
+    /// The step was abandoned with an unknown outcome. It is compensated as if it had happened, unless the saga is terminated.
+    /// </summary>
     Failed,
 
-    /// <summary>It is being undone, again and again until that succeeds.</summary>
+    /// <summary>The step's compensation is running, and is retried until it succeeds.</summary>
     Compensating,
 
-    /// <summary>It is undone, or it was found that nothing of it had happened and nothing of it can happen later.</summary>
+    /// <summary>The step was undone, or the compensation found that it had not happened and ensured that it never will.</summary>
     Compensated,
 
-    /// <summary>An operator took the step on themselves: it counts as done and is not compensated.</summary>
+    /// <summary>An operator skipped the step. It counts as done and is not compensated.</summary>
     Skipped,
 
-    /// <summary>An operator took the compensation on themselves.</summary>
+    /// <summary>An operator skipped the step's compensation.</summary>
     CompensationSkipped,
 }

@@ -1,17 +1,19 @@
 namespace Cluster.Sagas;
 
-/// <summary>A step as seen at one moment.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Stage">Steps of one stage run side by side, stages one after the other; from 0.</param>
-/// <param name="State">Where it stands.</param>
-/// <param name="Error">Why its last attempt failed, or null.</param>
-/// <param name="Attempts">How often it, or its compensation, was attempted by the silo that drives the saga now.</param>
-/// <param name="StartedAt">Since when it, or its compensation, is tried (UTC), or null.</param>
-/// <param name="EndedAt">When that ended (UTC), or null.</param>
-/// <param name="NextAttemptAt">When it is tried again (UTC); null while an attempt is under way, or when none is to follow.</param>
-/// <param name="IsStuck">It cannot be given up and has failed several times: an operator should look. It goes on being tried.</param>
-/// <param name="CanCompensate">Whether there is a compensation.</param>
-/// <param name="IsPivot">Whether it is the point of no return.</param>
+/// <summary>The status of a saga step at one moment.</summary>
+/// <param name="Name">The name of the step.</param>
+/// <param name="Stage">The stage, starting at 0. Stages run in sequence, and the steps of one stage run in parallel.</param>
+/// <param name="State">The current state of the step.</param>
+/// <param name="Error">The reason why the last attempt failed, or null.</param>
+/// <param name="Attempts">The number of attempts of the step or its compensation by the silo that currently runs the saga.</param>
+/// <param name="StartedAt">When the step or its compensation started, in UTC, or null.</param>
+/// <param name="EndedAt">When the step or its compensation ended, in UTC, or null.</param>
+/// <param name="NextAttemptAt">When the next attempt is due, in UTC. Null while an attempt is running, or if none will follow.</param>
+/// <param name="IsStuck">
+/// Whether the step must succeed but has failed several times, so that it needs an operator's attention. Retries continue.
+/// </param>
+/// <param name="CanCompensate">Whether the step has a compensation.</param>
+/// <param name="IsPivot">Whether the step is the pivot, after which the saga can only go forward.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaStepStatus")]
 public sealed record SagaStepStatus(
     [property: Id(0)] string Name,
@@ -26,23 +28,27 @@ public sealed record SagaStepStatus(
     [property: Id(9)] bool CanCompensate,
     [property: Id(10)] bool IsPivot)
 {
-    /// <summary>Whether it runs code, waits for a time, or waits for a signal.</summary>
+    /// <summary>Gets whether the step runs code, waits until a due time, or waits for a signal.</summary>
     [Id(11)]
     public SagaStepKind Kind { get; init; }
 
-    /// <summary>When a delay ends, or a wait for a signal times out (UTC). Null before it begins, and without a time-out.</summary>
+    /// <summary>
+    /// Gets when a delay ends or a wait for a signal times out, in UTC. Null before the step begins, and for a wait without a timeout.
+    /// </summary>
     [Id(12)]
     public DateTimeOffset? DueAt { get; init; }
 
-    /// <summary>The signal that was accepted for it, also before its turn; or null.</summary>
+    /// <summary>Gets the signal accepted for this step, even if the step has not begun. Null if there is none.</summary>
     [Id(13)]
     public SagaSignal? Signal { get; init; }
 
-    /// <summary>Whether the time-out came before the signal.</summary>
+    /// <summary>Gets whether the wait timed out before the signal arrived.</summary>
     [Id(14)]
     public bool HasTimedOut { get; init; }
 
-    /// <summary>A payload for its signal as JSON, to be filled in. Null when it takes none, or the silo lacks the saga's code.</summary>
+    /// <summary>
+    /// Gets a JSON template for the signal's payload. Null if the step takes no payload, or if the silo does not have the saga's code.
+    /// </summary>
     [Id(15)]
     public string? PayloadExample { get; init; }
 }

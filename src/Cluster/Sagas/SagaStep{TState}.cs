@@ -3,7 +3,7 @@ using Orleans.Serialization;
 
 namespace Cluster.Sagas;
 
-/// <summary>One attempt of a step with the saga's state.</summary>
+/// <summary>The context of one attempt of a step, including the saga's state.</summary>
 /// <typeparam name="TState">The type of the saga's state.</typeparam>
 public sealed class SagaStep<TState> : SagaStep
     where TState : class
@@ -18,14 +18,17 @@ public sealed class SagaStep<TState> : SagaStep
         State = TypedValue.Read<TState>(serializer, data);
     }
 
-    /// <summary>The state as it was when the attempt began, with this attempt's own updates. Changing the object itself has no effect: use <see cref="Update"/>.</summary>
+    /// <summary>
+    /// Gets the state as of the start of the attempt, with this attempt's updates applied. Changing the object directly has no effect: use
+    /// <see cref="Update"/>.
+    /// </summary>
     public TState State { get; private set; }
 
     /// <summary>
-    /// Changes the saga's state, once this attempt has succeeded: the new state is durable together with the step's end, or not at all. Steps that run side by side are applied one after the other,
-    /// each to what the one before it left.
+    /// Changes the saga's state if this attempt succeeds. The new state is stored atomically with the completion of the step. Updates from
+    /// parallel steps are applied in sequence, each to the result of the previous one.
     /// </summary>
-    /// <param name="change">Gives the new state for the one that is there; may be called more than once.</param>
+    /// <param name="change">Computes the new state from the current one. May be called more than once.</param>
     public void Update(Func<TState, TState> change)
     {
         ArgumentNullException.ThrowIfNull(change);
@@ -34,12 +37,12 @@ public sealed class SagaStep<TState> : SagaStep
     }
 
     /// <summary>
-    /// Sends a message once this attempt has succeeded: it becomes durable with the step's end, or not at all, and is then handed to the silo's
-    /// <see cref="IOutboxHandler{TMessage}"/> until that took it. It leaves though the saga turns back later.
+    /// Sends a message if this attempt succeeds. The message is stored atomically with the completion of the step, and is then delivered to
+    /// the silo's <see cref="IOutboxHandler{TMessage}"/> until the handler succeeds. It is delivered even if the saga later rolls back.
     /// </summary>
-    /// <param name="name">Names the message among those of this step; its key is made of it.</param>
-    /// <param name="message">What Orleans' serializer takes.</param>
-    /// <exception cref="ArgumentException">The step has sent a message of this name.</exception>
+    /// <param name="name">A name that is unique among this step's messages. It becomes part of the message's key.</param>
+    /// <param name="message">The message. Orleans must be able to serialize it.</param>
+    /// <exception cref="ArgumentException">The step has already sent a message with this name.</exception>
     public void Send<TMessage>(string name, TMessage message)
         where TMessage : class
     {

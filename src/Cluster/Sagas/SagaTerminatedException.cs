@@ -1,13 +1,13 @@
 namespace Cluster.Sagas;
 
 /// <summary>
-/// Thrown to a caller that waits for a saga which an operator terminated. The saga is neither completed nor compensated. The message
-/// says who terminated it, why, and which steps stay done.
+/// Thrown to a caller that waits for a saga that an operator terminated. The saga is neither completed nor compensated. The message names
+/// the operator, the reason and the steps that stay in effect.
 /// </summary>
 [GenerateSerializer, Alias("Cluster.Sagas.SagaTerminatedException")]
 public sealed class SagaTerminatedException : ClusterException
 {
-    /// <summary>Creates the exception.</summary>
+    /// <summary>Initializes the exception with a message and an optional inner exception.</summary>
     public SagaTerminatedException(string message, Exception? innerException = null) : base(message, innerException)
     {
     }

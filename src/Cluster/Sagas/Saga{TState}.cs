@@ -1,7 +1,8 @@
 namespace Cluster.Sagas;
 
 /// <summary>
-/// A long-running transaction in steps, each of which is undone by a compensation of its own. Derive from it, and register it at the silos with <c>AddSaga</c>.
+/// A long-running transaction made of steps, each of which has its own compensation to undo it. Derive from this class, and register the
+/// derived class on the silos with <c>AddSaga</c>.
 /// <code>
 /// public sealed class TripSaga : Saga&lt;Trip&gt;
 /// {
@@ -16,17 +17,19 @@ namespace Cluster.Sagas;
 /// </code>
 /// </summary>
 /// <remarks>
-/// <para>A saga that was accepted ends completed or compensated, whichever silo dies. It is not isolated: others see what its steps did before it ends.</para>
-/// <para>Each step and compensation is carried out at least once. It takes effect once if it is safe to repeat under its <see cref="SagaStep.Key"/>: see <see cref="StepLedger"/>,
-/// <see cref="StepBarrier"/> and <see cref="StepRegisters"/>.</para>
-/// <para>One object serves all sagas of its kind on a silo, many at once: keep nothing in its fields but what the constructor was given. It is made with the silo's services.</para>
+/// <para>An accepted saga ends completed or compensated, even if silos fail. A saga is not isolated: others see the effects of its steps
+/// before it ends.</para>
+/// <para>Each step and compensation runs at least once. It takes effect exactly once if it is safe to repeat with the same
+/// <see cref="SagaStep.Key"/>. See <see cref="StepLedger"/>, <see cref="StepBarrier"/> and <see cref="StepRegisters"/>.</para>
+/// <para>One instance serves all sagas of its kind on a silo, concurrently. The silo creates it through dependency injection. Keep only the
+/// constructor's arguments in its fields.</para>
 /// <para>Source: Garcia-Molina and Salem, "Sagas", SIGMOD 1987.</para>
 /// </remarks>
-/// <typeparam name="TState">Its state: a class or record that Orleans' serializer takes, at most 32 KiB.</typeparam>
+/// <typeparam name="TState">The type of the state: a class or record that Orleans can serialize, to at most 32 KiB.</typeparam>
 public abstract class Saga<TState> : Saga
     where TState : class
 {
-    /// <summary>Says what the steps are. Called once, when the silo starts.</summary>
+    /// <summary>Defines the steps. Called once, when the silo starts.</summary>
     protected abstract void Define(SagaBuilder<TState> saga);
 
     internal override SagaDefinition Build()

@@ -3,7 +3,8 @@ using System.Data.Common;
 namespace Cluster.Sagas;
 
 /// <summary>
-/// A participant's barrier in a database: as <see cref="StepLedger"/>, with its notes in a table that is changed in the same transaction as the effect. PostgreSQL and SQLite.
+/// A participant's barrier in a PostgreSQL or SQLite database. It works like <see cref="StepLedger"/>, but keeps its entries in a table
+/// that changes in the same transaction as the step's effect.
 /// <code>
 /// await using var transaction = await connection.BeginTransactionAsync();
 /// if (await StepBarrier.EnterAsync(transaction, step.Key, step.Operation) == LedgerVerdict.Proceed)
@@ -13,7 +14,7 @@ namespace Cluster.Sagas;
 /// </summary>
 public static class StepBarrier
 {
-    /// <summary>The table: create it once, or call <see cref="CreateTableAsync"/>.</summary>
+    /// <summary>The SQL statement that creates the barrier table. Run it once, or call <see cref="CreateTableAsync"/>.</summary>
     public const string TableDefinition = """
         CREATE TABLE IF NOT EXISTS cluster_step_barrier (
             step_key VARCHAR(300) PRIMARY KEY,
@@ -22,7 +23,7 @@ public static class StepBarrier
         )
         """;
 
-    /// <summary>Creates the table of the notes unless it is there.</summary>
+    /// <summary>Creates the barrier table if it does not exist.</summary>
     public static async Task CreateTableAsync(DbConnection connection, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(connection);
@@ -32,14 +33,14 @@ public static class StepBarrier
     }
 
     /// <summary>
-    /// Judges a request and notes it in the transaction; another request for the same step waits until this transaction has ended. Commit in any case: the note of a compensation that had nothing to
-    /// undo is what keeps the late step out.
+    /// Determines whether a request should take effect, and records it in the transaction. Other requests for the same step wait until the
+    /// transaction ends. Commit whatever the verdict: the entry for a compensation with nothing to undo is what blocks a late step.
     /// </summary>
-    /// <param name="transaction">The one that the effect is carried out in, at read committed or stronger.</param>
-    /// <param name="key">The step's key, <see cref="SagaStep.Key"/>.</param>
-    /// <param name="operation">What is to be done, <see cref="SagaStep.Operation"/>.</param>
-    /// <param name="cancellationToken">Stops it.</param>
-    /// <exception cref="DbException">The database failed; roll back and fail the attempt.</exception>
+    /// <param name="transaction">The transaction that applies the effect. Its isolation level must be read committed or stronger.</param>
+    /// <param name="key">The key of the step, from <see cref="SagaStep.Key"/>.</param>
+    /// <param name="operation">The requested operation, from <see cref="SagaStep.Operation"/>.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="DbException">The database failed. Roll back the transaction and let the attempt fail.</exception>
     public static async Task<LedgerVerdict> EnterAsync(
         DbTransaction transaction, string key, SagaOperation operation, CancellationToken cancellationToken = default)
     {

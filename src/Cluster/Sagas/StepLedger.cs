@@ -1,8 +1,8 @@
 namespace Cluster.Sagas;
 
 /// <summary>
-/// A participant's barrier: it makes the effect of each step happen once, whatever is repeated, overtaken or late. Keep it in the participant's own state, ask it
-/// before each effect, and write state and ledger together, in one write.
+/// A participant's barrier, which makes each step take effect once despite duplicate, reordered and late requests. Keep the ledger in the
+/// participant's own state, check it before each effect, and store the state and the ledger in one write.
 /// <code>
 /// if (state.Ledger.Enter(key, operation, time.GetUtcNow()) == LedgerVerdict.Proceed)
 ///     state.Seats -= 1;
@@ -10,9 +10,10 @@ namespace Cluster.Sagas;
 /// </code>
 /// </summary>
 /// <remarks>
-/// It handles the three traps of try-confirm-cancel, as the sub-transaction barrier of DTM does (dtm.pub, "Exception and sub-transaction barrier"): a duplicate takes no
-/// effect; a compensation that comes before its step undoes nothing and is remembered (empty compensation); the step that comes after it takes no effect (hanging).
-/// Not safe for use by several threads.
+/// <para>The ledger handles the three anomalies of try-confirm-cancel, as DTM's sub-transaction barrier does (dtm.pub, "Exception and
+/// sub-transaction barrier"). A duplicate has no effect. A compensation that arrives before its step undoes nothing and is recorded (empty
+/// compensation). A step that arrives after its compensation has no effect (hanging).</para>
+/// <para>This class is not thread-safe.</para>
 /// </remarks>
 [GenerateSerializer, Alias("Cluster.Sagas.StepLedger")]
 public sealed class StepLedger
@@ -20,13 +21,15 @@ public sealed class StepLedger
     [Id(0)]
     private readonly Dictionary<string, LedgerEntry> _entries = new(StringComparer.Ordinal);
 
-    /// <summary>How many steps it remembers.</summary>
+    /// <summary>Gets the number of steps in the ledger.</summary>
     public int Count => _entries.Count;
 
-    /// <summary>Judges a request and notes it. The note counts only once it is durable together with the effect.</summary>
-    /// <param name="key">The step's key, <see cref="SagaStep.Key"/>.</param>
-    /// <param name="operation">What is to be done, <see cref="SagaStep.Operation"/>.</param>
-    /// <param name="now">The time, for <see cref="Forget"/>.</param>
+    /// <summary>
+    /// Determines whether a request should take effect, and records it. The entry counts only once it is stored together with the effect.
+    /// </summary>
+    /// <param name="key">The key of the step, from <see cref="SagaStep.Key"/>.</param>
+    /// <param name="operation">The requested operation, from <see cref="SagaStep.Operation"/>.</param>
+    /// <param name="now">The current time, which <see cref="Forget"/> uses.</param>
     /// <exception cref="ArgumentException">The key is empty.</exception>
     public LedgerVerdict Enter(string key, SagaOperation operation, DateTimeOffset now)
     {
@@ -38,8 +41,8 @@ public sealed class StepLedger
     }
 
     /// <summary>
-    /// Forgets steps whose last note is older than <paramref name="before"/>, and says how many. A request for a forgotten step would take effect anew: keep them for
-    /// longer than any saga runs and any message may be under way.
+    /// Removes the steps whose last entry is older than <paramref name="before"/>, and returns how many were removed. A request for a
+    /// removed step would take effect again, so keep entries for longer than any saga can run or any message can be in flight.
     /// </summary>
     public int Forget(DateTimeOffset before)
     {

@@ -2,25 +2,41 @@ using Cluster.Registers;
 
 namespace Cluster.Sagas;
 
-/// <summary>Lets steps change replicated registers, each exactly once.</summary>
+/// <summary>Extension methods with which saga steps change registers exactly once.</summary>
 public static class StepRegisters
 {
     // Older than any attempt that may still be under way: the longest time-out of a step is an hour, and a saga's silos that are all down for longer come back within days.
     private static readonly TimeSpan Remembered = TimeSpan.FromDays(7);
 
     /// <summary>
-    /// Changes a register as one step's effect: exactly once, however often and late the step is attempted. Value and barrier are one strong compare-and-set.
+    /// Changes a register as the effect of a step, exactly once, however often or late the step is attempted. The value and the barrier are
+    /// written in one strong compare-and-set.
     /// <code>
-    /// await step.ApplyAsync(cluster.Registers.Get&lt;Guarded&lt;int&gt;&gt;("seats"), seats => seats > 0 ? seats - 1 : throw new SagaStepRefusedException("No seat is left."));
+    /// await step.ApplyAsync(
+    ///     cluster.Registers.Get&lt;Guarded&lt;int&gt;&gt;("seats"),
+    ///     seats => seats > 0 ? seats - 1 : throw new SagaStepRefusedException("No seat is left."));
     /// </code>
     /// </summary>
-    /// <param name="step">The attempt.</param>
-    /// <param name="register">The register. Its value must fit with the notes of the steps of the last 7 days (some 100 bytes each) into 64 KiB; spread what is hot over several.</param>
-    /// <param name="change">Gives the new value for what is there (the default of <typeparamref name="T"/> when the register is absent). May be called several times; what it throws ends the attempt without effect.</param>
-    /// <param name="cancellationToken">Stops it; it may have happened.</param>
-    /// <returns>What the barrier said. Of <see cref="LedgerVerdict.AlreadyDone"/> and <see cref="LedgerVerdict.NothingToUndo"/> the step has nothing more to do.</returns>
-    /// <exception cref="SagaStepRefusedException">The change refused, or the step was compensated before this attempt arrived. The step is closed.</exception>
-    /// <exception cref="QuorumUnreachableException">No majority answered: throw it on, the step is attempted again.</exception>
+    /// <param name="step">The current attempt.</param>
+    /// <param name="register">
+    /// The register. Its value and the barrier entries of the last 7 days (about 100 bytes for each step) must fit in 64 KiB, so spread a
+    /// busy value over several registers.
+    /// </param>
+    /// <param name="change">
+    /// Computes the new value from the current one, which is the default of <typeparamref name="T"/> if the register is absent. May be
+    /// called more than once. If it throws, the attempt ends without effect.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the call. The change may still have taken effect.</param>
+    /// <returns>
+    /// The barrier's verdict. After <see cref="LedgerVerdict.AlreadyDone"/> or <see cref="LedgerVerdict.NothingToUndo"/>, the step has
+    /// nothing more to do.
+    /// </returns>
+    /// <exception cref="SagaStepRefusedException">
+    /// The function refused the change, or the step was compensated before this attempt arrived. The step is closed.
+    /// </exception>
+    /// <exception cref="QuorumUnreachableException">
+    /// No majority replied. Let the exception propagate, so that the step is retried.
+    /// </exception>
     public static async Task<LedgerVerdict> ApplyAsync<T>(
         this SagaStep step, Register<Guarded<T>> register, Func<T?, T> change, CancellationToken cancellationToken = default)
     {

@@ -1,7 +1,8 @@
 namespace Cluster.Sagas;
 
 /// <summary>
-/// A transaction whose branches are first tried, all at once, which reserves what they need; when all have succeeded they are all confirmed, and otherwise all cancelled.
+/// A transaction that first tries all of its branches in parallel, to reserve what they need. If all tries succeed, it confirms all
+/// branches; otherwise it cancels them.
 /// <code>
 /// public sealed class Transfer : TryConfirmCancel&lt;TransferState&gt;
 /// {
@@ -12,14 +13,15 @@ namespace Cluster.Sagas;
 /// </code>
 /// </summary>
 /// <remarks>
-/// It is a <see cref="Saga"/> of two stages, so all that is said of sagas holds. Once the last try has succeeded and that is durable, every branch is confirmed, however long that takes; until then
-/// any refusal cancels. A cancel may come before its try, a try after its cancel, and each of them twice: participants tell with a barrier.
+/// This is a <see cref="Saga"/> with two stages, and has all the guarantees of a saga. Once the last try has succeeded and is stored, every
+/// branch is confirmed, however long that takes. Until then, any refusal cancels the transaction. A cancel may arrive before its try, a try
+/// after its cancel, and either may arrive twice, so participants need a barrier.
 /// </remarks>
-/// <typeparam name="TState">Its state: a class or record that Orleans' serializer takes, at most 32 KiB.</typeparam>
+/// <typeparam name="TState">The type of the state: a class or record that Orleans can serialize, to at most 32 KiB.</typeparam>
 public abstract class TryConfirmCancel<TState> : Saga
     where TState : class
 {
-    /// <summary>Says what the branches are. Called once, when the silo starts.</summary>
+    /// <summary>Defines the branches. Called once, when the silo starts.</summary>
     protected abstract void Define(BranchBuilder<TState> branches);
 
     internal override SagaDefinition Build()
