@@ -41,7 +41,7 @@ internal sealed class LockRecordKeeper(
 
     public RecordStores StoresOf(int shard) => new(
         new LockShardRow(services.GetRequiredKeyedService<IGrainStorage>("Default"), shard),
-        _configurations is null ? null : new LockShardRegister(services.GetRequiredService<RegisterFront>(), _configurations, shard),
+        _configurations is null ? null : new LockShardRegister(services.GetRequiredService<RegisterDispatcher>(), _configurations, shard),
         trustsRow: !preference.WantsRegisters);
 
     /// <summary>

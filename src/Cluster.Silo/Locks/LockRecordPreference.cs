@@ -11,7 +11,7 @@ internal sealed class LockRecordPreference(IServiceProvider services) : IGrainPr
 {
     public const string Property = "cluster-records-in-registers";
 
-    public bool HasRegisters => services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(RegisterFront));
+    public bool HasRegisters => services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(RegisterDispatcher));
 
     /// <summary>
     /// With fewer than three replicas, the crash of one silo would stop locks. So would a restart of all silos whose names Orleans drew:

@@ -13,7 +13,7 @@ namespace Cluster.Silo.Locks;
 /// A shard's register, which holds the row's JSON, deflated. This silo's own proposers carry the operations out: the register's home may
 /// be the very silo whose crash moved the shard here.
 /// </summary>
-internal sealed class LockShardRegister(RegisterFront front, RegisterConfigurations configurations, int shard) : IRecordStore
+internal sealed class LockShardRegister(RegisterDispatcher dispatcher, RegisterConfigurations configurations, int shard) : IRecordStore
 {
     /// <summary>A larger hand-over (some 20,000 claims) is written without its claims, and the clients reclaim them.</summary>
     private const int MostBytes = 512 << 10;
@@ -62,7 +62,7 @@ internal sealed class LockShardRegister(RegisterFront front, RegisterConfigurati
     private async Task<RegisterReply> ExecuteAsync(RegisterOp op)
     {
         // Off the grain's scheduler, on which the work of the replicas must not continue.
-        var reply = await Task.Run(() => front.ExecuteHereAsync(op));
+        var reply = await Task.Run(() => dispatcher.ExecuteHereAsync(op));
         if (reply.Kind is RegisterReplyKind.Done or RegisterReplyKind.Mismatch)
             return reply;
         var reason = configurations.Problem?.Reason ?? "No majority of its replicas answered in time: start the silos that are away, "

@@ -42,7 +42,7 @@ public static class ClusterRegistersSiloBuilderExtensions
         services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, ReplicaStorage>();
         services.AddSingleton<RegisterHandOver>();
         services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, RegisterHandOver>();
-        services.AddSingleton<RegisterLinks>();
+        services.AddSingleton<DrillCuts>();
         services.AddSingleton<ReplicaHosts>();
         services.AddSingleton<ReplicaRanks>();
         services.AddSingleton<ReplicaRouter>();
@@ -57,9 +57,9 @@ public static class ClusterRegistersSiloBuilderExtensions
         services.AddSingleton<RegisterSpace>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MemoryReturn>();
         services.AddSingleton<WeakOps>();
-        services.AddSingleton<RegisterFront>();
-        services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, RegisterFront>();
-        services.AddFromExisting<INearRegisters, RegisterFront>();
+        services.AddSingleton<RegisterDispatcher>();
+        services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, RegisterDispatcher>();
+        services.AddFromExisting<INearRegisters, RegisterDispatcher>();
         services.AddSingleton<RegisterMaster>();
         services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, RegisterMaster>();
         services.AddSingleton<MissedWrites>();

@@ -10,7 +10,7 @@ namespace Cluster.Silo.Registers.Drills;
 /// <summary>Carries out partition drills. Two at once, after two activations, would do no harm: each cut ends by itself.</summary>
 [Reentrant]
 [GrainType("partitiondrill")]
-internal sealed class PartitionDrillGrain(ReplicaHosts hosts, RegisterLinks links, Serializer serializer, TimeProvider time, ILogger<PartitionDrillGrain> logger)
+internal sealed class PartitionDrillGrain(ReplicaHosts hosts, DrillCuts cuts, Serializer serializer, TimeProvider time, ILogger<PartitionDrillGrain> logger)
     : Grain, IPartitionDrillGrain, IDisposable
 {
     private static readonly TimeSpan RememberFor = TimeSpan.FromMinutes(30);
@@ -36,7 +36,7 @@ internal sealed class PartitionDrillGrain(ReplicaHosts hosts, RegisterLinks link
 
     public Task<PartitionDrill?> DescribeAsync(int samplesFrom) => Task.FromResult(_run?.Describe(samplesFrom));
 
-    public Task<bool> IsAllowedAsync() => Task.FromResult(links.AreDrillsAllowed);
+    public Task<bool> IsAllowedAsync() => Task.FromResult(cuts.AreDrillsAllowed);
 
     public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
@@ -48,7 +48,7 @@ internal sealed class PartitionDrillGrain(ReplicaHosts hosts, RegisterLinks link
 
     private string? Refusal(List<string> cutOff, ICollection<string> silos)
     {
-        if (!links.AreDrillsAllowed)
+        if (!cuts.AreDrillsAllowed)
             return "This cluster does not allow drills; Cluster:Registers:AllowDrills set to true on its silos allows them.";
         if (_run is { IsOver: false })
             return "A partition drill is under way; wait for its end.";

@@ -13,7 +13,7 @@ namespace Cluster.Silo.Registers.Watching;
 [StatelessWorker(1), Reentrant]
 [GrainType("registerinspector")]
 internal sealed class RegisterInspector(
-    ReplicaHosts hosts, PrefixHosts prefixes, RegisterFront front, RegisterConfigurations configurations, RegisterHomes homes,
+    ReplicaHosts hosts, PrefixHosts prefixes, RegisterDispatcher dispatcher, RegisterConfigurations configurations, RegisterHomes homes,
     TimeProvider time, ILogger<RegisterInspector> logger) : Grain, IRegisterInspector
 {
     /// <summary>How long a silo that has just started may take to learn which silos hold what.</summary>
@@ -77,7 +77,7 @@ internal sealed class RegisterInspector(
     /// <summary>A deletion is acknowledged before any replica learns that it is decided: only a strong read tells.</summary>
     private async Task<HashSet<RegisterStatus>> FindDeletedAsync(List<RegisterStatus> deleting)
     {
-        var reads = await Task.WhenAll(deleting.Select(status => Task.Run(() => front.ExecuteHereAsync(new RegisterOp
+        var reads = await Task.WhenAll(deleting.Select(status => Task.Run(() => dispatcher.ExecuteHereAsync(new RegisterOp
         {
             Id = new RegisterOpId(Guid.NewGuid(), 0),
             Name = status.Name,

@@ -25,12 +25,12 @@ internal sealed class ParticipantStore
     private readonly Outbox<(Action<RegisterReply> Ended, RegisterReply Reply)> _ended;
     private long _ops;
 
-    public ParticipantStore(RegisterFront front, ILogger<ParticipantStore> logger)
+    public ParticipantStore(RegisterDispatcher dispatcher, ILogger<ParticipantStore> logger)
     {
         _ended = new(Departure.AfterPass, ended => Array.ForEach(ended, end => Tell(end.Ended, end.Reply, logger)), (ended, failure) => logger.WorkFailed(failure, ended.Length));
         _asked = new(
             Departure.AfterPass,
-            asked => front.ExecuteHere(Array.ConvertAll(asked, ask => (ask.Op, new Action<RegisterReply>(reply => _ended.Add((ask.Ended, reply)))))),
+            asked => dispatcher.ExecuteHere(Array.ConvertAll(asked, ask => (ask.Op, new Action<RegisterReply>(reply => _ended.Add((ask.Ended, reply)))))),
             (asked, failure) => logger.WorkFailed(failure, asked.Length));
     }
 

@@ -4,7 +4,7 @@ namespace Cluster.Registers.Calling;
 /// How long an answer of one silo is waited for before others are asked. It grows while none comes, so that a silo that merely lacks processor time is heard in the end, and is short again after the next answer. Safe for use by many threads at once.
 /// </summary>
 /// <param name="first">How long at first: several times what an answer takes.</param>
-internal sealed class Patience(TimeSpan first)
+internal sealed class AdaptiveTimeout(TimeSpan first)
 {
     private const int AtMost = 8;
 

@@ -150,7 +150,7 @@ internal sealed class RegisterClient
         private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
 
         /// <summary>A silo answers within tens of milliseconds. After so long others are asked, too.</summary>
-        private readonly Patience _patience = new(TimeSpan.FromSeconds(1));
+        private readonly AdaptiveTimeout _answerTimeout = new(TimeSpan.FromSeconds(1));
 
         private readonly RegisterClient _client;
         private readonly IRegisterGateway _gateway;
@@ -180,14 +180,14 @@ internal sealed class RegisterClient
         public object? Destination => Silo;
 
         public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops, TimeSpan left) =>
-            _link.AskAsync(LinkKind.RegisterOperations, ops, _patience.Within(left), sent => _gateway.ExecuteAsync(sent).WaitAsync(_patience.Within(left), _client._time));
+            _link.AskAsync(LinkKind.RegisterOperations, ops, _answerTimeout.Within(left), sent => _gateway.ExecuteAsync(sent).WaitAsync(_answerTimeout.Within(left), _client._time));
 
         public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) =>
-            _link.AskAsync(LinkKind.RegisterOutcomes, ops, _patience.Within(left), sent => _gateway.CollectAsync(sent).WaitAsync(_patience.Within(left), _client._time));
+            _link.AskAsync(LinkKind.RegisterOutcomes, ops, _answerTimeout.Within(left), sent => _gateway.CollectAsync(sent).WaitAsync(_answerTimeout.Within(left), _client._time));
 
         public void Heard(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
         {
-            _patience.Heard();
+            _answerTimeout.Heard();
             _client.Heard(this, ops, reply);
         }
 
@@ -197,7 +197,7 @@ internal sealed class RegisterClient
         // The next way may be closed at once, too: a pause keeps the tries from spinning.
         public void Lost(RegisterCall call, Exception failure)
         {
-            _patience.NotHeard();
+            _answerTimeout.NotHeard();
             _client._silent.NotHeard(Label);
             _ = Task.Delay(Pause, _client._time).ContinueWith(_ => _client.Detour(this, call), TaskScheduler.Default);
         }

@@ -43,7 +43,7 @@ public sealed class FullSiloTests : IAsyncDisposable
 
         // What other silos pass to it is refused, since it would pile up.
         var passed = full.WriteOp("passed", RegisterDurability.Durable, [1], ConsistencyLevel.Weak, null);
-        var reply = Assert.Single((await Services(_silos[0]).Front.ExecuteAsync([passed], isHome: true)).Replies);
+        var reply = Assert.Single((await Services(_silos[0]).Dispatcher.ExecuteAsync([passed], isHome: true)).Replies);
         Assert.Contains("disk of silo silo-1 is full", reply.Reason, StringComparison.Ordinal);
         await Assert.ThrowsAsync<IOException>(() => Services(_silos[0]).Convergent.MergeAsync(0, "vpassed", ConvergentState.Empty));
     }

@@ -39,8 +39,8 @@ public sealed class MissedWritesTests
             Timeout = TimeSpan.FromMinutes(1),
         }).ToList();
         Cut(cluster, ["silo-3"], ["silo-1", "silo-2"]);
-        var front = cluster.Silos[0].Services.GetRequiredService<RegisterFront>();
-        var written = await Task.WhenAll(writes.Select(front.ExecuteHereAsync));
+        var dispatcher = cluster.Silos[0].Services.GetRequiredService<RegisterDispatcher>();
+        var written = await Task.WhenAll(writes.Select(dispatcher.ExecuteHereAsync));
         Assert.All(written, reply => Assert.Equal(RegisterReplyKind.Done, reply.Kind));
 
         // Most writes wait behind the first message, which is given up after a second. An earlier heal would deliver them.
@@ -59,8 +59,8 @@ public sealed class MissedWritesTests
     {
         for (var silo = 0; silo < 3; silo++)
         {
-            var links = cluster.Silos[silo].Services.GetRequiredService<RegisterLinks>();
-            Assert.True(links.TryCut(silo == 2 ? fromThird : fromMajority, TimeSpan.FromMinutes(5)));
+            var cuts = cluster.Silos[silo].Services.GetRequiredService<DrillCuts>();
+            Assert.True(cuts.TryCut(silo == 2 ? fromThird : fromMajority, TimeSpan.FromMinutes(5)));
         }
     }
 

@@ -66,7 +66,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
     [Fact]
     public void Patience_WithASiloThatIsSilentForLong_GrowsAndLeavesTimeForAnotherQuestion()
     {
-        var (second, patience) = (TimeSpan.FromSeconds(1), new Patience(TimeSpan.FromSeconds(1)));
+        var (second, patience) = (TimeSpan.FromSeconds(1), new AdaptiveTimeout(TimeSpan.FromSeconds(1)));
         var waits = Enumerable.Range(0, 5).Select(_ =>
         {
             var wait = patience.Within(left: 60 * second);

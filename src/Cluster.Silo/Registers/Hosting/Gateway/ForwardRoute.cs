@@ -10,52 +10,52 @@ internal sealed class ForwardRoute : IRegisterRoute
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>A message is answered within tens of milliseconds; a silo that takes so long is passed over, long before membership finds it dead.</summary>
-    private readonly Patience _patience = new(TimeSpan.FromMilliseconds(700));
+    private readonly AdaptiveTimeout _answerTimeout = new(TimeSpan.FromMilliseconds(700));
 
-    private readonly RegisterFront _front;
+    private readonly RegisterDispatcher _dispatcher;
     private readonly ReplicaHosts _hosts;
     private readonly RegisterHomes _homes;
     private readonly string _silo;
 
-    public ForwardRoute(RegisterFront front, ReplicaHosts hosts, RegisterHomes homes, string silo)
+    public ForwardRoute(RegisterDispatcher dispatcher, ReplicaHosts hosts, RegisterHomes homes, string silo)
     {
-        (_front, _hosts, _homes, _silo) = (front, hosts, homes, silo);
+        (_dispatcher, _hosts, _homes, _silo) = (dispatcher, hosts, homes, silo);
         Sender = new RegisterSender(this);
     }
 
     public RegisterSender Sender { get; }
 
-    public TimeSpan Now => _front.Now;
+    public TimeSpan Now => _dispatcher.Now;
 
     /// <summary>The host of one incarnation of the silo.</summary>
     public object? Destination => _hosts.FindUncut(_silo);
 
-    public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops, TimeSpan left) => Host().ExecuteAsync(ops).WaitAsync(_patience.Within(left), _front.Time);
+    public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops, TimeSpan left) => Host().ExecuteAsync(ops).WaitAsync(_answerTimeout.Within(left), _dispatcher.Time);
 
-    public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) => Host().CollectAsync(ops).WaitAsync(_patience.Within(left), _front.Time);
+    public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) => Host().CollectAsync(ops).WaitAsync(_answerTimeout.Within(left), _dispatcher.Time);
 
     public void Heard(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
     {
-        _patience.Heard();
+        _answerTimeout.Heard();
         _homes.Heard(_silo);
     }
 
     /// <summary>A read is begun anew at the next home. Of anything else only the silo that was lost knows what became of it, for as long as it may be back.</summary>
     public void Lost(RegisterCall call, Exception failure)
     {
-        _patience.NotHeard();
+        _answerTimeout.NotHeard();
         _homes.NotHeard(_silo);
-        _front.LookForHomes();
+        _dispatcher.LookForHomes();
         if (call.SentBy is null)
             call.End(RegisterReply.NotKnown);
         else if (call.Op.IsRead)
-            _front.Reroute(call);
+            _dispatcher.Reroute(call);
         else if (_hosts.Find(_silo) is null || _hosts.IsUnreachable(_silo) || failure is SiloUnavailableException)
             _ = EndAsync(call);
-        else if (call.Deadline <= _front.Now)
+        else if (call.Deadline <= _dispatcher.Now)
             call.End(new RegisterReply(RegisterReplyKind.NoQuorumUnknown));
         else
-            _ = Task.Delay(Pause, _front.Time).ContinueWith(_ => Sender.Collect([call]), TaskScheduler.Default);
+            _ = Task.Delay(Pause, _dispatcher.Time).ContinueWith(_ => Sender.Collect([call]), TaskScheduler.Default);
     }
 
     /// <summary>What was only asked about was sent another way, and may be known there.</summary>
@@ -63,8 +63,8 @@ internal sealed class ForwardRoute : IRegisterRoute
     {
         if (call.SentBy is null)
             call.End(RegisterReply.NotKnown);
-        else if (call.Deadline > _front.Now && call.MayHaveBeenOvertaken(Destination))
-            _ = Task.Delay(call.Pause, _front.Time).ContinueWith(_ => Sender.Collect([call]), TaskScheduler.Default);
+        else if (call.Deadline > _dispatcher.Now && call.MayHaveBeenOvertaken(Destination))
+            _ = Task.Delay(call.Pause, _dispatcher.Time).ContinueWith(_ => Sender.Collect([call]), TaskScheduler.Default);
         else
             call.EndUnanswered();
     }
@@ -72,7 +72,7 @@ internal sealed class ForwardRoute : IRegisterRoute
     /// <summary>Nobody knows what became of it; whether that silo was lost or this one is cut off from the others is found out by a read.</summary>
     private async Task EndAsync(RegisterCall call)
     {
-        if (await _front.HasQuorumAsync(call.Op, call.Deadline))
+        if (await _dispatcher.HasQuorumAsync(call.Op, call.Deadline))
             call.EndUnanswered();
         else
             call.End(new RegisterReply(RegisterReplyKind.NoQuorumUnknown));

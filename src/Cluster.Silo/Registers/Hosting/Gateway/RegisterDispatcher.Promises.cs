@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <remarks>Operations that are held up wait here: those that meet a promise until it is over, and those that another proposer has overtaken until it is known what became of them.</remarks>
-internal sealed partial class RegisterFront
+internal sealed partial class RegisterDispatcher
 {
     /// <summary>How long a promise may stand undecided before whoever meets it breaks it. Nothing but the fate of slow transactions rests on it.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);

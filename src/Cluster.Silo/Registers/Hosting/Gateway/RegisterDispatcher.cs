@@ -10,9 +10,9 @@ namespace Cluster.Silo.Registers.Hosting;
 /// <summary>
 /// Carries out clients' operations: those whose home is here with this silo's proposers, the others by passing them on. Safe for use by many threads at once.
 /// </summary>
-internal sealed partial class RegisterFront(
+internal sealed partial class RegisterDispatcher(
     ReplicaHosts hosts, ReplicaRouter router, RegisterHomes homes, RegisterConfigurations configurations, ConvergentReplicas convergent, WeakOps weak, RegisterMeasures measures, ReplicaRanks ranks, TimeProvider time, IFatalErrorHandler fatal,
-    RegisterSpace space, ILogger<RegisterFront> logger)
+    RegisterSpace space, ILogger<RegisterDispatcher> logger)
     : SiloLoop(fatal), INearRegisters
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);

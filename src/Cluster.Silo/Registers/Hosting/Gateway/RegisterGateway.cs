@@ -10,15 +10,15 @@ namespace Cluster.Silo.Registers.Hosting;
 /// <remarks>Orleans would look for idle workers twice a second, for each way of each client.</remarks>
 [StatelessWorker(1, removeIdleWorkers: false), Reentrant]
 [GrainType("registergateway")]
-internal sealed class RegisterGateway(RegisterFront front, Links links, ILogger<RegisterGateway> logger) : Grain, IRegisterGateway, IIncomingGrainCallFilter
+internal sealed class RegisterGateway(RegisterDispatcher dispatcher, Links links, ILogger<RegisterGateway> logger) : Grain, IRegisterGateway, IIncomingGrainCallFilter
 {
     /// <summary>How Orleans names the client that a silo has in its own process.</summary>
     private const string OfASilo = "hosted-";
 
     // Off the grain's scheduler: operations outlive the call that they came with, and the grain.
-    public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops) => Task.Run(() => front.ExecuteAsync(ops, isHome: false));
+    public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops) => Task.Run(() => dispatcher.ExecuteAsync(ops, isHome: false));
 
-    public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops) => Task.Run(() => front.CollectAsync(ops, isHome: false));
+    public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops) => Task.Run(() => dispatcher.CollectAsync(ops, isHome: false));
 
     public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult(links.Offer);
 

@@ -8,7 +8,7 @@ namespace Cluster.Silo.Registers.Hosting;
 /// Where a drill has cut this silo's links to others, for messages about registers: they get lost, as on a network that is down. A cut ends by itself. Safe
 /// for use by many threads at once.
 /// </summary>
-internal sealed class RegisterLinks(IOptions<ClusterRegistersOptions> options, TimeProvider time, ILogger<RegisterLinks> logger)
+internal sealed class DrillCuts(IOptions<ClusterRegistersOptions> options, TimeProvider time, ILogger<DrillCuts> logger)
 {
     private volatile Cut? _cut;
 

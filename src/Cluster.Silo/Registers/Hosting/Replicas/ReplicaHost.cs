@@ -19,9 +19,9 @@ internal sealed class ReplicaHost(GrainId id, Orleans.Runtime.Silo silo, ILogger
 {
     public Task<byte[]> HandleAsync(byte[] requests) => Task.Run(() => services.HandleAsync(requests));
 
-    public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops) => Task.Run(() => services.Front.ExecuteAsync(ops, isHome: true));
+    public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops) => Task.Run(() => services.Dispatcher.ExecuteAsync(ops, isHome: true));
 
-    public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops) => Task.Run(() => services.Front.CollectAsync(ops, isHome: true));
+    public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops) => Task.Run(() => services.Dispatcher.CollectAsync(ops, isHome: true));
 
     public Task<bool?> TraceAsync(int shard, string register, ProposedChange change) => Task.FromResult(services.Storage.Replicas.Trace(shard, register, change));
 
@@ -68,7 +68,7 @@ internal sealed class ReplicaHost(GrainId id, Orleans.Runtime.Silo silo, ILogger
 
     public Task<RegisterStatistics> CountAsync() => Task.FromResult(services.Measures.Read(services.Convergent.Owed));
 
-    public Task<RegisterBatchReply> EnterAsync(RegisterOp[] ops) => Task.Run(() => services.Front.ExecuteAsync(ops, isHome: false));
+    public Task<RegisterBatchReply> EnterAsync(RegisterOp[] ops) => Task.Run(() => services.Dispatcher.ExecuteAsync(ops, isHome: false));
 
-    public Task<bool> CutAsync(string[] silos, TimeSpan cutFor) => Task.FromResult(services.Links.TryCut(silos, cutFor));
+    public Task<bool> CutAsync(string[] silos, TimeSpan cutFor) => Task.FromResult(services.Cuts.TryCut(silos, cutFor));
 }

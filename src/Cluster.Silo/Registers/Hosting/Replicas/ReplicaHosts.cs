@@ -12,16 +12,16 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
 
     private readonly SiloWatch _silos;
     private readonly PeerWatch _peers;
-    private readonly RegisterLinks _links;
+    private readonly DrillCuts _cuts;
     private readonly Links _siloLinks;
     private volatile Found? _found;
     private int _changes;
 
     public ReplicaHosts(
-        IServiceProvider services, SiloWatch silos, PeerWatch peers, RegisterLinks links, Links siloLinks, ILocalSiloDetails local)
+        IServiceProvider services, SiloWatch silos, PeerWatch peers, DrillCuts cuts, Links siloLinks, ILocalSiloDetails local)
         : base(services)
     {
-        (_silos, _peers, _links, _siloLinks, Local) = (silos, peers, links, siloLinks, local.Name);
+        (_silos, _peers, _cuts, _siloLinks, Local) = (silos, peers, cuts, siloLinks, local.Name);
         silos.Changed += _ => Interlocked.Increment(ref _changes);
     }
 
@@ -50,7 +50,7 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
     public bool IsUnreachable(string name) => _peers.View.Unreachable is { Count: > 0 } names && names.Contains(name);
 
     /// <summary>The host of a silo; null while it is not a member.</summary>
-    public IReplicaHost? Find(string name) => FindUncut(name) is { } host ? _links.Over(name, host) : null;
+    public IReplicaHost? Find(string name) => FindUncut(name) is { } host ? _cuts.Over(name, host) : null;
 
     /// <summary>The host of a silo, also where a drill has cut the link to it.</summary>
     public IReplicaHost? FindUncut(string name) => Present.GetValueOrDefault(name)?.Host;
@@ -61,7 +61,7 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
     {
         if (!Present.TryGetValue(name, out var found) || IsUnreachable(name))
             return null;
-        var host = _links.Over(name, found.Host);
+        var host = _cuts.Over(name, found.Host);
         return host == found.Host ? found.Route.AskAsync(LinkKind.ReplicaRequests, requests, Patience, host.HandleAsync) : host.HandleAsync(requests);
     }
 

@@ -15,14 +15,14 @@ internal sealed class ReplicaServices(
     ISiloMetadataCache metadata,
     ReplicaStorage storage,
     ReplicaJoiner joiner,
-    RegisterFront front,
+    RegisterDispatcher dispatcher,
     ConvergentReplicas convergent,
     RegisterConfigurations configurations,
     RegisterMaster master,
     RegisterCensus census,
     RegisterSpace space,
     RegisterMeasures measures,
-    RegisterLinks links,
+    DrillCuts cuts,
     Links siloLinks,
     ILogger<ReplicaHost> logger)
     : ILifecycleParticipant<ISiloLifecycle>
@@ -31,7 +31,7 @@ internal sealed class ReplicaServices(
 
     public ReplicaStorage Storage => storage;
 
-    public RegisterFront Front => front;
+    public RegisterDispatcher Dispatcher => dispatcher;
 
     public ConvergentReplicas Convergent => convergent;
 
@@ -43,7 +43,7 @@ internal sealed class ReplicaServices(
 
     public RegisterMeasures Measures => measures;
 
-    public RegisterLinks Links => links;
+    public DrillCuts Cuts => cuts;
 
     public LinkOffer? Offer => siloLinks.Offer;
 
@@ -52,8 +52,8 @@ internal sealed class ReplicaServices(
     {
         siloLinks.Handle<byte[], byte[]>(LinkKind.ReplicaRequests, (link, requests) => link.IsFromProgram ? null : HandleAsync(requests));
         siloLinks.Handle<RegisterOp[], RegisterBatchReply>(
-            LinkKind.RegisterOperations, (_, ops) => Offer is null || Array.Exists(ops, RegisterGateway.IsRefused) ? null : front.ExecuteAsync(ops, isHome: false));
-        siloLinks.Handle<RegisterOpKey[], RegisterBatchReply>(LinkKind.RegisterOutcomes, (_, ops) => front.CollectAsync(ops, isHome: false));
+            LinkKind.RegisterOperations, (_, ops) => Offer is null || Array.Exists(ops, RegisterGateway.IsRefused) ? null : dispatcher.ExecuteAsync(ops, isHome: false));
+        siloLinks.Handle<RegisterOpKey[], RegisterBatchReply>(LinkKind.RegisterOutcomes, (_, ops) => dispatcher.CollectAsync(ops, isHome: false));
     }
 
     public async Task<byte[]> HandleAsync(byte[] message)
