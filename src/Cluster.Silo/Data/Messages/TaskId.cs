@@ -10,3 +10,20 @@ internal readonly record struct TaskId([property: Id(0)] TaskStage Stage, [prope
 
     public static TaskId Reduce(int partition) => new(TaskStage.Reduce, partition);
 }
+
+/// <summary>What a task of a job does.</summary>
+internal enum TaskStage
+{
+    /// <summary>Reads a split and folds its pairs by key, for each reduce partition.</summary>
+    Map,
+
+    /// <summary>Fetches a partition's pairs from all map outputs, folds and sorts them.</summary>
+    Reduce,
+
+    /// <summary>Merges the reduce outputs into the result and its file.</summary>
+    Write,
+}
+
+/// <summary>One try at a task. Numbers are never used twice within a job: the driver's epoch is their upper part.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Data.TaskAttempt")]
+internal readonly record struct TaskAttempt([property: Id(0)] TaskId Task, [property: Id(1)] long Number);

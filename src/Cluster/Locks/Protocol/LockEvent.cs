@@ -34,3 +34,46 @@ internal readonly record struct LockEvent
 
     public override string ToString() => $"{Kind} {Claim} {(Token == 0 ? "" : LockToken.Format(Token))} {(Reason == LockReason.None ? "" : Reason)}".TrimEnd();
 }
+
+/// <summary>What a shard tells a client about one of its claims.</summary>
+internal enum LockEventKind : byte
+{
+    /// <summary>The claim waits and has a place in the queue.</summary>
+    Queued,
+
+    /// <summary>The claim holds, with a token; an upgrade is told the same way, with a new token.</summary>
+    Granted,
+
+    /// <summary>The claim was not granted and is over.</summary>
+    Refused,
+
+    /// <summary>The claim held and no longer does.</summary>
+    Lost,
+
+    /// <summary>Somebody waits for what the claim holds.</summary>
+    Wanted,
+
+    /// <summary>More tokens for a holder.</summary>
+    Tokens,
+}
+
+/// <summary>Why a claim was refused or lost.</summary>
+internal enum LockReason : byte
+{
+    None,
+
+    /// <summary>Refused: not free just now, and the claim was not to wait.</summary>
+    Busy,
+
+    /// <summary>Refused: the semaphore has another limit while it is in use.</summary>
+    LimitDiffers,
+
+    /// <summary>Refused: waiting any longer would wait for ever.</summary>
+    Deadlock,
+
+    /// <summary>Lost: the lease ended before the client could renew it.</summary>
+    Expired,
+
+    /// <summary>Lost: somebody forced the lock open.</summary>
+    Broken,
+}

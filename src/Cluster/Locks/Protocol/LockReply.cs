@@ -45,3 +45,29 @@ internal sealed record LockReply
     public override string ToString() =>
         $"reply s{Shard} e{Epoch} l{Link} {Kind} ops {OpsThrough} beat {HeardBeat.TotalMilliseconds:F1} {FirstEvent}:[{string.Join(", ", Events)}]";
 }
+
+/// <summary>What a message from a shard is about.</summary>
+internal enum LockReplyKind : byte
+{
+    /// <summary>Acknowledgements and events of an open link.</summary>
+    Stream,
+
+    /// <summary>The answer to a greeting.</summary>
+    Welcome,
+
+    /// <summary>The shard knows no such link: the session ran out, or this is another activation.</summary>
+    Unknown,
+
+    /// <summary>A new activation asks its predecessor's clients to check in.</summary>
+    CheckIn,
+}
+
+/// <summary>What the shards of one silo answer.</summary>
+/// <param name="Host">Names the silo's present life, so that the client knows which shards it reaches by one message.</param>
+/// <param name="Replies">The answers.</param>
+/// <param name="Elsewhere">Shards that are not active on this silo: their requests were not looked at.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Locks.LockBatchReply")]
+internal sealed record LockBatchReply(
+    [property: Id(0)] Guid Host,
+    [property: Id(1)] LockReply[] Replies,
+    [property: Id(2)] int[] Elsewhere);

@@ -41,3 +41,26 @@ internal interface ISagaGrain : IGrainWithStringKey
     [Alias("Resume"), Idempotent, ResponseTimeout("00:00:05")]
     Task<DateTimeOffset?> ResumeAsync(CancellationToken cancellationToken);
 }
+
+/// <summary>A request to start a saga, with its state in one of two forms.</summary>
+/// <param name="Kind">The saga's name.</param>
+/// <param name="Request">Names the request, so that whoever repeats it is told whether it was this one that started the saga.</param>
+/// <param name="Serialized">The state as Orleans' serializer wrote it.</param>
+/// <param name="Json">The state as JSON.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaStart")]
+internal sealed record SagaStart(
+    [property: Id(0)] string Kind, [property: Id(1)] string Request, [property: Id(2)] byte[]? Serialized, [property: Id(3)] string? Json);
+
+/// <summary>What an operator orders.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaOrder")]
+internal sealed record SagaOrder([property: Id(0)] SagaAction Action, [property: Id(1)] string? Step, [property: Id(2)] string By, [property: Id(3)] string Reason);
+
+internal enum SagaAction
+{
+    Retry,
+    Skip,
+    Cancel,
+
+    /// <summary>Never sent to <see cref="ISagaGrain.InterveneAsync"/>: earlier silos take any unknown action for a cancel.</summary>
+    Terminate,
+}

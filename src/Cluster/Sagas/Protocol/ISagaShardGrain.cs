@@ -30,3 +30,24 @@ internal interface ISagaShardGrain : IGrainWithIntegerKey
     [Alias("Kinds"), Idempotent]
     Task<IReadOnlyList<SagaKind>> ListKindsAsync(CancellationToken cancellationToken);
 }
+
+/// <summary>A saga as the index lists it.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaEntry")]
+internal sealed record SagaEntry(
+    [property: Id(0)] string Id,
+    [property: Id(1)] string Kind,
+    [property: Id(2)] int Version,
+    [property: Id(3)] SagaState State,
+    [property: Id(4)] DateTimeOffset StartedAt,
+    [property: Id(5)] DateTimeOffset? EndedAt,
+    [property: Id(6)] bool IsSettled)
+{
+    public SagaStatus Status => new(Id, Kind, Version, State, null, null, StartedAt, EndedAt, null, [], 0, [], null);
+}
+
+/// <summary>What one shard of the index found.</summary>
+/// <param name="Entries">The first of them, in the order of lists.</param>
+/// <param name="Total">How many there are.</param>
+/// <param name="EndedSince">See <see cref="SagaList.EndedSince"/>.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaShardList")]
+internal sealed record SagaShardList([property: Id(0)] IReadOnlyList<SagaEntry> Entries, [property: Id(1)] int Total, [property: Id(2)] DateTimeOffset? EndedSince);

@@ -19,3 +19,38 @@ internal sealed record FetchRequest(
     [property: Id(20)] int? Leaf = null,
     [property: Id(21)] ulong[]? Digests = null,
     [property: Id(22)] long? WeakOrigin = null);
+
+/// <summary>A page of a sealed replica's registers.</summary>
+/// <param name="Answer">What became of the request.</param>
+/// <param name="Epoch">The replica's epoch.</param>
+/// <param name="Registers">The page in the order of names, between silos of which one is of an earlier release.</param>
+/// <param name="IsLast">Whether no page follows.</param>
+/// <param name="Recall">Whether the replica may have forgotten something.</param>
+/// <param name="Packed">The page by leaves, see <see cref="TransferPages"/>.</param>
+/// <param name="Next">The first leaf of the next page.</param>
+/// <param name="Floor">See <see cref="RegisterReplica.Floor"/>.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Registers.FetchResponse")]
+internal sealed record FetchResponse(
+    [property: Id(0)] FetchAnswer Answer,
+    [property: Id(1)] long Epoch,
+    [property: Id(2)] IReadOnlyList<KeyValuePair<string, RegisterState>> Registers,
+    [property: Id(3)] bool IsLast,
+    [property: Id(4)] Recall Recall = Recall.Untold,
+    [property: Id(20)] byte[]? Packed = null,
+    [property: Id(21)] int Next = 0,
+    [property: Id(22)] Versioned? Floor = null);
+
+/// <summary>What became of a <see cref="FetchRequest"/>.</summary>
+internal enum FetchAnswer
+{
+    Page,
+
+    /// <summary>The answerer knows a later configuration.</summary>
+    StaleEpoch,
+
+    /// <summary>The answerer is empty or has missed the source configuration; it cannot stand for a member of it.</summary>
+    Incomplete,
+
+    /// <summary>A page of a replica that may have forgotten something; <see cref="FetchResponse.Recall"/> says why.</summary>
+    DoubtedPage,
+}

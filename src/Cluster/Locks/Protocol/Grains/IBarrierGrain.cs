@@ -26,3 +26,26 @@ internal interface IBarrierGrain : IGrainWithStringKey
     [Alias("Lost"), Idempotent]
     Task LostAsync(Guid participant);
 }
+
+/// <summary>How a barrier stands for one participant.</summary>
+/// <param name="Standing">Whether it serves the participant.</param>
+/// <param name="Phase">The phase that it is in: a greater one than the participant's own means that that one is complete.</param>
+/// <param name="Detail">Why not, for people.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Locks.BarrierNews")]
+internal sealed record BarrierNews(
+    [property: Id(0)] BarrierStanding Standing,
+    [property: Id(1)] long Phase,
+    [property: Id(2)] string? Detail = null);
+
+/// <summary>Whether a barrier serves a participant.</summary>
+internal enum BarrierStanding : byte
+{
+    /// <summary>It does.</summary>
+    Whole,
+
+    /// <summary>Somebody was lost, and it serves nobody.</summary>
+    Broken,
+
+    /// <summary>It does not serve this one: there is no place, or it does not agree on how many there are.</summary>
+    Refused,
+}
