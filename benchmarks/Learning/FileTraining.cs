@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Cluster.Learning;
-using Cluster.Programs.Nodes;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Learning;
 

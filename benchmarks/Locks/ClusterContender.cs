@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Cluster.Locks;
-using Cluster.Programs.Nodes;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Locks;
 

@@ -1,5 +1,4 @@
 using Cluster.Benchmarks.Servers;
-using Cluster.Programs.Nodes;
 using Medallion.Threading.Postgres;
 using Medallion.Threading.Redis;
 using Npgsql;

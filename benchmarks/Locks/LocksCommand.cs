@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using Cluster.Locks;
 using Cluster.Locks.Session;
-using Cluster.Programs.Nodes;
+using Cluster.TestKit.Silos;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Benchmarks.Locks;

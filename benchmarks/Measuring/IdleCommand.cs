@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Cluster.Benchmarks.Transactions.Peers;
-using Cluster.Programs.Nodes;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Measuring;
 

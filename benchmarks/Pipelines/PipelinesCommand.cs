@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Cluster.Benchmarks.Measuring;
 using Cluster.Benchmarks.WordCount;
-using Cluster.Programs.Nodes;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Pipelines;
 

@@ -1,5 +1,5 @@
-using Cluster.Programs.Nodes;
 using Cluster.Registers;
+using Cluster.TestKit.Silos;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Cluster.Benchmarks.Servers;
-using Cluster.Programs.Nodes;
 using Cluster.Registers;
+using Cluster.TestKit.Silos;
 using Grpc.Core;
 
 namespace Cluster.Benchmarks.Registers;

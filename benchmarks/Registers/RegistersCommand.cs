@@ -4,8 +4,8 @@ using System.Text.Json;
 using Cluster.Benchmarks.Measuring;
 using Cluster.Benchmarks.Registers.Akka;
 using Cluster.Benchmarks.Servers;
-using Cluster.Programs.Nodes;
 using Cluster.Registers;
+using Cluster.TestKit.Silos;
 using Spectre.Console;
 
 namespace Cluster.Benchmarks.Registers;

@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using Cluster.Benchmarks.Measuring;
-using Cluster.Programs.Nodes;
 using Cluster.Sql;
+using Cluster.TestKit.Silos;
 using DuckDB.NET.Data;
 
 namespace Cluster.Benchmarks.Sql;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Cluster.Benchmarks.Measuring;
-using Cluster.Programs.Nodes;
 using Cluster.Streams;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Streams;
 

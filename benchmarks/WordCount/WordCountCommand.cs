@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Cluster.Benchmarks.Measuring;
-using Cluster.Programs.Nodes;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.WordCount;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Cluster.Locks;
-using Cluster.Simulation.Histories;
+using Cluster.TestKit.Histories;
 using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Load;

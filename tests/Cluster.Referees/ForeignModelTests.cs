@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Cluster.Learning;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Referees;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using Cluster.Data;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Referees;
 

@@ -2,7 +2,6 @@ using System.Globalization;
 using Cluster.Data;
 using Cluster.Learning;
 using Cluster.Sql;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Referees;
 

@@ -1,5 +1,3 @@
-using Cluster.Tests.Hosting;
-
 namespace Cluster.Referees;
 
 /// <summary>Gnumeric opens the CSV files that pipelines write. The CLI and the dashboard escape cells by the same rule.</summary>

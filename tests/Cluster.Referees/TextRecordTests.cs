@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Referees;
 

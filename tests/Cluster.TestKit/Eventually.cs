@@ -1,4 +1,4 @@
-namespace Cluster.Tests.Hosting;
+namespace Cluster.TestKit;
 
 /// <summary>Waits for what is going to happen, generously, since test machines may be slow.</summary>
 public static class Eventually

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 
-namespace Cluster.Faults.Locks;
+namespace Cluster.TestKit;
 
 /// <summary>What locks guard, in a process of its own as seen by their holders: accepts a token that is not older than the newest it has seen.</summary>
 internal sealed class FencedResourceServer : IDisposable

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Cluster.Tests.Hosting;
+namespace Cluster.TestKit;
 
 /// <summary>Ports of loopback that nobody listens on.</summary>
 public static class FreePorts

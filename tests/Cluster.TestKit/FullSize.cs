@@ -1,4 +1,4 @@
-namespace Cluster.Faults;
+namespace Cluster.TestKit;
 
 /// <summary>
 /// How much the fault tests do. A plain test run strikes once where it could strike three times, and tries one of two stores; <c>CLUSTER_FAULTS=full</c>, as <c>.ci/full</c> has it, kills every silo in

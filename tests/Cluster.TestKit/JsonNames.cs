@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 
-namespace Cluster.Tests.Released;
+namespace Cluster.TestKit;
 
 /// <summary>The fields of a JSON document with their types, as lines such as <c>.holders[].token string</c>, from its schema; and whether a document has them.</summary>
 internal static partial class JsonNames

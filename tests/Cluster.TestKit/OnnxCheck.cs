@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Cluster.Learning;
 
-namespace Cluster.Referees;
+namespace Cluster.TestKit;
 
 /// <summary>Collects models with the cluster's answers, and has one Python process run all their files in ONNX Runtime.</summary>
 internal sealed class OnnxCheck(ClusterClient cluster, string folder)

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Npgsql;
 
-namespace Cluster.Tests.Hosting;
+namespace Cluster.TestKit;
 
 /// <summary>A PostgreSQL server of the tests' own, on a free port of loopback, with its data in a temporary folder.</summary>
 internal sealed class PostgresServer : IAsyncDisposable

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 
-namespace Cluster.Referees;
+namespace Cluster.TestKit;
 
 /// <summary>Runs scripts in the Python that <c>CLUSTER_PYTHON</c> names. Without one, the calling test is skipped.</summary>
 internal static class Python

@@ -1,8 +1,7 @@
 using System.Diagnostics;
-using Cluster.Tests.Hosting;
 using StackExchange.Redis;
 
-namespace Cluster.Faults.Silos;
+namespace Cluster.TestKit;
 
 /// <summary>A Redis server of the tests' own, on a free port of loopback, with its data in a temporary folder.</summary>
 internal sealed class RedisServer : IAsyncDisposable

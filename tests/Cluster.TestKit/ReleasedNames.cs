@@ -1,4 +1,4 @@
-namespace Cluster.Tests.Released;
+namespace Cluster.TestKit;
 
 /// <summary>
 /// The names that users' scripts and programs rely on: options, routes and JSON fields, one a line in a file of <c>tests/data/released</c>. A line reads <c>PLACE: NAME TYPE</c>.

@@ -1,4 +1,4 @@
-namespace Cluster.Tests.Architecture;
+namespace Cluster.TestKit;
 
 /// <summary>The source tree that the tests were built from.</summary>
 internal static class Repository

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 
-namespace Cluster.Tests.Hosting;
+namespace Cluster.TestKit;
 
 /// <summary>A small file system in memory, mounted on a folder of the test. Needs Linux and the right to mount.</summary>
 internal sealed class SmallDisk : IDisposable

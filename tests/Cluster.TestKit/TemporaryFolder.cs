@@ -1,4 +1,4 @@
-namespace Cluster.Tests.Hosting;
+namespace Cluster.TestKit;
 
 /// <summary>A folder of its own for a test, gone when the test is.</summary>
 public sealed class TemporaryFolder : IDisposable

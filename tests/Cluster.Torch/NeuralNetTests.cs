@@ -2,8 +2,6 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Cluster.Learning;
-using Cluster.Referees;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Learning;
 using TorchSharp.PyBridge;
 using static TorchSharp.torch;

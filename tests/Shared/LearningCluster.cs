@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Cluster.Learning;
 using Cluster.Learning.Running;
-using Cluster.Tests.Architecture;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.Hosting;

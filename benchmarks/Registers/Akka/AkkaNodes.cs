@@ -1,5 +1,4 @@
 using Cluster.Benchmarks.Servers;
-using Cluster.Programs.Nodes;
 
 namespace Cluster.Benchmarks.Registers.Akka;
 

@@ -1,5 +1,4 @@
 using Cluster.Benchmarks.Servers;
-using Cluster.Programs.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;

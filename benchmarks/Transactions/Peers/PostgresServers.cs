@@ -1,5 +1,4 @@
 using Cluster.Benchmarks.Servers;
-using Cluster.Programs.Nodes;
 using Npgsql;
 
 namespace Cluster.Benchmarks.Transactions.Peers;

@@ -1,5 +1,5 @@
-using Cluster.Faults.Silos;
 using Cluster.Locks;
+using Cluster.TestKit.Silos;
 using Medallion.Threading;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Contracts.Locks;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Cluster.Faults.Locks;
-using Cluster.Simulation.Histories;
+using Cluster.TestKit.Histories;
 
 namespace Cluster.Contracts.Locks;
 

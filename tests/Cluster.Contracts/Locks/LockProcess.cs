@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using Cluster.Faults.Silos;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Contracts.Locks;
 

@@ -1,7 +1,5 @@
 using System.Globalization;
-using Cluster.Faults.Locks;
-using Cluster.Simulation.Histories;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Histories;
 
 namespace Cluster.Contracts.Locks;
 

@@ -1,5 +1,4 @@
 using Cluster.Locks;
-using Cluster.Tests.Hosting;
 using Medallion.Threading;
 
 namespace Cluster.Contracts.Locks;

@@ -1,6 +1,4 @@
-using Cluster.Faults.Silos;
 using Cluster.Locks;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Contracts.Locks;
 

@@ -1,6 +1,5 @@
 using Cluster.Locks;
 using Cluster.Locks.SharedMemory;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Contracts.Locks;
 

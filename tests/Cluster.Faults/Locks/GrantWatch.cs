@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Cluster.Simulation.Histories;
+using Cluster.TestKit.Histories;
 
 namespace Cluster.Faults.Locks;
 

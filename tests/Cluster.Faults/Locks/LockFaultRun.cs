@@ -1,9 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
-using Cluster.Faults.Silos;
-using Cluster.Simulation.Histories;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Histories;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Locks;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Cluster.Faults.Silos;
 using Cluster.Locks;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Faults.Locks;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Cluster.Faults.Silos;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Partitions;
 

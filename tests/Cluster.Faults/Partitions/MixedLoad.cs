@@ -1,13 +1,10 @@
 using System.Globalization;
 using Cluster.Faults.Locks;
 using Cluster.Faults.Registers;
-using Cluster.Faults.Silos;
 using Cluster.Faults.Transactions;
 using Cluster.Registers;
-using Cluster.Simulation.Histories;
-using Cluster.Simulation.Registers;
-using Cluster.Simulation.Transactions;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Histories;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Partitions;
 

@@ -1,6 +1,6 @@
 using Cluster.Faults.Registers;
 using Cluster.Faults.Silos;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Silos;
 using static Cluster.Faults.Partitions.MixedLoad;
 using static Cluster.Faults.Partitions.SilosOnHosts;
 

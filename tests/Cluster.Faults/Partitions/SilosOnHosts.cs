@@ -1,5 +1,5 @@
 using Cluster.Faults.Silos;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Partitions;
 

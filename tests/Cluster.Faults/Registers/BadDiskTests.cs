@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using System.Text;
-using Cluster.Faults.Silos;
 using Cluster.Registers;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Silos;
 using Microsoft.Data.Sqlite;
 
 namespace Cluster.Faults.Registers;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using Cluster.Faults.Silos;
 using Cluster.Registers;
-using Cluster.Simulation.Registers;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Histories;
+using Cluster.TestKit.Silos;
 using Microsoft.Data.Sqlite;
 
 namespace Cluster.Faults.Registers;

@@ -2,8 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using Cluster.Registers;
-using Cluster.Simulation.Histories;
-using Cluster.Simulation.Registers;
+using Cluster.TestKit.Histories;
 
 namespace Cluster.Faults.Registers;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Cluster.Sagas;
-using Cluster.Tests.Hosting;
 using Trips;
 
 namespace Cluster.Faults.Sagas;

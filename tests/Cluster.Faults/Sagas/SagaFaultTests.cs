@@ -1,7 +1,7 @@
 using System.Globalization;
 using Cluster.Faults.Silos;
 using Cluster.Sagas;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Silos;
 using Trips;
 
 namespace Cluster.Faults.Sagas;

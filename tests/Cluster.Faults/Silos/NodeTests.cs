@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Silos;
 

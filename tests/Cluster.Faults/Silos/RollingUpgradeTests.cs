@@ -1,9 +1,8 @@
 using Cluster.Faults.Locks;
 using Cluster.Faults.Registers;
 using Cluster.Registers;
-using Cluster.Simulation.Histories;
-using Cluster.Simulation.Registers;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Histories;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Silos;
 

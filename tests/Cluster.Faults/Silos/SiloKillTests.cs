@@ -1,5 +1,5 @@
 using Cluster.Data;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Silos;
 

@@ -1,4 +1,4 @@
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Silos;
 

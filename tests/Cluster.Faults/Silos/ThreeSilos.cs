@@ -1,3 +1,4 @@
+using Cluster.TestKit.Silos;
 using Trips;
 
 namespace Cluster.Faults.Silos;

@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using Cluster.Faults.Silos;
-using Cluster.Simulation.Transactions;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Histories;
+using Cluster.TestKit.Silos;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Faults.Transactions;

@@ -1,4 +1,3 @@
-using Cluster.Tests.Hosting;
 using Cluster.Transactions;
 using Cluster.Transactions.Postgres;
 using Npgsql;

@@ -1,4 +1,5 @@
 using Cluster.Faults.Silos;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Transactions;
 

@@ -1,6 +1,5 @@
-using Cluster.Faults.Silos;
-using Cluster.Simulation.Transactions;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Histories;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Transactions;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Cluster.Bank;
-using Cluster.Simulation.Transactions;
+using Cluster.TestKit.Histories;
 using Cluster.Transactions;
 
 namespace Cluster.Faults.Transactions;

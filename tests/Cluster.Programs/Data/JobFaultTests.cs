@@ -1,6 +1,5 @@
 using Cluster.Data;
-using Cluster.Programs.Nodes;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Silos;
 using Orleans.Runtime;
 
 namespace Cluster.Programs.Data;

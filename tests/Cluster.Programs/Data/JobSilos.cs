@@ -1,4 +1,4 @@
-using Cluster.Programs.Nodes;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Programs.Data;
 

@@ -1,6 +1,6 @@
 using Cluster.Learning;
 using Cluster.Programs.Cli;
-using Cluster.Programs.Nodes;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Programs.Learning;
 

@@ -1,8 +1,6 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using Cluster.Faults.Silos;
 using Cluster.Programs.Cli;
-using Cluster.Tests.Hosting;
 using Npgsql;
 using StackExchange.Redis;
 

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using Cluster.Programs.Cli;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Programs.Packages;
 

@@ -2,7 +2,6 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Cluster.Programs.Cli;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Programs.Packages;
 

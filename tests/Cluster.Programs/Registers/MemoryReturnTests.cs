@@ -1,6 +1,5 @@
 using System.Diagnostics;
-using Cluster.Programs.Nodes;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Programs.Registers;
 

@@ -2,8 +2,8 @@ using System.Diagnostics;
 using System.Formats.Tar;
 using System.IO.Compression;
 using Cluster.Programs.Cli;
-using Cluster.Programs.Nodes;
 using Cluster.Sagas;
+using Cluster.TestKit.Silos;
 
 namespace Cluster.Programs.Released;
 

@@ -1,9 +1,8 @@
 using System.Text.Json;
 using Cluster.Programs.Cli;
 using Cluster.Programs.Data;
-using Cluster.Programs.Nodes;
 using Cluster.Streams;
-using Cluster.Tests.Hosting;
+using Cluster.TestKit.Silos;
 using Npgsql;
 using Orleans.Runtime;
 

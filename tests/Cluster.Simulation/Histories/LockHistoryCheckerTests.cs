@@ -1,3 +1,5 @@
+using Cluster.TestKit.Histories;
+
 namespace Cluster.Simulation.Histories;
 
 /// <summary>A checker must find what it is for: each history here has one thing wrong with it, but for the first.</summary>

@@ -1,7 +1,6 @@
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
 using Cluster.Simulation.Engine;
-using Cluster.Simulation.Histories;
 
 namespace Cluster.Simulation.Locks;
 

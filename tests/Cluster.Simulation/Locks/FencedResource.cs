@@ -1,5 +1,5 @@
 using Cluster.Simulation.Engine;
-using Cluster.Simulation.Histories;
+using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Locks;
 

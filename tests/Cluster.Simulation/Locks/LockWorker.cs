@@ -1,7 +1,7 @@
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
 using Cluster.Simulation.Engine;
-using Cluster.Simulation.Histories;
+using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Locks;
 

@@ -1,3 +1,4 @@
+using Cluster.TestKit.Histories;
 using CsCheck;
 using static Cluster.Simulation.Registers.RegisterEvent.Operation;
 

@@ -1,5 +1,6 @@
 using Cluster.Silo.Registers.Protocol;
 using Cluster.Simulation.Engine;
+using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Registers;
 

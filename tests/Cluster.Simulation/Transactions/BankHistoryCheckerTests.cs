@@ -1,4 +1,4 @@
-using Cluster.Simulation.Histories;
+using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Transactions;
 

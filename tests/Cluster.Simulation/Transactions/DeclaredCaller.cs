@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Cluster.Silo.Transactions.Protocol;
 using Cluster.Simulation.Engine;
+using Cluster.TestKit.Histories;
 using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions;

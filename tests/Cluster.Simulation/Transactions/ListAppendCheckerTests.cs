@@ -1,3 +1,4 @@
+using Cluster.TestKit.Histories;
 using CsCheck;
 
 namespace Cluster.Simulation.Transactions;

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Simulation.Engine;
 using Cluster.Simulation.Transactions.Registers;
+using Cluster.TestKit.Histories;
 using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions;

@@ -3,6 +3,7 @@ using Cluster.Silo.Registers.Promises;
 using Cluster.Silo.Transactions.Protocol;
 using Cluster.Simulation.Engine;
 using Cluster.Simulation.Transactions.Registers;
+using Cluster.TestKit.Histories;
 using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Cluster.Simulation.Histories;
+namespace Cluster.TestKit.Histories;
 
 /// <summary>Writes one argument as a number and several as an array.</summary>
 internal sealed class ArgumentJson : JsonConverter<IReadOnlyList<long>>

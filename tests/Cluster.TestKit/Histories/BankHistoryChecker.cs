@@ -1,6 +1,4 @@
-using Cluster.Simulation.Histories;
-
-namespace Cluster.Simulation.Transactions;
+namespace Cluster.TestKit.Histories;
 
 /// <summary>
 /// Checks a history of a bank: transfers that add to accounts, snapshots that read all of them, and transactions over lists. It knows nothing of how transactions work, only

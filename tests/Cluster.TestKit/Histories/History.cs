@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Cluster.Simulation.Histories;
+namespace Cluster.TestKit.Histories;
 
 /// <summary>A recorded run: operations of all clients, written and read as JSON lines.</summary>
 internal sealed class History

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Cluster.Simulation.Histories;
+namespace Cluster.TestKit.Histories;
 
 /// <summary>
 /// One operation of one client, as a line of a history. Times are nanoseconds of one clock, <see cref="StartNs"/> taken before the call

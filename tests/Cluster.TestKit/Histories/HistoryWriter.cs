@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Cluster.Simulation.Histories;
+namespace Cluster.TestKit.Histories;
 
 /// <summary>
 /// Writes operations as they end, one line each, so that what a process did is known up to the moment it was killed. Only the last line may be torn.

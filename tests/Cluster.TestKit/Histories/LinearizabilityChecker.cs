@@ -1,4 +1,4 @@
-namespace Cluster.Simulation.Registers;
+namespace Cluster.TestKit.Histories;
 
 /// <summary>
 /// Decides whether the history of registers is linearizable: whether its operations can be put in one order that respects real time and

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Cluster.Simulation.Transactions;
+namespace Cluster.TestKit.Histories;
 
 /// <summary>
 /// Decides whether a history of transactions over lists is strictly serializable, after the idea of Elle (Kingsbury and Alvaro, VLDB 2020): since every element

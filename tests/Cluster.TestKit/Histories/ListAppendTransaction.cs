@@ -1,4 +1,4 @@
-namespace Cluster.Simulation.Transactions;
+namespace Cluster.TestKit.Histories;
 
 /// <summary>One attempt at a transaction over lists, as its client saw it.</summary>
 internal sealed class ListAppendTransaction(int id, long start)

@@ -1,4 +1,4 @@
-namespace Cluster.Simulation.Histories;
+namespace Cluster.TestKit.Histories;
 
 /// <summary>
 /// Checks a history of locks and of resources that they guard. It knows nothing of how locks work, only what a user may rely on:

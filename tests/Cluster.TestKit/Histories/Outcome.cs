@@ -1,4 +1,4 @@
-namespace Cluster.Simulation.Histories;
+namespace Cluster.TestKit.Histories;
 
 /// <summary>What became of an operation.</summary>
 internal enum Outcome

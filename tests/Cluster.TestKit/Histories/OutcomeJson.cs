@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Cluster.Simulation.Histories;
+namespace Cluster.TestKit.Histories;
 
 /// <summary>Writes an outcome as <c>true</c>, <c>false</c> or <c>"unknown"</c>.</summary>
 internal sealed class OutcomeJson : JsonConverter<Outcome>

@@ -1,4 +1,4 @@
-namespace Cluster.Simulation.Registers;
+namespace Cluster.TestKit.Histories;
 
 /// <summary>One operation of one client on one register, as its client saw it. Values are numbers; 0 stands for an absent register.</summary>
 /// <param name="Client">Who called.</param>

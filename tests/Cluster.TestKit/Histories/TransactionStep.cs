@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Cluster.Simulation.Histories;
+namespace Cluster.TestKit.Histories;
 
 /// <summary>What a transaction did with one key, as <c>["r","x",1]</c> is in a history.</summary>
 /// <param name="Kind">r (read), w (write), append, or add to a number.</param>

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Cluster.Simulation.Histories;
+namespace Cluster.TestKit.Histories;
 
 /// <summary>Writes a step as an array of three.</summary>
 internal sealed class TransactionStepJson : JsonConverter<TransactionStep>

@@ -1,4 +1,4 @@
-namespace Cluster.Programs.Nodes;
+namespace Cluster.TestKit.Silos;
 
 /// <summary>The silo executable, as built beside this assembly in the same configuration.</summary>
 internal static class NodeAssembly

@@ -1,12 +1,11 @@
 using System.Net;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Messaging;
 
-namespace Cluster.Faults.Silos;
+namespace Cluster.TestKit.Silos;
 
 /// <summary>Silos as processes of their own, configured as an AppHost would, and clients in the test's process.</summary>
 internal sealed class NodeCluster : IAsyncDisposable

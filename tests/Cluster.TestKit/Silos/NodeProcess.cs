@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json;
 
-namespace Cluster.Faults.Silos;
+namespace Cluster.TestKit.Silos;
 
 /// <summary>A silo in a process of its own.</summary>
 internal sealed class NodeProcess : IDisposable

@@ -1,7 +1,7 @@
 using System.Net;
 using Orleans.Messaging;
 
-namespace Cluster.Faults.Silos;
+namespace Cluster.TestKit.Silos;
 
 /// <summary>Lets a client connect to one silo alone.</summary>
 internal sealed class OneGateway(IPEndPoint gateway) : IGatewayListProvider

@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 
-namespace Cluster.Faults.Silos;
+namespace Cluster.TestKit.Silos;
 
 /// <summary>
 /// A network namespace for each host (a silo or a store), all on one bridge. Rules of nftables inside the namespaces cut hosts off from

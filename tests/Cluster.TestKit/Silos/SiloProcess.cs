@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Cluster.Tests.Hosting;
 
-namespace Cluster.Programs.Nodes;
+namespace Cluster.TestKit.Silos;
 
 /// <summary>One silo in a process of its own.</summary>
 internal sealed class SiloProcess : IDisposable

@@ -7,7 +7,6 @@ using Cluster.Silo.Registers.Protocol;
 using Cluster.Silo.Storage;
 using Cluster.Silo.Storage.Log;
 using Cluster.Streams;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using static Cluster.Tests.Backup.RestoreTests;

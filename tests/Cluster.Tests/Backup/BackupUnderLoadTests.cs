@@ -1,6 +1,5 @@
 using Cluster.Sagas;
 using Cluster.Silo.Backup;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Transactions;
 using Cluster.Transactions;
 using Microsoft.Extensions.DependencyInjection;

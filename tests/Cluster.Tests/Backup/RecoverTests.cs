@@ -1,4 +1,3 @@
-using Cluster.Tests.Hosting;
 using Microsoft.Data.Sqlite;
 using static Cluster.Tests.Backup.RestoreTests;
 

@@ -1,7 +1,6 @@
 using Cluster.Backup;
 using Cluster.Registers;
 using Cluster.Silo.Backup;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Backup;

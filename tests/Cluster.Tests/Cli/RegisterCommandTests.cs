@@ -1,6 +1,5 @@
 using Cluster.Cli;
 using Cluster.Cli.Connection;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Registers;
 
 namespace Cluster.Tests.Cli;

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Cluster.Cli;
 using Cluster.Cli.Connection;
 using Cluster.Sagas;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Sagas;
 
 namespace Cluster.Tests.Cli;

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Cluster.Cli;
 using Cluster.Cli.Connection;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Registers;
 using Cluster.Tests.Transactions;
 using Cluster.Transactions;

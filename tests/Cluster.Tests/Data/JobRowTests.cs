@@ -3,7 +3,6 @@ using Cluster.Data;
 using Cluster.Silo.Data.Jobs;
 using Cluster.Silo.Storage;
 using Cluster.Storage;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Hosting;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Cluster.Tests.Architecture;
 using k8s;
 using k8s.Models;
 

@@ -4,7 +4,6 @@ using System.Reflection;
 using System.Text.RegularExpressions;
 using Cluster.Security;
 using Cluster.Silo;
-using Cluster.Tests.Architecture;
 using Cluster.Transactions.Postgres;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Cluster.Tests.Architecture;
 
 namespace Cluster.Tests.Docs;
 

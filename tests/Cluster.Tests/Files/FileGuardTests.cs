@@ -5,7 +5,6 @@ using Cluster.Silo.Data.Results;
 using Cluster.Silo.Files;
 using Cluster.Sql;
 using Cluster.Streams;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 

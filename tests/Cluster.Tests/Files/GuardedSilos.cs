@@ -1,4 +1,3 @@
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Sql;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

@@ -6,7 +6,6 @@ using Cluster.Learning.Running;
 using Cluster.Learning.Training;
 using Cluster.Sql;
 using Cluster.Streams;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Streams;
 
 namespace Cluster.Tests.Formats;

@@ -1,6 +1,5 @@
 using System.Net;
 using Cluster.Messaging.Hosting;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -2,7 +2,6 @@ using System.Globalization;
 using Cluster.Learning;
 using Cluster.Learning.Running;
 using Cluster.Learning.Training;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Messaging;
 using Microsoft.Extensions.DependencyInjection;
 using RandomForestRegressor = Cluster.Learning.RandomForestRegressor;

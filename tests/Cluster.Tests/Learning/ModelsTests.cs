@@ -3,7 +3,6 @@ using System.Text.Json;
 using Cluster.Learning;
 using Cluster.Learning.Onnx;
 using Cluster.Learning.Serving;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;

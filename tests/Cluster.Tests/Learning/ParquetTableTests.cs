@@ -1,6 +1,4 @@
 using Cluster.Learning;
-using Cluster.Tests.Architecture;
-using Cluster.Tests.Hosting;
 using Parquet;
 using Parquet.Serialization;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Cluster.Learning;
-using Cluster.Tests.Hosting;
 using Parquet.Serialization;
 
 namespace Cluster.Tests.Learning;

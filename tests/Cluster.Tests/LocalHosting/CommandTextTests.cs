@@ -1,5 +1,4 @@
 using Cluster.LocalHosting.Terminal;
-using Cluster.Tests.Architecture;
 
 namespace Cluster.Tests.LocalHosting;
 

@@ -4,7 +4,6 @@ using Cluster.Locks;
 using Cluster.Locks.FileSystem;
 using Cluster.Locks.Session;
 using Cluster.Silo.Locks;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using Cluster.Messaging.Hosting;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Messaging;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Registers;
 using Cluster.Tests.Transactions;
 using Cluster.Transactions;

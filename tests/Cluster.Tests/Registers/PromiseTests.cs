@@ -2,7 +2,6 @@ using Cluster.Registers;
 using Cluster.Registers.Calling;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Hosting;
-using Cluster.Tests.Hosting;
 using Cluster.Transactions;
 using Cluster.Transactions.Registers;
 using Microsoft.Extensions.DependencyInjection;

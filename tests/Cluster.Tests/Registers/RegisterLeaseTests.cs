@@ -1,7 +1,6 @@
 using Cluster.Registers;
 using Cluster.Registers.Calling;
 using Cluster.Registers.Protocol;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using static Cluster.Tests.Registers.PrefixWatchTests;

@@ -1,6 +1,5 @@
 using Cluster.Locks.Fencing;
 using Cluster.Registers;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Registers.Typing;
 
 namespace Cluster.Tests.Registers;

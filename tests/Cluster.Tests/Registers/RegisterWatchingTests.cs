@@ -1,5 +1,4 @@
 using Cluster.Registers;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Registers;
 

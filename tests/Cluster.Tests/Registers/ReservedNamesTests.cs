@@ -1,7 +1,6 @@
 using Cluster.Locks.Fencing;
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Registers;

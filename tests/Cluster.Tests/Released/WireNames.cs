@@ -6,7 +6,7 @@ using Orleans.Metadata;
 using Orleans.Serialization;
 using Orleans.Serialization.TypeSystem;
 using Orleans.Services;
-using static Cluster.Tests.Released.ReleasedNames;
+using static Cluster.TestKit.ReleasedNames;
 
 namespace Cluster.Tests.Released;
 

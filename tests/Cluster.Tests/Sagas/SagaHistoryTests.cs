@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Cluster.Sagas;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Sagas;
 

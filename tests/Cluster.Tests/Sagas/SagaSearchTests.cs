@@ -1,6 +1,5 @@
 using Cluster.Sagas;
 using Cluster.Silo.Sagas.Hosting;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Sagas;
 

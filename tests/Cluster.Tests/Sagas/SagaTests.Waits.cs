@@ -2,7 +2,6 @@ using Cluster.Registers;
 using Cluster.Registers.Protocol;
 using Cluster.Sagas;
 using Cluster.Silo.Sagas.Protocol;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Sagas;

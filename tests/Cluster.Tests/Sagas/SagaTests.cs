@@ -1,6 +1,5 @@
 using Cluster.Registers;
 using Cluster.Sagas;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Sagas;
 

@@ -1,5 +1,4 @@
 using Cluster.Sagas;
-using Cluster.Tests.Hosting;
 using Microsoft.Data.Sqlite;
 
 namespace Cluster.Tests.Sagas;

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Cluster.Security;
 using Cluster.Storage;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using StackExchange.Redis;

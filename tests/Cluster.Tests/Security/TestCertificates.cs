@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Cluster.Cli.Certificates;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Security;

@@ -1,5 +1,4 @@
 using Cluster.Sql;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Sql;
 

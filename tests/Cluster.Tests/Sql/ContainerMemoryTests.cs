@@ -1,5 +1,4 @@
 using Cluster.Shared;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Sql;
 

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Cluster.Sql;
-using Cluster.Tests.Hosting;
 using Parquet;
 using Parquet.Schema;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Reflection;
-using Cluster.Tests.Architecture;
 
 namespace Cluster.Tests.Sql;
 

@@ -2,7 +2,6 @@ using Cluster.Silo;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Sql.Workers;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.Hosting;

@@ -1,7 +1,6 @@
 using Cluster.Silo.Data.Jobs;
 using Cluster.Silo.Locks;
 using Cluster.Silo.Storage;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
 using Orleans.Storage;

@@ -1,6 +1,5 @@
 using Cluster.Silo.Storage;
 using Cluster.Storage;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Runtime;

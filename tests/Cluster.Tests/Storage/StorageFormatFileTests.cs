@@ -1,5 +1,4 @@
 using Cluster.Silo.Storage;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Storage;
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Cluster.Data.Pipelines;
 using Cluster.Streams;
 using Cluster.Streams.Testing;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.Configuration;
 using Npgsql;
 

@@ -1,5 +1,4 @@
 using Cluster.Streams;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Registers;
 using Cluster.Tests.Transactions;
 using Microsoft.Extensions.Configuration;

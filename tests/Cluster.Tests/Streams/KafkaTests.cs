@@ -1,5 +1,4 @@
 using Cluster.Streams;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 

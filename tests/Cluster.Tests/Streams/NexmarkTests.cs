@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Cluster.Streams;
 using Cluster.Tests.Data;
-using Cluster.Tests.Hosting;
 using DuckDB.NET.Data;
 
 namespace Cluster.Tests.Streams;

@@ -1,4 +1,3 @@
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.Configuration;
 using Npgsql;
 

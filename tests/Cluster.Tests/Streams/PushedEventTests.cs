@@ -1,6 +1,5 @@
 using Cluster.Silo.Streams.Inputs.Pushed;
 using Cluster.Streams;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 

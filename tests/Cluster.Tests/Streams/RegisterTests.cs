@@ -1,7 +1,6 @@
 using Cluster.Silo.Streams.Inputs;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Streams;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Registers;
 using Cluster.Tests.Streams.Inputs;
 using Cluster.Tests.Streams.Outputs;

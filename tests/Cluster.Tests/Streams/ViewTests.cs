@@ -1,5 +1,4 @@
 using Cluster.Streams;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Streams;
 

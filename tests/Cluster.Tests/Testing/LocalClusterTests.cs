@@ -3,7 +3,6 @@ using Cluster.Messaging;
 using Cluster.Sagas;
 using Cluster.Testing;
 using Cluster.Tests.Client;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Sql;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Runtime;

@@ -1,6 +1,5 @@
 using Cluster.Registers;
 using Cluster.Silo.Transactions.Hosting;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Registers;
 using Cluster.Transactions;
 using Cluster.Transactions.Calling;

@@ -1,6 +1,5 @@
 using Cluster.Registers;
 using Cluster.Silo.Transactions.Outbox;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Sagas;
 using Cluster.Transactions;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,4 +1,3 @@
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Registers;
 using Cluster.Transactions;
 using Microsoft.Extensions.Configuration;

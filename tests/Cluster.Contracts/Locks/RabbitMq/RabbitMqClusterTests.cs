@@ -1,6 +1,4 @@
-using Cluster.Faults;
 using Cluster.Locks.RabbitMq;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Contracts.Locks;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
-using Cluster.Tests.Hosting;
 using RabbitMQ.Client;
 using RabbitMQ.Client.Exceptions;
 

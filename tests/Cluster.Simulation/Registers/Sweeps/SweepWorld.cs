@@ -1,6 +1,7 @@
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Protocol;
 using Cluster.Simulation.Engine;
+using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Registers.Sweeps;
 

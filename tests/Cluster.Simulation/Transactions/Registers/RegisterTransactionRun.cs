@@ -1,6 +1,7 @@
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Hosting;
+using Cluster.TestKit.Histories;
 using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions.Registers;

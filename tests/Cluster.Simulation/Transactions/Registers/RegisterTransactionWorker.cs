@@ -1,3 +1,4 @@
+using Cluster.TestKit.Histories;
 using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions.Registers;

@@ -3,6 +3,7 @@ using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Promises;
 using Cluster.Silo.Registers.Protocol;
 using Cluster.Simulation.Engine;
+using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Transactions.Registers;
 

@@ -1,5 +1,4 @@
 using Cluster.Data;
-using Cluster.Tests.Architecture;
 
 namespace Cluster.Tests.Data;
 

@@ -1,7 +1,5 @@
 using System.Text;
 using Cluster.Data;
-using Cluster.Tests.Architecture;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Data;
 

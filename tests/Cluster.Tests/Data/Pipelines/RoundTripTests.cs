@@ -3,7 +3,6 @@ using Cluster.Data;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
-using Cluster.Tests.Hosting;
 using CsCheck;
 
 namespace Cluster.Tests.Data;

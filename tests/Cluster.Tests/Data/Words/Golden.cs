@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Cluster.Data;
-using Cluster.Tests.Architecture;
 
 namespace Cluster.Tests.Data;
 

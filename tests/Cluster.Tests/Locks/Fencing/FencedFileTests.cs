@@ -1,6 +1,5 @@
 using System.Text;
 using Cluster.Locks.Fencing;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Locks.Fencing;
 

@@ -1,5 +1,4 @@
 using System.Data.Common;
-using Cluster.Tests.Hosting;
 using Npgsql;
 
 namespace Cluster.Tests.Locks.Fencing;

@@ -1,6 +1,5 @@
 using System.Data.Common;
 using Cluster.Locks.Fencing;
-using Cluster.Tests.Hosting;
 using Microsoft.Data.Sqlite;
 
 namespace Cluster.Tests.Locks.Fencing;

@@ -2,7 +2,6 @@ using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Cluster.Registers.Calling;
 using Cluster.Registers.Protocol;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Registers;
 

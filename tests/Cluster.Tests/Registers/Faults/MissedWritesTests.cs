@@ -3,7 +3,6 @@ using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Messages;
 using Cluster.Silo.Registers.Protocol;
 using Cluster.Silo.Registers.Watching;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;

@@ -2,7 +2,6 @@ using Cluster.Registers;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Tests.Backup;
-using Cluster.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Registers;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Cluster.Sql;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Sql.Splitting;
 

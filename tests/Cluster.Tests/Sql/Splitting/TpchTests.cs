@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Cluster.Tests.Hosting;
 using DuckDB.NET.Data;
 
 namespace Cluster.Tests.Sql.Splitting;

@@ -6,8 +6,6 @@ using Cluster.Silo;
 using Cluster.Silo.Files;
 using Cluster.Silo.Streams.Inputs;
 using Cluster.Streams;
-using Cluster.Tests.Architecture;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Security;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;

@@ -1,6 +1,5 @@
 using Cluster.Data.Kafka;
 using Cluster.Streams;
-using Cluster.Tests.Hosting;
 using ErrorCode = Confluent.Kafka.ErrorCode;
 
 namespace Cluster.Tests.Streams.Inputs;

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Streams.Inputs;
 

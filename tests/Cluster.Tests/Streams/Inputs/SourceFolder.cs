@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Cluster.Silo;
 using Cluster.Silo.Streams.Inputs;
 using Cluster.Streams;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Security;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;

@@ -2,7 +2,6 @@ using Cluster.Silo.Data.Results;
 using Cluster.Silo.Files;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Streams;
-using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Streams.Outputs;
 

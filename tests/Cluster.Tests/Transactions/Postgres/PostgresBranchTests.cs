@@ -1,6 +1,5 @@
 using Cluster.Registers.Calling;
 using Cluster.Registers.Protocol;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Registers;
 using Cluster.Transactions.Postgres;
 using Microsoft.Extensions.Logging.Abstractions;

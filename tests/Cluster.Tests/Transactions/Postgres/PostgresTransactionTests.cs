@@ -1,5 +1,4 @@
 using Cluster.Registers;
-using Cluster.Tests.Hosting;
 using Cluster.Tests.Registers;
 using Cluster.Transactions;
 using Cluster.Transactions.Postgres;

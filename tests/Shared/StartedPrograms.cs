@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Cluster.Tests.Hosting;
+namespace Cluster.TestKit;
 
 /// <summary>
 /// What the programs that tests start find in their environment. Silos and clients live for some seconds here, and without this the runtime spends a good part of their processor time on counting calls and on
