@@ -60,9 +60,9 @@ find_libstdcxx() {
 
 build() {
   echo "== build (warnings are errors)"
-  dotnet restore Cluster.sln
+  dotnet restore .ci/All.slnx
   # One compiler for all projects: a new one for each takes twice as long.
-  UseSharedCompilation=true dotnet build Cluster.sln --no-restore -warnaserror
+  UseSharedCompilation=true dotnet build .ci/All.slnx --no-restore -warnaserror
   dotnet build-server shutdown --vbcscompiler
   echo "== precompile what silos and clients load"
   .ci/precompile || echo "Precompiling failed. The tests run all the same, and take longer."

@@ -64,10 +64,12 @@ public sealed class ProjectReferenceTests
         Assert.Equal(["Cluster.Aspire.Hosting"], loaded);
     }
 
-    [Fact]
-    public void EveryProject_IsInTheSolution()
+    [Theory]
+    [InlineData("Cluster.sln")]
+    [InlineData(".ci/All.slnx")]
+    public void EveryProject_IsInTheSolution(string name)
     {
-        var solution = File.ReadAllText(Path.Combine(Repository.Root, "Cluster.sln")).Replace('\\', '/');
+        var solution = File.ReadAllText(Path.Combine(Repository.Root, name)).Replace('\\', '/');
         var projects = new[] { "src", "tests", "samples", "benchmarks", "AppHost", "ServiceDefaults" }
             .SelectMany(folder => Directory.EnumerateFiles(Path.Combine(Repository.Root, folder), "*.csproj", SearchOption.AllDirectories))
             .Select(file => Path.GetRelativePath(Repository.Root, file).Replace('\\', '/'));
