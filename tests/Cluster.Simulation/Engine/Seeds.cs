@@ -17,8 +17,8 @@ internal static class Seeds
     private const int TraceLinesShown = 120;
 
     /// <summary>
-    /// The seeds this run is to use: <paramref name="usual"/> of them from 1 on, unless the environment says otherwise. A scenario that takes long and has little to find takes one in
-    /// <paramref name="oneIn"/> of those that the environment asks for.
+    /// The seeds of this run: <paramref name="usual"/> of them in CI, and a fifth of that in a plain <c>dotnet test</c>. When the
+    /// environment names a count, a slow scenario with little to find takes one in <paramref name="oneIn"/> of those.
     /// </summary>
     public static ulong[] Chosen(int usual, int oneIn = 1)
     {
@@ -26,7 +26,7 @@ internal static class Seeds
             return [ulong.Parse(one, CultureInfo.InvariantCulture)];
         var count = Environment.GetEnvironmentVariable(CountVariable) is { Length: > 0 } many
             ? Math.Max(1, int.Parse(many, CultureInfo.InvariantCulture) / oneIn)
-            : usual;
+            : LongFactAttribute.WhySkipped is null ? usual : Math.Max(1, usual / 5);
         var first = Environment.GetEnvironmentVariable(FirstVariable) is { Length: > 0 } number ? int.Parse(number, CultureInfo.InvariantCulture) : 1;
         return [.. Enumerable.Range(first, count).Select(seed => (ulong)seed)];
     }
