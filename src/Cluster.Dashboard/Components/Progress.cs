@@ -6,7 +6,7 @@ namespace Cluster.Dashboard.Components;
 internal static class Progress
 {
     public static double Of(JobStatus job) =>
-        job.State == JobState.Succeeded ? 1 : job.Stages.Sum(stage => Weight(stage.Name) * Parts.Stages.Part(stage)) / Math.Max(1, job.Stages.Sum(stage => Weight(stage.Name)));
+        job.State == JobState.Succeeded ? 1 : job.Stages.Sum(stage => Weight(stage.Name) * Parts.Jobs.Stages.Part(stage)) / Math.Max(1, job.Stages.Sum(stage => Weight(stage.Name)));
 
     private static double Weight(string stage) => stage switch
     {

@@ -1,6 +1,6 @@
 using Cluster.TestKit.Histories;
 using CsCheck;
-using static Cluster.Simulation.Registers.RegisterEvent.Operation;
+using static Cluster.TestKit.Histories.RegisterEvent.Operation;
 
 namespace Cluster.Simulation.Registers;
 

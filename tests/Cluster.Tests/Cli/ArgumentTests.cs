@@ -45,7 +45,7 @@ public sealed class ArgumentTests : IDisposable
     [Fact]
     public void Paths_Relative_BecomeAbsolute()
     {
-        _folder.File("texts/a.txt");
+        _folder.Write("texts/a.txt");
 
         var paths = InputPaths.Resolve(["texts/a.txt", "texts", "texts/*.txt", "tex*/a.txt", "**/*.txt"], Terminal);
 
@@ -89,7 +89,7 @@ public sealed class ArgumentTests : IDisposable
     [Fact]
     public void StopWords_OfALanguageAndAFile_AreJoined()
     {
-        _folder.File("mine.txt", "cluster\n\n  silo \nthe\n");
+        _folder.Write("mine.txt", "cluster\n\n  silo \nthe\n");
 
         var words = StopWords.Read(["en", "mine.txt"], Terminal);
 
@@ -127,7 +127,7 @@ public sealed class ArgumentTests : IDisposable
     [Fact]
     public void JobAssembly_ThatIsNone_IsRefused()
     {
-        var text = _folder.File("no.dll", "text");
+        var text = _folder.Write("no.dll", "text");
 
         Assert.Contains("not a .NET assembly", Assert.Throws<CommandFailedException>(() => JobAssembly.ThrowIfNone(text)).Message);
         Assert.Contains("does not exist", Assert.Throws<CommandFailedException>(() => JobAssembly.ThrowIfNone(text + "x")).Message);
@@ -139,8 +139,8 @@ public sealed class ArgumentTests : IDisposable
     [InlineData("app/My.AppHost/My.AppHost.csproj", "app/src", "app")]
     public void AppHost_Nearest_IsFoundAndRunsWhereItWasFound(string project, string from, string runsIn)
     {
-        var path = _folder.File(project);
-        _folder.File(Path.ChangeExtension(project, ".cs"), "var builder = ClusterApplication.CreateBuilder(args);");
+        var path = _folder.Write(project);
+        _folder.Write(Path.ChangeExtension(project, ".cs"), "var builder = ClusterApplication.CreateBuilder(args);");
         var working = Directory.CreateDirectory(Path.Combine(_folder.Path, from)).FullName;
 
         var program = AppHostProgram.Find(null, working, "/no-tool");
@@ -152,10 +152,10 @@ public sealed class ArgumentTests : IDisposable
     [Fact]
     public void AppHost_NoneOfCluster_IsTheOneOfTheTool()
     {
-        _folder.File("tool/Cluster.Node.dll");
-        _folder.File("Shop.AppHost/Shop.AppHost.csproj");
-        _folder.File("AppHost/AppHost.csproj");
-        _folder.File("AppHost/AppHost.cs", "var builder = DistributedApplication.CreateBuilder(args);");
+        _folder.Write("tool/Cluster.Node.dll");
+        _folder.Write("Shop.AppHost/Shop.AppHost.csproj");
+        _folder.Write("AppHost/AppHost.csproj");
+        _folder.Write("AppHost/AppHost.cs", "var builder = DistributedApplication.CreateBuilder(args);");
 
         Assert.Equal(Path.Combine(_folder.Path, "tool", "Cluster.LocalHosting.dll"), AppHostProgram.Find(null, _folder.Path, Path.Combine(_folder.Path, "tool")).Path);
         Assert.Contains("--project", Assert.Throws<CommandFailedException>(() => AppHostProgram.Find(null, _folder.Path, _folder.Path)).Message);
@@ -164,8 +164,8 @@ public sealed class ArgumentTests : IDisposable
     [Fact]
     public void AppHost_Ambiguous_IsRefusedWithAllNames()
     {
-        _folder.File("A.AppHost.csproj", "Cluster.LocalHosting");
-        _folder.File("B.AppHost.csproj", "Cluster.LocalHosting");
+        _folder.Write("A.AppHost.csproj", "Cluster.LocalHosting");
+        _folder.Write("B.AppHost.csproj", "Cluster.LocalHosting");
 
         var refused = Assert.Throws<CommandFailedException>(() => AppHostProgram.Find(null, _folder.Path, "/no-tool"));
 

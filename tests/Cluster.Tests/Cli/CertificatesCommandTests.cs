@@ -4,7 +4,7 @@ namespace Cluster.Tests.Cli;
 
 public sealed class CertificatesCommandTests : IDisposable
 {
-    private readonly Hosting.TemporaryFolder _folder = new();
+    private readonly TemporaryFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
 

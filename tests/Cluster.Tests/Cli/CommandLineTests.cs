@@ -139,8 +139,8 @@ public sealed class CommandLineTests : IDisposable
     [InlineData("up")]
     public async Task Data_NamesAFile_IsToldWithExitCode2(string command)
     {
-        _folder.File("notes.txt");
-        _folder.File("My.AppHost.csproj", "Cluster.LocalHosting");
+        _folder.Write("notes.txt");
+        _folder.Write("My.AppHost.csproj", "Cluster.LocalHosting");
 
         var run = await CliRun.RunAsync(_folder.Path, [command, "--data", "notes.txt"]);
 

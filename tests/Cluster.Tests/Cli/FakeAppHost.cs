@@ -57,7 +57,7 @@ internal sealed class FakeAppHost : IAsyncDisposable
         fake.Map();
         await app.StartAsync();
         var info = new ControlInfo(app.Urls.Single(), Token, processId ?? Environment.ProcessId, Path.Combine(fake.Folder, ".cluster"), DateTimeOffset.UnixEpoch);
-        fake._folder.File(".cluster/apphost.json", JsonSerializer.Serialize(info, JsonSerializerOptions.Web));
+        fake._folder.Write(".cluster/apphost.json", JsonSerializer.Serialize(info, JsonSerializerOptions.Web));
         return fake;
     }
 
@@ -71,7 +71,7 @@ internal sealed class FakeAppHost : IAsyncDisposable
     /// <summary>Ends the stream of those who watch, as an AppHost does that ends.</summary>
     public void EndWatch() => _changes.Writer.Complete();
 
-    public void WriteClientFile(string json) => _folder.File(".cluster/client.json", json);
+    public void WriteClientFile(string json) => _folder.Write(".cluster/client.json", json);
 
     public async ValueTask DisposeAsync()
     {

@@ -29,7 +29,7 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
         // The first labels of train_test_split(test_size=0.2, random_state=42), all of which the tree finds.
         Assert.Equal(["1", "0", "2", "1", "1", "0", "1", "2", "1", "1"], (await model.PredictAsync(test, Token)).Take(10));
 
-        using var folder = new Hosting.TemporaryFolder();
+        using var folder = new TemporaryFolder();
         var other = Path.Combine(folder.Path, "other.csv");
         await File.WriteAllTextAsync(other, "petal_width_(cm);petal_length_(cm);sepal_width_(cm);sepal_length_(cm)\n0,2;1,4;3,5;5,1\n2,1;5,8;3,0;7,1\n", Token);
         Assert.Equal(["0", "2"], await model.PredictAsync(await Learning.ReadAsync(other, cancellationToken: Token), Token));
@@ -74,7 +74,7 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
     public async Task Table_LargerThanMemory_GivesTheSameBits()
     {
         // 19 MB as numbers, and as much again when they are scaled.
-        using var folder = new Hosting.TemporaryFolder();
+        using var folder = new TemporaryFolder();
         var random = new Random(1);
         await File.WriteAllLinesAsync(folder.File("large.csv"), Enumerable.Range(0, 240_000).Select(row => $"{row % 2},{string.Join(',', Enumerable.Range(0, 9).Select(_ => random.Next(99) + (row % 2)))}"), Token);
         await using var small = await LearningCluster.StartAsync(1, silo => silo.AddClusterLearning(options => options.MemoryBytes = 16 << 20));
@@ -88,7 +88,7 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
     [Fact]
     public async Task Files_OfOneTable_AreReadTogether()
     {
-        using var folder = new Hosting.TemporaryFolder();
+        using var folder = new TemporaryFolder();
         var lines = await File.ReadAllLinesAsync(LearningCluster.File("iris.csv"), Token);
         await File.WriteAllLinesAsync(Path.Combine(folder.Path, "a.csv"), lines[..80], Token);
         await File.WriteAllLinesAsync(Path.Combine(folder.Path, "b.csv"), [lines[0], .. lines[80..]], Token);

@@ -81,7 +81,7 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
     public async Task WrongUse_IsExplained(int exitCode, string message, params string[] options)
     {
         using var folder = new TemporaryFolder();
-        var file = folder.File("table.csv", "price,target\n" + string.Concat(Enumerable.Range(0, 1500).Select(row => $"{row}.5,{row % 2}\n")));
+        var file = folder.Write("table.csv", "price,target\n" + string.Concat(Enumerable.Range(0, 1500).Select(row => $"{row}.5,{row % 2}\n")));
         var run = await RunAsync(["learning", "fit", file, .. options]);
 
         Assert.Equal(exitCode, run.ExitCode);
@@ -93,7 +93,7 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
     {
         using var folder = new TemporaryFolder();
         var rows = Enumerable.Range(10, 18).Select(row => $"{row},{5 * row}.25\n");
-        var file = folder.File("prices.csv", "area,price\n" + string.Concat(rows));
+        var file = folder.Write("prices.csv", "area,price\n" + string.Concat(rows));
 
         var fitted = (await RunAsync("learning", "fit", file, "--target", "price", "--json")).Document;
 
@@ -106,7 +106,7 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
     {
         using var folder = new TemporaryFolder();
         var rows = Enumerable.Range(1, 10).Select(row => $"{(row % 2 == 0 ? "east" : "west")},{row},{10 * row}\n");
-        var file = folder.File("flats.csv", $"side,size,rent\n{string.Concat(rows)}Total,55,550\n");
+        var file = folder.Write("flats.csv", $"side,size,rent\n{string.Concat(rows)}Total,55,550\n");
         string[] fit = ["learning", "fit", file, "--target", "rent", "--model", "ridge"];
 
         var (text, json) = (await RunAsync(fit), await RunAsync([.. fit, "--json"]));
@@ -121,7 +121,7 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
     {
         using var folder = new TemporaryFolder();
         var rows = Enumerable.Range(0, 12).Select(row => row % 2 == 0 ? "<=50K,1,basic\n" : ">50K,1,gold\n");
-        var file = folder.File("bands.csv", "band,age>=40,offer\n" + string.Concat(rows));
+        var file = folder.Write("bands.csv", "band,age>=40,offer\n" + string.Concat(rows));
         await RunAsync("learning", "fit", file, "--target", "offer", "--model", "tree", "--publish", "band");
 
         var known = await RunAsync("learning", "predict", "band", "band=<=50K", "age>=40=1");

@@ -135,5 +135,5 @@ public sealed class ModelInputTests(SharedLearningCluster shared) : IDisposable
     private static async Task<string> FailureAsync(Task work) => (await Assert.ThrowsAsync<LearningFailedException>(() => work)).Message;
 
     private Task<LearningTable> ReadAsync(string header, IEnumerable<string> rows, TableOptions? options = null) =>
-        Cluster.Learning.ReadAsync(_folder.File("table.csv", string.Join('\n', rows.Prepend(header))), options, Token);
+        Cluster.Learning.ReadAsync(_folder.Write("table.csv", string.Join('\n', rows.Prepend(header))), options, Token);
 }

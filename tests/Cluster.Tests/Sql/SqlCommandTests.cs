@@ -30,7 +30,7 @@ public sealed class SqlCommandTests(SqlCluster cluster) : IAsyncLifetime
     public async Task Warning_GoesToStandardError_AlsoBesideJson()
     {
         using var folder = new TemporaryFolder();
-        var file = folder.File("sales.csv", "city,amount\nOslo,1\nRome,2\nTotal,3\n");
+        var file = folder.Write("sales.csv", "city,amount\nOslo,1\nRome,2\nTotal,3\n");
 
         var run = await RunAsync("sql", $"SELECT count(*) AS n FROM '{file}'", "--json");
 
