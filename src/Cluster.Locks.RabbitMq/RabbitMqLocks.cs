@@ -13,7 +13,7 @@ namespace Cluster.Locks.RabbitMq;
 /// </summary>
 /// <remarks>
 /// <para>
-/// <b>The tokens of a name increase</b> under any failure, as long as the broker keeps the messages it has confirmed. See docs/locks.md for
+/// <b>The tokens of a name increase</b> under any failure, as long as the broker keeps the messages it has confirmed. See docs/lock-providers.md for
 /// the queue types that do.
 /// </para>
 /// <para>

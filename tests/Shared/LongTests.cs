@@ -3,7 +3,7 @@ using Xunit.v3;
 
 namespace Cluster;
 
-/// <summary>A test that a plain <c>dotnet test</c> skips, to end within ten minutes on two cores. Continuous integration runs it.</summary>
+/// <summary>A test that a plain <c>dotnet test</c> skips, to end within four minutes on two cores. Continuous integration runs it.</summary>
 internal sealed class LongFactAttribute : FactAttribute
 {
     public LongFactAttribute([CallerFilePath] string? sourceFilePath = null, [CallerLineNumber] int sourceLineNumber = -1)

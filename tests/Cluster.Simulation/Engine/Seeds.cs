@@ -7,7 +7,7 @@ namespace Cluster.Simulation.Engine;
 /// Runs a scenario over many seeds, several at a time, and says which seed failed.
 /// <c>CLUSTER_SIMULATION_SEEDS</c> sets how many seeds are run instead of a test's own, small number, and
 /// <c>CLUSTER_SIMULATION_FIRST</c> the first of them, so that many can be run in pieces;
-/// <c>CLUSTER_SIMULATION_SEED</c> runs that one alone and prints what happened, event by event.
+/// <c>CLUSTER_SIMULATION_SEED</c> runs that one alone and, if it fails, prints every event.
 /// </summary>
 internal static class Seeds
 {

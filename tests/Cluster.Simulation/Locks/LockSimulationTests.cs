@@ -4,10 +4,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Locks;
 
-/// <summary>
-/// The lock protocol under faults. A plain test run takes 600 seeds of each scenario; <c>CLUSTER_SIMULATION_SEEDS=10000</c> takes ten thousand
-/// (two to four minutes on two cores; <c>.ci/full</c> takes 2,000), <c>CLUSTER_SIMULATION_SEED=n</c> one, with a trace.
-/// </summary>
+/// <summary>The lock protocol under faults. <see cref="Seeds"/> says how to run more seeds, or one.</summary>
 public sealed class LockSimulationTests(ITestOutputHelper output)
 {
     private const int UsualSeeds = 600;

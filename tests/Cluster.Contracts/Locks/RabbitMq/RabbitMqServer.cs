@@ -113,7 +113,7 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         _server = null;
     }
 
-    /// <summary>Has the broker write down which queues it has. By itself it does so only some moments after a queue was declared, and docs/locks.md says what a crash before then does.</summary>
+    /// <summary>Has the broker write down which queues it has. By itself it does so only some moments after a queue was declared, and docs/lock-providers.md says what a crash before then does.</summary>
     /// <remarks>RabbitMQ 3 syncs Mnesia's log before Mnesia has logged that the declaration is committed. That entry can stay in a buffer for two seconds.</remarks>
     public Task SaveQueuesAsync() => ControlAsync("eval", Version < 4
         ? "ok = mnesia_recover:sync(), ok = mnesia:sync_log()."
