@@ -9,18 +9,21 @@ public sealed class SliceTests
 {
     private static readonly string[] Slices = ["Data", "Locks", "Registers", "Transactions", "Sagas", "Learning", "Sql", "Streams"];
 
-    private static readonly string[] Foundation = ["Health", "Membership", "Messaging", "Placement", "Storage"];
+    private static readonly string[] Foundation = ["Health", "Membership", "Messaging", "Placement", "Security", "Storage"];
+
+    // What batch jobs, SQL, streams and training share.
+    private static readonly string[] DataHelpers = ["Compute", "Files"];
 
     // Locks see transactions because there is one wait-for graph over both (decision 19).
     private static readonly (string From, string To)[] DeclaredEdges =
     [
         ("Transactions", "Registers"), ("Transactions", "Locks"), ("Locks", "Transactions"), ("Locks", "Registers"), ("Sagas", "Registers"), ("Transactions", "Sagas"),
-        ("Learning", "Data"), // Tables are read as inputs of jobs are.
         ("Streams", "Data"), // A stream's operators are those of pipelines over files.
         ("Streams", "Registers"), ("Streams", "Transactions"), ("Streams", "Sql"), // Its sources and sinks.
+        .. new[] { "Data", "Sql", "Streams", "Learning" }.SelectMany(slice => DataHelpers.Select(helper => (slice, helper))),
     ];
 
-    public static TheoryData<string> Rooms() => [.. Slices, .. Foundation];
+    public static TheoryData<string> Rooms() => [.. Slices, .. DataHelpers, .. Foundation];
 
     [Theory]
     [MemberData(nameof(Rooms))]
@@ -29,16 +32,16 @@ public sealed class SliceTests
     [Theory]
     [MemberData(nameof(Rooms))]
     public void RoomOfTheSilo_SeesNoUndeclaredSlice(string room) =>
-        // The silo's learning stands in Cluster.Learning, beside the descriptions of what it trains.
+        // The silo's learning is in Cluster.Learning, beside the descriptions of what it trains.
         AssertSeesNoUndeclaredSlice(typeof(Orleans.Hosting.ClusterSiloBuilderExtensions).Assembly, room == "Learning" ? "Cluster" : "Cluster.Silo", room);
 
     [Fact]
-    public void Rule_ShownAnEdgeThatStands_FindsIt() =>
+    public void Rule_ShownAnExistingEdge_FindsIt() =>
         Assert.Contains(typeof(ClusterClient), Types.InAssembly(typeof(ClusterClient).Assembly).That().HaveDependencyOn("Cluster.Data").GetTypes());
 
     private static void AssertSeesNoUndeclaredSlice(Assembly assembly, string root, string room)
     {
-        var undeclared = Slices
+        var undeclared = Slices.Concat(DataHelpers)
             .Where(slice => slice != room && !DeclaredEdges.Contains((room, slice)))
             .SelectMany(slice => new[] { $"Cluster.{slice}", $"Cluster.Silo.{slice}" })
             .ToArray();
