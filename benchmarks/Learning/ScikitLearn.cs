@@ -16,7 +16,8 @@ internal sealed class ScikitLearn : IDisposable
         name, file, rows, columns = sys.argv[1], sys.argv[2], int(sys.argv[3]), int(sys.argv[4])
         table = np.fromfile(file).reshape(columns + 1, -1)
         x, y = np.ascontiguousarray(table[:-1].T), table[-1].copy()
-        make = {"least squares": LinearRegression, "logistic regression": LogisticRegression, "SVC": SVC, "SVC, 26 classes": SVC, "forest": lambda: RandomForestClassifier(random_state=1)}[name.replace(", 256 bins", "")]
+        make = {"least squares": LinearRegression, "logistic regression": LogisticRegression, "SVC": SVC, "SVC, 26 classes": SVC,
+            "forest": lambda: RandomForestClassifier(random_state=1)}[name.replace(", 256 bins", "")]
         if sys.argv[5]: import pandas
         print("ready", flush=True)
         for _ in sys.stdin:

@@ -104,7 +104,8 @@ internal static class SqlBenchmarkCommand
         await connection.OpenAsync(cancellationToken);
         await using var command = connection.CreateCommand();
         command.CommandText = string.Create(CultureInfo.InvariantCulture, $"""
-            COPY (SELECT range AS id, 'City ' || hash(range, 1) % 5000 AS city, (hash(range, 2) % 200000)::INT AS product, (hash(range, 3) % 100000000)::INT AS cents,
+            COPY (SELECT range AS id, 'City ' || hash(range, 1) % 5000 AS city, (hash(range, 2) % 200000)::INT AS product,
+                (hash(range, 3) % 100000000)::INT AS cents,
                 DATE '2026-01-01' + (range * 365 // {rows})::INT AS day FROM range({rows})) TO '{folder}/sales.parquet';
             {(formats.Contains("csv") ? $"COPY (FROM '{folder}/sales.parquet') TO '{folder}/sales.csv';" : "")}
             COPY (SELECT range AS product, 'Category ' || range % 50 AS category FROM range(200000)) TO '{folder}/products.parquet';

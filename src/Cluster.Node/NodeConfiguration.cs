@@ -33,7 +33,8 @@ internal static class NodeConfiguration
                 export Orleans__Endpoints__SiloPort=11111 Orleans__Endpoints__GatewayPort=30000
                 export Orleans__Name=silo-1 ASPNETCORE_URLS=http://127.0.0.1:8081
 
-            Providers: Clustering and Reminders take Redis or Sqlite; GrainStorage takes PostgresDatabase or Sqlite. A ServiceKey names a connection string.
+            Providers: Clustering and Reminders take Redis or Sqlite; GrainStorage takes PostgresDatabase or Sqlite.
+            A ServiceKey names a connection string.
             """;
     }
 }

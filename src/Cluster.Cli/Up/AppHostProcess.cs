@@ -12,7 +12,8 @@ internal static class AppHostProcess
     /// keeps the process id. The path of the log is <c>$0</c>, never part of the script's text.
     /// </summary>
     private const string DetachScript =
-        """if command -v setsid >/dev/null 2>&1; then exec setsid "$@" >"$0" 2>&1 </dev/null; else exec nohup "$@" >"$0" 2>&1 </dev/null; fi""";
+        """if command -v setsid >/dev/null 2>&1; then exec setsid "$@" >"$0" 2>&1 </dev/null; """
+        + """else exec nohup "$@" >"$0" 2>&1 </dev/null; fi""";
 
     /// <summary>On this terminal. With <paramref name="redirect"/> its output can be read instead. It is told how the command is typed: <paramref name="command"/>.</summary>
     public static Process StartAttached(string assembly, string workingDirectory, IEnumerable<string> arguments, string command, bool redirect) =>

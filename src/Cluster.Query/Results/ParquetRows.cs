@@ -34,7 +34,8 @@ internal static partial class ParquetRows
     public static string Reading(DuckDBConnection database, IEnumerable<string> paths)
     {
         var files = $"FROM read_parquet([{string.Join(", ", paths.Select(Database.Quoted))}], hive_partitioning = false)";
-        return $"SELECT {Select(ResultColumns.Of(database, files, []), type => Array.Find(Disguises, disguise => disguise.StoredAs == type)?.Restore)} {files}";
+        var columns = Select(ResultColumns.Of(database, files, []), type => Array.Find(Disguises, disguise => disguise.StoredAs == type)?.Restore);
+        return $"SELECT {columns} {files}";
     }
 
     /// <summary>The writer's dictionaries take 0 and -0 for one value.</summary>

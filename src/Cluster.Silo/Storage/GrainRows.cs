@@ -49,7 +49,8 @@ internal sealed partial class GrainRows(GrainDatabase database)
 
     private const string KeepCopy = $"""
         INSERT INTO OrleansStorage ({Columns})
-        SELECT GrainIdHash, GrainTypeHash, GrainTypeString, ServiceId, -1 - GrainIdN0, -1 - GrainIdN1, GrainIdExtensionString, PayloadBinary, ModifiedOn, Version, ''
+        SELECT GrainIdHash, GrainTypeHash, GrainTypeString, ServiceId, -1 - GrainIdN0, -1 - GrainIdN1, GrainIdExtensionString,
+            PayloadBinary, ModifiedOn, Version, ''
         FROM OrleansStorage WHERE {Unowned} AND Version = @Version AND PayloadBinary IS NOT NULL
         ON CONFLICT DO NOTHING
         """;

@@ -144,5 +144,9 @@ public sealed record GridSearchTrial(IReadOnlyDictionary<string, object?> Settin
     public required Estimator Estimator { get; init; }
 
     /// <summary>Returns the settings and the mean score.</summary>
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{string.Join(", ", Settings.Select(setting => string.Create(CultureInfo.InvariantCulture, $"{setting.Key} = {setting.Value ?? "null"}")))}: {Score:0.####}");
+    public override string ToString()
+    {
+        var settings = Settings.Select(setting => string.Create(CultureInfo.InvariantCulture, $"{setting.Key} = {setting.Value ?? "null"}"));
+        return string.Create(CultureInfo.InvariantCulture, $"{string.Join(", ", settings)}: {Score:0.####}");
+    }
 }

@@ -293,7 +293,7 @@ public sealed partial class ClusterRegisters
             RegisterReplyKind.NoQuorum => throw new QuorumUnreachableException(
                 $"No majority of the replicas of register '{name}' answered in time. The operation had no effect.", mayHaveTakenEffect: false),
             RegisterReplyKind.NoQuorumUnknown => throw new QuorumUnreachableException(
-                $"No majority of the replicas of register '{name}' answered in time. The write may have happened, may yet, or never will: read before you repeat it. {reply.Reason}".TrimEnd(),
+                $"No majority of the replicas of register '{name}' answered in time. " + $"The write may have happened, may yet, or never will: read before you repeat it. {reply.Reason}".TrimEnd(),
                 mayHaveTakenEffect: true),
             _ => throw new OutcomeUnknownException(
                 $"What became of the write to register '{name}' is not known: the silo that carried it out was lost, or another writer came between. Read before you repeat it."),

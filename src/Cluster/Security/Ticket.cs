@@ -18,7 +18,8 @@ internal static class Ticket
     {
         var seconds = end.ToUnixTimeSeconds();
         var chain = certificate.Context.IntermediateCertificates.Prepend(certificate.Own).Select(each => Convert.ToBase64String(each.RawData));
-        return $"{seconds.ToString(CultureInfo.InvariantCulture)}.{string.Join(',', chain)}.{Convert.ToBase64String(Sign(certificate.Own, Signed(clusterId, seconds)))}";
+        var signature = Convert.ToBase64String(Sign(certificate.Own, Signed(clusterId, seconds)));
+        return $"{seconds.ToString(CultureInfo.InvariantCulture)}.{string.Join(',', chain)}.{signature}";
     }
 
     /// <summary>Whose ticket it is, and until when it holds. What is wrong with it is said in one sentence.</summary>

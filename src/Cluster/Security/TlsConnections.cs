@@ -76,8 +76,10 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
                 }
                 else if (!opening.IsAnswered)
                 {
-                    Refused($"{_distrusted.GetValueOrDefault(silo) ?? "The silo ended the connection at the TLS handshake: it may not accept this program's certificate, or not use TLS. Its log says why."} "
-                        + $"Silo: {silo}. This program's certificate: {TlsCertificate.Describe(credentials.Current.Own)}.");
+                    var reason = _distrusted.GetValueOrDefault(silo)
+                        ?? "The silo ended the connection at the TLS handshake: it may not accept this program's certificate, or not use "
+                        + "TLS. Its log says why.";
+                    Refused($"{reason} Silo: {silo}. This program's certificate: {TlsCertificate.Describe(credentials.Current.Own)}.");
                 }
             }
         });

@@ -8,7 +8,7 @@ namespace Cluster.Sql;
 /// <code>
 /// record City(string Name, long Sales);
 /// var top = await cluster.Sql.QueryAsync&lt;City&gt;(
-///     $"SELECT city AS name, count(*) AS sales FROM '/data/sales/*.csv' WHERE price &gt; {minimum} GROUP BY city ORDER BY sales DESC LIMIT 10");
+///     $"SELECT city AS name, count(*) AS sales FROM '/data/sales/*.csv' WHERE price &gt; {minimum} GROUP BY city");
 /// </code>
 /// A query over large files is split across silos if that is certain to give the same result; otherwise, one silo runs it.
 /// <see cref="SqlTable.Plan"/> reports the choice and the reason. Queries are read-only, so when a silo dies, other silos redo its work.

@@ -14,7 +14,8 @@ namespace Cluster.Streams;
 ///     .GroupBy(click => click.Page)
 ///     .Select(g => new PageClicks(g.Key, g.Start, g.Count()));
 ///
-/// var results = PipelineTest.Run(PerMinute, [new Click("/", noon), new Click("/", noon.AddSeconds(59)), new Click("/", noon.AddSeconds(60))]);
+/// var results = PipelineTest.Run(
+///     PerMinute, [new Click("/", noon), new Click("/", noon.AddSeconds(59)), new Click("/", noon.AddSeconds(60))]);
 /// Assert.Equal([new PageClicks("/", noon, 2), new PageClicks("/", noon.AddMinutes(1), 1)], results);
 /// </code>
 /// </summary>

@@ -22,6 +22,7 @@ internal sealed class ListAppendTransaction(int id, long start)
     public override string ToString()
     {
         var outcome = IsCommitted switch { true => "committed", false => "aborted", null => "unknown" };
-        return $"T{Id} [{Start}, {End?.ToString() ?? "?"}] {outcome}: {string.Join("; ", Reads.Select(r => $"r {r.Key} [{string.Join(' ', r.List)}]").Concat(Appends.Select(a => $"append {a.Key} {a.Element}")))}";
+        var steps = Reads.Select(r => $"r {r.Key} [{string.Join(' ', r.List)}]").Concat(Appends.Select(a => $"append {a.Key} {a.Element}"));
+        return $"T{Id} [{Start}, {End?.ToString() ?? "?"}] {outcome}: {string.Join("; ", steps)}";
     }
 }

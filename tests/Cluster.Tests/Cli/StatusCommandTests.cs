@@ -63,7 +63,7 @@ public sealed class StatusCommandTests
     public async Task Status_OfAnAppHostThatAnswersNoMore_IsExitCode3()
     {
         using var folder = new TemporaryFolder();
-        folder.Write(".cluster/apphost.json", $$"""{"url":"http://127.0.0.1:1","token":"t","processId":{{Environment.ProcessId}},"dataFolder":"/none","startedAt":"2026-01-01T00:00:00Z"}""");
+        folder.Write(".cluster/apphost.json", $$"""{"url":"http://127.0.0.1:1","token":"t","processId":{{Environment.ProcessId}},""" + """ "dataFolder":"/none","startedAt":"2026-01-01T00:00:00Z"}""");
 
         var run = await CliRun.RunAsync(folder.Path, ["status", "--json"]);
 

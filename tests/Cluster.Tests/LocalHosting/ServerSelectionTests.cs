@@ -248,10 +248,12 @@ public sealed class ServerSelectionTests : IDisposable
             CREATE TABLE IF NOT EXISTS ClusterMember (ClusterId TEXT);
             CREATE TABLE IF NOT EXISTS OrleansStorage
             (
-                GrainIdHash INTEGER, GrainIdN0 INTEGER, GrainIdN1 INTEGER, GrainTypeHash INTEGER, GrainTypeString TEXT, GrainIdExtensionString TEXT, ServiceId TEXT,
+                GrainIdHash INTEGER, GrainIdN0 INTEGER, GrainIdN1 INTEGER, GrainTypeHash INTEGER, GrainTypeString TEXT,
+                    GrainIdExtensionString TEXT, ServiceId TEXT,
                 PayloadBinary BLOB, ModifiedOn TEXT, Version INTEGER
             );
-            INSERT INTO OrleansStorage VALUES (952065022, 0, 0, -2066246, 'registers', 'configurations', 'cluster-platform', x'20', '2026-12-18 00:31:26', 22);
+            INSERT INTO OrleansStorage
+                VALUES (952065022, 0, 0, -2066246, 'registers', 'configurations', 'cluster-platform', x'20', '2026-12-18 00:31:26', 22);
             """;
         command.ExecuteNonQuery();
     }

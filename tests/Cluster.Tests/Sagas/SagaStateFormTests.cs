@@ -15,7 +15,7 @@ public sealed class SagaStateFormTests
 
     [Fact]
     public void Record_WithDefaults_ShowsThem() =>
-        AssertExample<Order>("""{"customer":"","count":3,"note":null,"speed":"Slow","address":{"street":"","city":null},"lines":[],"prices":{},"at":"0001-01-01T00:00:00"}""");
+        AssertExample<Order>("""{"customer":"","count":3,"note":null,"speed":"Slow","address":{"street":"","city":null},"lines":[""" + """],"prices":{},"at":"0001-01-01T00:00:00"}""");
 
     [Fact]
     public void Record_WithAConstructor_HasItsParameters() => AssertExample<Positional>("""{"to":"","days":7,"from":null}""");

@@ -25,7 +25,11 @@ public sealed class ClusterSqlTests(SqlCluster cluster)
     {
         var file = Golden.PathOf(text);
         Golden.Of(text, WordDefinition.Ascii).Check(await Sql.QueryAsync<(string, long)>(
-            $@"SELECT word, count(*) FROM (SELECT unnest(regexp_extract_all(content, '[^\t-\r ]+')) AS word FROM read_text({file})) GROUP BY word ORDER BY word", Token));
+            $"""
+            SELECT word, count(*) FROM (SELECT unnest(regexp_extract_all(content, '[^\t-\r ]+')) AS word FROM read_text({file}))
+            GROUP BY word ORDER BY word
+            """,
+            Token));
     });
 
     [Theory]

@@ -286,7 +286,9 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
             throw new TableException($"The table has no column '{task.Target}'. Its columns are {string.Join(", ", source.Columns.Select(column => column.Name).Except(task.Train.Dropped))}.");
         var column = source.Columns[index];
         if (column.Kind is not (SourceColumnKind.Number or SourceColumnKind.Category))
-            throw new TableException($"Column '{column.Name}' {(column.Kind == SourceColumnKind.Text ? $"has more than {ColumnProfile.MostCategories:N0} different texts" : "has no values")} and cannot be predicted.");
+            throw new TableException(column.Kind == SourceColumnKind.Text
+                ? $"Column '{column.Name}' has more than {ColumnProfile.MostCategories:N0} different texts and cannot be predicted."
+                : $"Column '{column.Name}' has no values and cannot be predicted.");
         if (!isClassifier)
         {
             return column.Kind == SourceColumnKind.Number

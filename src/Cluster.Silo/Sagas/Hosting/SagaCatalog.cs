@@ -31,8 +31,10 @@ internal sealed class SagaCatalog
     public SagaDefinition Latest(string kind) => _sagas.TryGetValue(kind, out var versions)
         ? versions.Last().Value
         : throw new ArgumentException(
-            $"No saga '{kind}' is registered at this silo. {(_sagas.Count == 0 ? "None is" : $"There are {string.Join(", ", _sagas.Keys.Order(StringComparer.Ordinal).Select(name => $"'{name}'"))}")}: register it with siloBuilder.AddSaga<...>().",
-            nameof(kind));
+            $"No saga '{kind}' is registered at this silo. {Registered()}: register it with siloBuilder.AddSaga<...>().", nameof(kind));
+
+    private string Registered() =>
+        _sagas.Count == 0 ? "None is" : $"There are {string.Join(", ", _sagas.Keys.Order(StringComparer.Ordinal).Select(name => $"'{name}'"))}";
 
     /// <summary>The definition that a saga runs under, or what is wrong.</summary>
     public (SagaDefinition? Definition, string? Problem) Find(SagaRecord record)

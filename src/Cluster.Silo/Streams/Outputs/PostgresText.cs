@@ -23,7 +23,10 @@ internal static class PostgresText
 
     /// <summary>A table that takes the items, for people to create.</summary>
     public static string CreateTable(string table, IEnumerable<MemberInfo> members) =>
-        $"CREATE TABLE {table} ({string.Join(", ", members.Select(member => $"{Name(member.Name)} {TypeOf(RecordShape.TypeOf(member))}{(IsRequired(member) ? " NOT NULL" : "")}"))});";
+        $"CREATE TABLE {table} ({string.Join(", ", members.Select(ColumnDefinition))});";
+
+    private static string ColumnDefinition(MemberInfo member) =>
+        $"{Name(member.Name)} {TypeOf(RecordShape.TypeOf(member))}{(IsRequired(member) ? " NOT NULL" : "")}";
 
     private static bool IsRequired(MemberInfo member) =>
         RecordShape.TypeOf(member) is var type && (type.IsValueType ? Nullable.GetUnderlyingType(type) is null : !CsvColumns.MayLack(member));

@@ -91,8 +91,11 @@ internal static class StreamPieces
         { IsArray: true } => $"{ShapeOf(type.GetElementType()!, within)}[]",
         _ when within.Contains(type) => $"^{Array.IndexOf(within, type)}",
         _ when PlanWriter.IsPlatform(type.Assembly) => $"{type.Name}<{string.Join(',', type.GetGenericArguments().Select(argument => ShapeOf(argument, within)))}>",
-        _ => $"{type.IsValueType}({string.Join(',', RecordShape.Of(type).Members.Select(member => $"{member.Name} {ShapeOf(RecordShape.TypeOf(member), [.. within, type])}"))})",
+        _ => $"{type.IsValueType}({string.Join(',', MemberShapes(type, within))})",
     };
+
+    private static IEnumerable<string> MemberShapes(Type type, Type[] within) =>
+        RecordShape.Of(type).Members.Select(member => $"{member.Name} {ShapeOf(RecordShape.TypeOf(member), [.. within, type])}");
 
     private static Type[] TypesOf(Node node) => node.GetType().GetGenericArguments();
 

@@ -20,7 +20,8 @@ internal sealed class ViewFormat<T> : ItemFormat<T>
         _options.MakeReadOnly();
         _isRow = IsRow(_options);
         var columns = _options.GetTypeInfo(_isRow ? typeof(T) : typeof(Cell)).Properties.Where(property => property.Get is not null);
-        Columns = $"{{{string.Join(", ", columns.Select(column => $"{Quoted(column.Name, "'")}: {Quoted(SqlTypeOf(column.PropertyType, 0), "'")}"))}}}";
+        var types = columns.Select(column => $"{Quoted(column.Name, "'")}: {Quoted(SqlTypeOf(column.PropertyType, 0), "'")}");
+        Columns = $"{{{string.Join(", ", types)}}}";
     }
 
     /// <inheritdoc cref="Protocol.ViewRows.Columns"/>
@@ -67,7 +68,7 @@ internal sealed class ViewFormat<T> : ItemFormat<T>
             { Kind: JsonTypeInfoKind.None } => "VARCHAR",
             { Kind: JsonTypeInfoKind.Enumerable } list when depth < MostDepth => $"{SqlTypeOf(list.ElementType!, depth + 1)}[]",
             { Kind: JsonTypeInfoKind.Object, Properties.Count: > 0 } record when depth < MostDepth =>
-                $"STRUCT({string.Join(", ", record.Properties.Select(field => $"{Quoted(field.Name, "\"")} {SqlTypeOf(field.PropertyType, depth + 1)}"))})",
+                "STRUCT(" + string.Join(", ", record.Properties.Select(field => $"{Quoted(field.Name, "\"")} {SqlTypeOf(field.PropertyType, depth + 1)}")) + ")",
             _ => "JSON",
         },
     };

@@ -17,9 +17,11 @@ public sealed class PipelineFunctionAnalyzerTests
         class Program
         {
             private int _least = 3; private static readonly int Most = 5; private bool IsLong(string line) => line.Length > _least;
-            void Run(Dataset<string> lines, int least, Limit limit, Service service, Stream stream, Lock gate, object lockObject, Func<string, bool> filter)
+            void Run(Dataset<string> lines, int least, Limit limit, Service service, Stream stream, Lock gate, object lockObject,
+                Func<string, bool> filter)
             {
-                var cities = new HashSet<string> { "Bern" }; const int Fixed = 4; var pair = (Least: 1, Name: "x"); var made = new { Least = 2 };
+                var cities = new HashSet<string> { "Bern" }; const int Fixed = 4; var pair = (Least: 1, Name: "x");
+                    var made = new { Least = 2 };
                 BODY;
             }
         }

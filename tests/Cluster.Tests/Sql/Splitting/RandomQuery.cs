@@ -43,7 +43,7 @@ internal sealed class RandomQuery
     {
         var by = Value();
         var windows = List(2, () => $"{Pick(ExactAggregate(), "row_number()", "lag(delay, 2)", "median(distance)")} OVER (PARTITION BY {by}{(Maybe(2) ? "" : $", {Value()}")} ORDER BY {Pick("delay, ", "")}id)");
-        return $"SELECT {Pick("id", "*")}, {windows} FROM {from}{where}{(Maybe(2) ? $" QUALIFY rank() OVER (PARTITION BY {by} ORDER BY id) < 9" : "")}{(isOrdered ? $" ORDER BY id{Limit()}" : "")}";
+        return $"SELECT {Pick("id", "*")}, {windows} FROM {from}{where}" + (Maybe(2) ? $" QUALIFY rank() OVER (PARTITION BY {by} ORDER BY id) < 9" : "") + (isOrdered ? $" ORDER BY id{Limit()}" : "");
     }
 
     private string Nested(string from, string where, out bool isOrdered)

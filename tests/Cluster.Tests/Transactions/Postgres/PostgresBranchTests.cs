@@ -83,7 +83,8 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         var server = new NpgsqlConnectionStringBuilder(_server!.ConnectionString);
         await ExecuteAsync($"""
             CREATE EXTENSION postgres_fdw;
-            CREATE SERVER elsewhere FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '{server.Host}', port '{server.Port}', dbname 'postgres');
+            CREATE SERVER elsewhere FOREIGN DATA WRAPPER postgres_fdw
+                OPTIONS (host '{server.Host}', port '{server.Port}', dbname 'postgres');
             CREATE USER MAPPING FOR postgres SERVER elsewhere OPTIONS (user 'postgres');
             CREATE FOREIGN TABLE account_elsewhere (id int, balance int) SERVER elsewhere OPTIONS (table_name 'account')
             """);

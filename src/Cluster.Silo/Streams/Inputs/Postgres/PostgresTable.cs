@@ -19,7 +19,8 @@ internal sealed record PostgresTable(string Quoted, IReadOnlyList<PostgresColumn
     /// <summary>As written, each part with its capitals; else as SQL reads it.</summary>
     private const string Find = """
         SELECT found::text
-        FROM (SELECT coalesce(to_regclass((SELECT string_agg(quote_ident(part), '.') FROM unnest(string_to_array($1, '.')) AS part)), to_regclass($1)) AS found) AS table_name
+        FROM (SELECT coalesce(to_regclass((SELECT string_agg(quote_ident(part), '.') FROM unnest(string_to_array($1, '.')) AS part)),
+            to_regclass($1)) AS found) AS table_name
         WHERE found IS NOT NULL
         """;
 
