@@ -6,8 +6,9 @@ using OpenTelemetry;
 namespace Cluster.ServiceDefaults;
 
 /// <summary>
-/// Keeps out of the traces what silos and clients call among themselves: replicas, membership, heartbeats, indexes. What users do stays: locks, transactions, registers,
-/// jobs, sagas, and calls of their own grains. Internal calls have activities all the same, because those carry a trace from one process to the next.
+/// Keeps out of the traces what silos and clients call among themselves: replicas, membership, heartbeats, indexes. What users do stays:
+/// locks, transactions, registers, jobs, sagas, and calls of their own grains. Internal calls have activities all the same, because those
+/// carry a trace from one process to the next.
 /// </summary>
 internal sealed class InternalCalls : BaseProcessor<Activity>
 {
@@ -43,7 +44,8 @@ internal sealed class InternalCalls : BaseProcessor<Activity>
         "Microsoft.Orleans.Runtime" or "Microsoft.Orleans.Lifecycle" => true,
 
         // Silos keep the records of sagas in registers.
-        "Cluster.Registers" => activity.GetTagItem("cluster.register.name") is string register && register.StartsWith("cluster/saga", StringComparison.Ordinal),
+        "Cluster.Registers" => activity.GetTagItem("cluster.register.name") is string register
+            && register.StartsWith("cluster/saga", StringComparison.Ordinal),
         _ => false,
     };
 }

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Hosting;
 namespace Cluster.ServiceDefaults;
 
 /// <summary>
-/// A tick each second, and a check that the last one is not long ago: a process whose thread pool is starved or whose clock of timers stands still
-/// does not live, though it may still accept connections.
+/// A tick each second, and a check that the last one is not long ago: a process whose thread pool is starved or whose clock of timers
+/// stands still does not live, though it may still accept connections.
 /// </summary>
 internal sealed class Liveness(TimeProvider time) : BackgroundService, IHealthCheck
 {
@@ -21,7 +21,8 @@ internal sealed class Liveness(TimeProvider time) : BackgroundService, IHealthCh
         var silence = time.GetElapsedTime(Volatile.Read(ref _lastTick));
         return Task.FromResult(silence <= Tolerance
             ? HealthCheckResult.Healthy($"Ticked {silence.TotalSeconds:0.0} s ago.")
-            : new HealthCheckResult(context.Registration.FailureStatus, $"Has not ticked for {silence.TotalSeconds:0} s; the thread pool may be starved."));
+            : new HealthCheckResult(
+                context.Registration.FailureStatus, $"Has not ticked for {silence.TotalSeconds:0} s; the thread pool may be starved."));
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -102,11 +102,13 @@ public static class ServiceDefaultsExtensions
                     // Each click and each redrawing of a page.
                     options.EnableAspNetCoreSignalRSupport = options.EnableRazorComponentsSupport = false;
                 })
-                .AddHttpClientInstrumentation(options => options.FilterHttpRequestMessage = request => !TelemetrySources.IsControl(request, control))
+                .AddHttpClientInstrumentation(
+                    options => options.FilterHttpRequestMessage = request => !TelemetrySources.IsControl(request, control))
                 .AddSource(TelemetrySources.Activities)
                 .AddProcessor<InternalCalls>());
 
-        // The exporter reads its endpoint, protocol and headers from the standard variables; without an endpoint it would try localhost for ever.
+        // The exporter reads its endpoint, protocol and headers from the standard variables; without an endpoint it would try localhost for
+        // ever.
         if (!string.IsNullOrEmpty(builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"]))
         {
             telemetry.UseOtlpExporter();

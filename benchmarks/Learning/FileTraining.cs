@@ -17,20 +17,25 @@ internal static class FileTraining
         await using var one = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, cancellationToken);
         await using var four = await SiloProcesses.StartAsync(NodeAssembly.Path, 4, cancellationToken);
         var file = Path.Combine(one.Folder, "table.csv");
-        var rows = Enumerable.Range(0, task.Rows).Select(row => string.Join(',', task.Features.Append(task.Target).Select(column => column[row].ToString("F5", CultureInfo.InvariantCulture))));
+        var rows = Enumerable.Range(0, task.Rows).Select(row =>
+            string.Join(',', task.Features.Append(task.Target).Select(column => column[row].ToString("F5", CultureInfo.InvariantCulture))));
         await File.WriteAllLinesAsync(file, rows.Prepend(string.Concat(task.Features.Select((_, i) => $"x{i},")) + "y"), cancellationToken);
         using var peer = await ScikitLearn.StartAsync(task, one.Folder, file, cancellationToken);
         var (ofOne, ofFour) = (await one.ConnectAsync(cancellationToken), await four.ConnectAsync(cancellationToken));
 
-        List<(string Name, Func<Task<(double, double)>> Train)> contenders = [("Cluster, 1 silo", () => TrainAsync(one, ofOne)), ("Cluster, 4 silos", () => TrainAsync(four, ofFour))];
-        if (peer is not null) contenders.Add(("pandas, scikit-learn", () => peer.TrainAsync(cancellationToken)));
+        List<(string Name, Func<Task<(double, double)>> Train)> contenders =
+            [("Cluster, 1 silo", () => TrainAsync(one, ofOne)), ("Cluster, 4 silos", () => TrainAsync(four, ofFour))];
+        if (peer is not null)
+            contenders.Add(("pandas, scikit-learn", () => peer.TrainAsync(cancellationToken)));
         var results = contenders.ConvertAll(_ => new List<(double Seconds, double Score)>());
         for (var run = 0; run < WarmUps + runs; run++)
         {
-            foreach (var (contender, result) in contenders.Zip(results)) result.Add(await contender.Train());
+            foreach (var (contender, result) in contenders.Zip(results))
+                result.Add(await contender.Train());
         }
 
-        LearningBenchmarkCommand.Print(task, [.. contenders.Select(contender => contender.Name)], results.ConvertAll(result => result[WarmUps..]));
+        LearningBenchmarkCommand.Print(
+            task, [.. contenders.Select(contender => contender.Name)], results.ConvertAll(result => result[WarmUps..]));
 
         async Task<(double, double)> TrainAsync(SiloProcesses silos, ClusterClient cluster)
         {

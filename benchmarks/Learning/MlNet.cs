@@ -16,7 +16,15 @@ internal sealed class MlNet
         _task = task;
         var schema = SchemaDefinition.Create(typeof(Row));
         schema[nameof(Row.Features)].ColumnType = new VectorDataViewType(NumberDataViewType.Single, task.Columns);
-        Row[] rows = [.. Enumerable.Range(0, task.Target.Length).Select(row => new Row { Features = [.. task.Features.Select(column => (float)column[row])], Label = (float)task.Target[row], IsOne = task.Target[row] == 1 })];
+        Row[] rows =
+        [
+            .. Enumerable.Range(0, task.Target.Length).Select(row => new Row
+            {
+                Features = [.. task.Features.Select(column => (float)column[row])],
+                Label = (float)task.Target[row],
+                IsOne = task.Target[row] == 1,
+            }),
+        ];
         _table = _context.Data.LoadFromEnumerable(rows[..task.Rows], schema);
         _sample = _context.Data.LoadFromEnumerable(rows[task.Rows..], schema);
     }
@@ -27,9 +35,12 @@ internal sealed class MlNet
     /// <summary>Trains once and gives the score.</summary>
     public double Train()
     {
-        if (!_task.IsClassifier) return _context.Regression.Evaluate(_context.Regression.Trainers.Sdca().Fit(_table).Transform(_sample)).RSquared;
+        if (!_task.IsClassifier)
+            return _context.Regression.Evaluate(_context.Regression.Trainers.Sdca().Fit(_table).Transform(_sample)).RSquared;
         ITransformer model = _task.Name.StartsWith("forest", StringComparison.Ordinal)
-            ? _context.BinaryClassification.Trainers.FastForest(nameof(Row.IsOne), numberOfTrees: 100, numberOfLeaves: 4096, minimumExampleCountPerLeaf: 1).Fit(_table)
+            ? _context.BinaryClassification.Trainers
+                .FastForest(nameof(Row.IsOne), numberOfTrees: 100, numberOfLeaves: 4096, minimumExampleCountPerLeaf: 1)
+                .Fit(_table)
             : _context.BinaryClassification.Trainers.LbfgsLogisticRegression(nameof(Row.IsOne)).Fit(_table);
         return _context.BinaryClassification.EvaluateNonCalibrated(model.Transform(_sample), nameof(Row.IsOne)).Accuracy;
     }

@@ -31,25 +31,34 @@ internal sealed class ScikitLearn : IDisposable
 
     private ScikitLearn(Process process) => _process = process;
 
-    /// <summary>Starts it; null if this machine has no Python with scikit-learn. With a CSV file, each training reads it with pandas.</summary>
+    /// <summary>
+    /// Starts it; null if this machine has no Python with scikit-learn. With a CSV file, each training reads it with pandas.
+    /// </summary>
     public static async Task<ScikitLearn?> StartAsync(TrainingTask task, string folder, string? csv, CancellationToken cancellationToken)
     {
         var file = Path.Combine(folder, "table.bin");
         await using (var stream = File.Create(file))
         {
-            foreach (var column in task.Features.Append(task.Target)) stream.Write(MemoryMarshal.AsBytes(column.AsSpan()));
+            foreach (var column in task.Features.Append(task.Target))
+                stream.Write(MemoryMarshal.AsBytes(column.AsSpan()));
         }
 
         // Debian's package belongs to Debian's Python, which need not be the first of the path.
         foreach (var python in new[] { "python3", "/usr/bin/python3" })
         {
-            var start = new ProcessStartInfo(python, ["-c", Program, task.Name, file, Text(task.Rows), Text(task.Columns), csv ?? ""]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
+            var start = new ProcessStartInfo(python, ["-c", Program, task.Name, file, Text(task.Rows), Text(task.Columns), csv ?? ""])
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            };
             try
             {
                 var process = Process.Start(start)!;
                 process.ErrorDataReceived += (_, _) => { };
                 process.BeginErrorReadLine();
-                if (await process.StandardOutput.ReadLineAsync(cancellationToken) == "ready") return new ScikitLearn(process);
+                if (await process.StandardOutput.ReadLineAsync(cancellationToken) == "ready")
+                    return new ScikitLearn(process);
                 process.Dispose();
             }
             catch (System.ComponentModel.Win32Exception)
@@ -65,7 +74,9 @@ internal sealed class ScikitLearn : IDisposable
     {
         await _process.StandardInput.WriteLineAsync("train".AsMemory(), cancellationToken);
         await _process.StandardInput.FlushAsync(cancellationToken);
-        var answer = (await _process.StandardOutput.ReadLineAsync(cancellationToken) ?? throw new InvalidOperationException("scikit-learn has ended.")).Split(' ');
+        var answer = (await _process.StandardOutput.ReadLineAsync(cancellationToken)
+            ?? throw new InvalidOperationException("scikit-learn has ended."))
+            .Split(' ');
         return (double.Parse(answer[0], CultureInfo.InvariantCulture), double.Parse(answer[1], CultureInfo.InvariantCulture));
     }
 

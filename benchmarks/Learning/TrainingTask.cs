@@ -40,9 +40,15 @@ internal sealed record TrainingTask(string Name, int Rows, int Columns)
         var random = new Random(1);
         Features = [.. Enumerable.Range(0, Columns).Select(_ => new double[Rows + TestRows])];
         Target = new double[Rows + TestRows];
-        if (Name.EndsWith("classes", StringComparison.Ordinal)) MakeClusters(random);
-        else MakeShapes(random);
-        _blocks = [.. Enumerable.Range(0, (Rows + BlockRows - 1) / BlockRows).Select(number => Block(number * BlockRows, Math.Min(Rows, (number + 1) * BlockRows)))];
+        if (Name.EndsWith("classes", StringComparison.Ordinal))
+            MakeClusters(random);
+        else
+            MakeShapes(random);
+        _blocks =
+        [
+            .. Enumerable.Range(0, (Rows + BlockRows - 1) / BlockRows)
+                .Select(number => Block(number * BlockRows, Math.Min(Rows, (number + 1) * BlockRows))),
+        ];
         _test = Block(Rows, Rows + TestRows);
     }
 
@@ -54,12 +60,15 @@ internal sealed record TrainingTask(string Name, int Rows, int Columns)
             "least squares" => Score(LocalTraining.Run(new LinearRegressionTrainer().Start(), _blocks).Predict),
             "logistic regression" => Share(LocalTraining.Run(new LogisticRegressionTrainer().Start(), _blocks).Predict),
             "SVC" or "SVC, 26 classes" => Share(LocalTraining.Run(new SvcTrainer().Start(), _blocks).Predict),
-            _ => Share(LocalTraining.Run(new ForestClassifierTrainer { RandomState = 1, MaxBins = Name == "forest" ? null : 256 }.Start(), _blocks).Predict),
+            _ => Share(
+                LocalTraining.Run(new ForestClassifierTrainer { RandomState = 1, MaxBins = Name == "forest" ? null : 256 }.Start(), _blocks)
+                    .Predict),
         };
 
         double Score(Func<FeatureBlock, double[]> predict) => new RegressionScore().Add(_test.Target, predict(_test)).R2;
 
-        double Share(Func<FeatureBlock, int[]> predict) => predict(_test).Zip(_test.Target).Count(pair => pair.First == (int)pair.Second) / (double)TestRows;
+        double Share(Func<FeatureBlock, int[]> predict) =>
+            predict(_test).Zip(_test.Target).Count(pair => pair.First == (int)pair.Second) / (double)TestRows;
     }
 
     private FeatureBlock Block(int from, int to) => new(from, [.. Features.Select(column => column[from..to])], Target[from..to]);
@@ -87,14 +96,17 @@ internal sealed record TrainingTask(string Name, int Rows, int Columns)
     // As letters: every class has a few forms, which overlap with those of others.
     private void MakeClusters(Random random)
     {
-        var centres = Enumerable.Range(0, 26 * 3).Select(_ => Enumerable.Range(0, Columns).Select(_ => 1.5 * Normal(random)).ToArray()).ToArray();
+        var centres = Enumerable.Range(0, 26 * 3).Select(_ => Enumerable.Range(0, Columns).Select(_ => 1.5 * Normal(random)).ToArray())
+            .ToArray();
         for (var row = 0; row < Target.Length; row++)
         {
             var form = random.Next(centres.Length);
             Target[row] = form % 26;
-            for (var column = 0; column < Columns; column++) Features[column][row] = centres[form][column] + Normal(random);
+            for (var column = 0; column < Columns; column++)
+                Features[column][row] = centres[form][column] + Normal(random);
         }
     }
 
-    private static double Normal(Random random) => Math.Sqrt(-2 * Math.Log(1 - random.NextDouble())) * Math.Cos(2 * Math.PI * random.NextDouble());
+    private static double Normal(Random random) =>
+        Math.Sqrt(-2 * Math.Log(1 - random.NextDouble())) * Math.Cos(2 * Math.PI * random.NextDouble());
 }

@@ -30,7 +30,8 @@ internal sealed class EtcdContender : ILockContender, IDisposable
         var leases = new long[callers];
         for (var i = 0; i < callers; i++)
         {
-            leases[i] = (await client.LeaseGrantAsync(new LeaseGrantRequest { TTL = LeaseSeconds }, cancellationToken: cancellationToken)).ID;
+            leases[i] = (await client.LeaseGrantAsync(new LeaseGrantRequest { TTL = LeaseSeconds }, cancellationToken: cancellationToken))
+                .ID;
         }
 
         return new EtcdContender(channel, leases);

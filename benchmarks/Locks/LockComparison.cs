@@ -4,7 +4,10 @@ using Spectre.Console;
 
 namespace Cluster.Benchmarks.Locks;
 
-/// <summary>Runs contenders in turns, after one run each that is not measured and as long as just-in-time compilers take to settle, and prints medians. Ratios are how many times as fast the first one is.</summary>
+/// <summary>
+/// Runs contenders in turns, after one run each that is not measured and as long as just-in-time compilers take to settle, and prints
+/// medians. Ratios are how many times as fast the first one is.
+/// </summary>
 internal sealed class LockComparison(int runs, TimeSpan duration, TimeSpan warmUp)
 {
     private const int PipeWidth = 160;
@@ -42,15 +45,19 @@ internal sealed class LockComparison(int runs, TimeSpan duration, TimeSpan warmU
             AnsiConsole.Profile.Width = PipeWidth;
         }
 
-        var table = new Table().Title(Markup.Escape(workload.Title)).AddColumns("contender", "locks/s", "least", "most", "p50 us", "p99 us", "Jain", "cpu us", "ratio");
+        var table = new Table().Title(Markup.Escape(workload.Title))
+            .AddColumns("contender", "locks/s", "least", "most", "p50 us", "p99 us", "Jain", "cpu us", "ratio");
         var first = Statistics.Median(measured[contenders[0]].Select(r => r.PerSecond));
         foreach (var contender in contenders)
         {
             var results = measured[contender];
             var rate = Statistics.Median(results.Select(r => r.PerSecond));
-            var (p50, p99) = (Statistics.Median(results.Select(r => r.Microseconds(.5))), Statistics.Median(results.Select(r => r.Microseconds(.99))));
+            var (p50, p99) =
+                (Statistics.Median(results.Select(r => r.Microseconds(.5))), Statistics.Median(results.Select(r => r.Microseconds(.99))));
             var jain = Statistics.Median(results.Select(r => r.Jain));
-            double? processor = results[0].ProcessorMicroseconds is null ? null : Statistics.Median(results.Select(r => r.ProcessorMicroseconds!.Value));
+            double? processor = results[0].ProcessorMicroseconds is null
+                ? null
+                : Statistics.Median(results.Select(r => r.ProcessorMicroseconds!.Value));
             table.AddRow(
                 Markup.Escape(contender.Name),
                 Number("N0", rate),

@@ -20,7 +20,8 @@ internal sealed class LockMemory : ILockShardHost
     private LockMemory()
     {
         var mine = LockShard.TakeOver(null, Guid.NewGuid(), new LockTimes());
-        _shard = new LockShard(0, mine, null, new LockTimes(), LockRules.Standard, new LockShardSettings(), this, TimeSpan.Zero, TimeSpan.Zero);
+        _shard = new LockShard(
+            0, mine, null, new LockTimes(), LockRules.Standard, new LockShardSettings(), this, TimeSpan.Zero, TimeSpan.Zero);
         _shard.Receive(Request() with { Label = "a client" }, TimeSpan.Zero);
         _shard.Saved(TimeSpan.Zero, TimeSpan.Zero);
         Say([new LockOp { Kind = LockOpKind.CheckedIn }]);
@@ -46,7 +47,9 @@ internal sealed class LockMemory : ILockShardHost
 
         var held = GC.GetTotalMemory(forceFullCollection: true) - empty - idle;
         GC.KeepAlive(memory);
-        Console.WriteLine($"In a silo: {Idle:N0} names used and let go of take {idle:N0} B in all; {Held:N0} held ones take {held / (double)Held:F0} B each, name included.");
+        Console.WriteLine(
+            $"In a silo: {Idle:N0} names used and let go of take {idle:N0} B in all; "
+            + $"{Held:N0} held ones take {held / (double)Held:F0} B each, name included.");
     }
 
     void ILockShardHost.Send(string route, LockReply reply) => _heard = reply;
@@ -66,13 +69,25 @@ internal sealed class LockMemory : ILockShardHost
     void ILockShardHost.Retire() => throw new InvalidOperationException("The shard has run out of tokens.");
 
     private void Acquire(string name, int count) => Say(
-        [.. Enumerable.Range(0, count).Select(i => new LockOp { Kind = LockOpKind.Acquire, Claim = ++_claims, Terms = new LockTerms($"{name}/{i}", LockMode.Exclusive) })]);
+        [
+            .. Enumerable.Range(0, count).Select(
+                i => new LockOp { Kind = LockOpKind.Acquire, Claim = ++_claims, Terms = new LockTerms($"{name}/{i}", LockMode.Exclusive) }),
+        ]);
 
-    private void Release(int count) => Say([.. Enumerable.Range(0, count).Select(i => new LockOp { Kind = LockOpKind.Release, Claim = _claims - i })]);
+    private void Release(int count) =>
+        Say([.. Enumerable.Range(0, count).Select(i => new LockOp { Kind = LockOpKind.Release, Claim = _claims - i })]);
 
     private void Say(LockOp[] ops)
     {
-        _shard.Receive(Request() with { Key = _heard!.Key, FirstOp = _ops + 1, Ops = ops, EventsThrough = _heard.FirstEvent + _heard.Events.Length - 1 }, TimeSpan.Zero);
+        _shard.Receive(
+            Request() with
+            {
+                Key = _heard!.Key,
+                FirstOp = _ops + 1,
+                Ops = ops,
+                EventsThrough = _heard.FirstEvent + _heard.Events.Length - 1,
+            },
+            TimeSpan.Zero);
         _ops += ops.Length;
     }
 

@@ -6,7 +6,9 @@ using StackExchange.Redis;
 
 namespace Cluster.Benchmarks.Locks;
 
-/// <summary>Other lock services, each with its server, as its documentation has it. One whose server is not installed is left out with a word.</summary>
+/// <summary>
+/// Other lock services, each with its server, as its documentation has it. One whose server is not installed is left out with a word.
+/// </summary>
 internal sealed class LockPeers(DirectoryInfo folder) : IAsyncDisposable
 {
     private readonly Stack<IAsyncDisposable> _servers = new();
@@ -23,12 +25,14 @@ internal sealed class LockPeers(DirectoryInfo folder) : IAsyncDisposable
         }
 
         var port = FreePorts.Take(1)[0];
-        var server = ServerProcess.Start(program, ["--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--dir", folder.FullName]);
+        var server = ServerProcess.Start(
+            program, ["--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--dir", folder.FullName]);
         _servers.Push(server);
         await server.ListensAsync(port, cancellationToken);
         var redis = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{port}");
         _clients.Push(redis);
-        _contenders.Add(new DistributedLockContender("DistributedLock.Redis", new RedisDistributedSynchronizationProvider(redis.GetDatabase())));
+        _contenders.Add(
+            new DistributedLockContender("DistributedLock.Redis", new RedisDistributedSynchronizationProvider(redis.GetDatabase())));
     }
 
     public async Task StartPostgresAsync(CancellationToken cancellationToken)
@@ -50,12 +54,14 @@ internal sealed class LockPeers(DirectoryInfo folder) : IAsyncDisposable
         var data = Path.Combine(place.FullName, "data");
         await ServerProcess.RunAsync(initdb, ["-D", data, "-U", "postgres", "-A", "trust", "-E", "UTF8"], user, cancellationToken);
         var port = FreePorts.Take(1)[0];
-        var server = ServerProcess.Start(program, ["-D", data, "-p", $"{port}", "-h", "127.0.0.1", "-k", place.FullName, "-c", "max_connections=200"], user);
+        var server = ServerProcess.Start(
+            program, ["-D", data, "-p", $"{port}", "-h", "127.0.0.1", "-k", place.FullName, "-c", "max_connections=200"], user);
         _servers.Push(server);
         await server.ListensAsync(port, cancellationToken);
         _contenders.Add(new DistributedLockContender(
             "DistributedLock.Postgres",
-            new PostgresDistributedSynchronizationProvider($"Host=127.0.0.1;Port={port};Username=postgres;Database=postgres;Maximum Pool Size=128")));
+            new PostgresDistributedSynchronizationProvider(
+                $"Host=127.0.0.1;Port={port};Username=postgres;Database=postgres;Maximum Pool Size=128")));
     }
 
     public async Task StartEtcdAsync(int callers, CancellationToken cancellationToken)
@@ -73,7 +79,8 @@ internal sealed class LockPeers(DirectoryInfo folder) : IAsyncDisposable
             [
                 "--name", $"n{i}", "--data-dir", Path.Combine(folder.FullName, $"etcd-{i}"), "--log-level", "error",
                 "--listen-client-urls", $"http://127.0.0.1:{ports[i]}", "--advertise-client-urls", $"http://127.0.0.1:{ports[i]}",
-                "--listen-peer-urls", $"http://127.0.0.1:{ports[i + 3]}", "--initial-advertise-peer-urls", $"http://127.0.0.1:{ports[i + 3]}",
+                "--listen-peer-urls", $"http://127.0.0.1:{ports[i + 3]}", "--initial-advertise-peer-urls",
+                $"http://127.0.0.1:{ports[i + 3]}",
                 "--initial-cluster", peers, "--initial-cluster-state", "new",
             ]);
             _servers.Push(server);

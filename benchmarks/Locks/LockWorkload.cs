@@ -13,7 +13,8 @@ internal sealed record LockWorkload(string Title, int Callers, Func<int, Random,
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var started = Stopwatch.GetTimestamp();
         end.CancelAfter(duration);
-        var callers = await Task.WhenAll(Enumerable.Range(0, Callers).Select(caller => Task.Run(() => CallAsync(contender, caller, end.Token), cancellationToken)));
+        var callers = await Task.WhenAll(
+            Enumerable.Range(0, Callers).Select(caller => Task.Run(() => CallAsync(contender, caller, end.Token), cancellationToken)));
         var seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;
         cancellationToken.ThrowIfCancellationRequested();
         return new LockRun(seconds, [.. callers.Select(c => c.Count)], [.. callers.SelectMany(c => c).Order()]);

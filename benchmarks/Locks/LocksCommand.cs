@@ -18,15 +18,34 @@ internal static class LocksCommand
     {
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
         var seconds = new Option<double>("--seconds") { Description = "How long a run is.", DefaultValueFactory = _ => 1.5 };
-        var warmUp = new Option<double>("--warm-up") { Description = "How long each contender runs before it is measured.", DefaultValueFactory = _ => 5 };
+        var warmUp = new Option<double>("--warm-up")
+        {
+            Description = "How long each contender runs before it is measured.",
+            DefaultValueFactory = _ => 5,
+        };
         var callers = new Option<int>("--callers") { Description = "Callers of the workloads with many.", DefaultValueFactory = _ => 64 };
         var silos = new Option<int>("--silos") { Description = "Silo processes.", DefaultValueFactory = _ => 2 };
-        var peers = new Option<string>("--peers") { Description = "Which others: redis, postgres and etcd with commas between, or none.", DefaultValueFactory = _ => "redis,postgres,etcd" };
-        var only = new Option<string[]>("--only") { Description = "Which workloads: shared, own, one, alone, sticky, memory. All by default.", DefaultValueFactory = _ => ["shared", "own", "one", "alone", "sticky", "memory"], AllowMultipleArgumentsPerToken = true };
+        var peers = new Option<string>("--peers")
+        {
+            Description = "Which others: redis, postgres and etcd with commas between, or none.",
+            DefaultValueFactory = _ => "redis,postgres,etcd",
+        };
+        var only = new Option<string[]>("--only")
+        {
+            Description = "Which workloads: shared, own, one, alone, sticky, memory. All by default.",
+            DefaultValueFactory = _ => ["shared", "own", "one", "alone", "sticky", "memory"],
+            AllowMultipleArgumentsPerToken = true,
+        };
         only.AcceptOnlyFromAmong("shared", "own", "one", "alone", "sticky", "memory");
-        var tls = new Option<DirectoryInfo?>("--tls") { Description = "Also measure encrypted connections, with the certificates that 'cluster certificates DIR' made." };
+        var tls = new Option<DirectoryInfo?>("--tls")
+        {
+            Description = "Also measure encrypted connections, with the certificates that 'cluster certificates DIR' made.",
+        };
         var json = new Option<FileInfo?>("--json") { Description = "Write the figures to this file." };
-        var command = new Command("locks", "Locks beside DistributedLock on Redis and PostgreSQL, and etcd.") { runs, seconds, warmUp, callers, silos, peers, only, tls, json };
+        var command = new Command("locks", "Locks beside DistributedLock on Redis and PostgreSQL, and etcd.")
+        {
+            runs, seconds, warmUp, callers, silos, peers, only, tls, json,
+        };
         command.SetAction((arguments, cancellationToken) => RunAsync(
             arguments.GetValue(runs),
             TimeSpan.FromSeconds(arguments.GetValue(seconds)),
@@ -42,7 +61,8 @@ internal static class LocksCommand
     }
 
     private static async Task RunAsync(
-        int runs, TimeSpan duration, TimeSpan warmUp, int callers, int siloCount, string[] peers, string[] only, string? tls, string? json, CancellationToken cancellationToken)
+        int runs, TimeSpan duration, TimeSpan warmUp, int callers, int siloCount, string[] peers, string[] only, string? tls, string? json,
+        CancellationToken cancellationToken)
     {
         if (only.Contains("memory"))
         {
@@ -63,7 +83,11 @@ internal static class LocksCommand
                 NodeAssembly.Path,
                 siloCount,
                 cancellationToken,
-                new Dictionary<string, string> { ["Cluster__Tls__CertificateFile"] = Path.Combine(tls, "silo.pem"), ["Cluster__Tls__TrustedIssuers"] = Path.Combine(tls, "issuer.pem") });
+                new Dictionary<string, string>
+                {
+                    ["Cluster__Tls__CertificateFile"] = Path.Combine(tls, "silo.pem"),
+                    ["Cluster__Tls__TrustedIssuers"] = Path.Combine(tls, "issuer.pem"),
+                });
             ILockContender[] withTls = [], strictWithTls = [];
             if (encrypted is not null)
             {
@@ -77,14 +101,19 @@ internal static class LocksCommand
             foreach (var (key, workload) in new (string, LockWorkload)[]
             {
                 ("shared", new($"{all}, {names}", callers, (_, random) => $"shared/{random.Next(Names)}")),
-                ("own", new($"{all}, {names}, nobody ever waits", callers, (caller, random) => $"own/{caller}/{random.Next(Names / callers)}")),
+                (
+                    "own",
+                    new($"{all}, {names}, nobody ever waits", callers, (caller, random) => $"own/{caller}/{random.Next(Names / callers)}")),
                 ("one", new($"{all}, 1 name", callers, (_, _) => "one")),
                 ("alone", new($"1 caller, {names}", 1, (_, random) => $"alone/{random.Next(Names)}")),
             })
             {
                 if (only.Contains(key))
                 {
-                    await comparison.RunAsync(workload, key == "one" ? [own, strict, .. strictWithTls, .. others.Contenders] : [own, .. withTls, .. others.Contenders], cancellationToken);
+                    await comparison.RunAsync(
+                        workload,
+                        key == "one" ? [own, strict, .. strictWithTls, .. others.Contenders] : [own, .. withTls, .. others.Contenders],
+                        cancellationToken);
                 }
             }
 
@@ -102,7 +131,9 @@ internal static class LocksCommand
 
     /// <summary>Locks that callers of this process do not pass on among themselves: what processes that compete for a lock see.</summary>
     private static ClusterLocks Strict(ClusterClient cluster) =>
-        new(new LockSession(cluster.Grains, TimeProvider.System, NullLogger<LockSession>.Instance, new ClusterLocksClientOptions { PassedOnLocally = 0 }, cluster.Locks.Session.Links));
+        new(new LockSession(
+            cluster.Grains, TimeProvider.System, NullLogger<LockSession>.Instance, new ClusterLocksClientOptions { PassedOnLocally = 0 },
+            cluster.Locks.Session.Links));
 
     private static async Task StartAsync(LockPeers others, string[] peers, int callers, CancellationToken cancellationToken)
     {

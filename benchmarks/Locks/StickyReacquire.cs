@@ -13,7 +13,9 @@ internal static class StickyReacquire
     {
         var rates = Enumerable.Range(0, runs + 1).Select(_ => Run(cluster, duration)).Skip(1).ToList();
         var median = Statistics.Median(rates);
-        Console.WriteLine($"Sticky lock taken again by one caller: {median / 1e6:F2} million a second (least {rates.Min() / 1e6:F2}, most {rates.Max() / 1e6:F2}).");
+        Console.WriteLine(
+            $"Sticky lock taken again by one caller: "
+            + $"{median / 1e6:F2} million a second (least {rates.Min() / 1e6:F2}, most {rates.Max() / 1e6:F2}).");
         return median;
     }
 

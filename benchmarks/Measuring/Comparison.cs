@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Cluster.Benchmarks.Measuring;
 
 /// <summary>
-/// Runs contenders in turns, so that whatever else the machine does falls on all of them alike, after one run each that is not measured. Refuses
-/// to compare contenders that come to different results.
+/// Runs contenders in turns, so that whatever else the machine does falls on all of them alike, after one run each that is not measured.
+/// Refuses to compare contenders that come to different results.
 /// </summary>
 internal static class Comparison
 {
@@ -22,7 +22,8 @@ internal static class Comparison
                 var (processor, started) = (ProcessorTime.OfFamily(), Stopwatch.GetTimestamp());
                 var result = await contender.RunAsync(cancellationToken);
                 var elapsed = Stopwatch.GetElapsedTime(started).TotalSeconds;
-                all[contender].Add(new MeasuredRun(elapsed, (ProcessorTime.OfFamily() - processor)?.TotalSeconds ?? 0, PeakMemory.Bytes(own: !contender.IsOnSilos)));
+                all[contender].Add(new MeasuredRun(
+                    elapsed, (ProcessorTime.OfFamily() - processor)?.TotalSeconds ?? 0, PeakMemory.Bytes(own: !contender.IsOnSilos)));
                 expected ??= result;
                 if (result != expected)
                 {

@@ -5,7 +5,9 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Measuring;
 
-/// <summary>The processor time of silos that hold registers, have served locks, and get no calls; beside silos of Orleans without Cluster.</summary>
+/// <summary>
+/// The processor time of silos that hold registers, have served locks, and get no calls; beside silos of Orleans without Cluster.
+/// </summary>
 internal static class IdleCommand
 {
     private const int Runs = 5;
@@ -15,7 +17,11 @@ internal static class IdleCommand
 
     public static Command Create()
     {
-        var settle = new Option<double>("--settle") { Description = "Seconds to wait first: methods that run once a second are optimized only after half a minute.", DefaultValueFactory = _ => 45 };
+        var settle = new Option<double>("--settle")
+        {
+            Description = "Seconds to wait first: methods that run once a second are optimized only after half a minute.",
+            DefaultValueFactory = _ => 45,
+        };
         var command = new Command("idle", "The processor time of an idle silo.") { settle };
         command.SetAction((arguments, cancellationToken) => RunAsync(TimeSpan.FromSeconds(arguments.GetValue(settle)), cancellationToken));
         return command;
@@ -33,10 +39,13 @@ internal static class IdleCommand
         }
 
         await Task.Delay(settle, cancellationToken);
-        var shares = await Task.WhenAll(MeasureAsync([.. silos.Silos.Select(silo => silo.Id)], cancellationToken), MeasureAsync([.. plain.ProcessIds], cancellationToken));
+        var shares = await Task.WhenAll(
+            MeasureAsync([.. silos.Silos.Select(silo => silo.Id)], cancellationToken),
+            MeasureAsync([.. plain.ProcessIds], cancellationToken));
         foreach (var (name, share) in Names.Zip(shares))
         {
-            Console.WriteLine($"{name} takes {Statistics.Median(share):P1} of a processor ({share.Min():P1} to {share.Max():P1} in {Runs} runs).");
+            Console.WriteLine(
+                $"{name} takes {Statistics.Median(share):P1} of a processor ({share.Min():P1} to {share.Max():P1} in {Runs} runs).");
         }
     }
 

@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace Cluster.Benchmarks.Measuring;
 
-/// <summary>The most memory that this process, or one that it has started, has held since <see cref="Begin"/>. Zero where there is no <c>/proc</c>.</summary>
+/// <summary>
+/// The most memory that this process, or one that it has started, has held since <see cref="Begin"/>. Zero where there is no <c>/proc</c>.
+/// </summary>
 internal static class PeakMemory
 {
     private const string Peak = "VmHWM:";
@@ -30,7 +32,9 @@ internal static class PeakMemory
             try
             {
                 family.AddRange(Directory.EnumerateDirectories(Path.Combine(family[i], "task"))
-                    .SelectMany(task => File.ReadAllText(Path.Combine(task, "children")).Split(' ', StringSplitOptions.RemoveEmptyEntries)).Select(id => $"/proc/{id}").ToList());
+                    .SelectMany(task => File.ReadAllText(Path.Combine(task, "children")).Split(' ', StringSplitOptions.RemoveEmptyEntries))
+                    .Select(id => $"/proc/{id}")
+                    .ToList());
             }
             catch (IOException)
             {
@@ -45,8 +49,14 @@ internal static class PeakMemory
     {
         try
         {
-            var line = File.ReadLines(Path.Combine(folder, "status")).FirstOrDefault(line => line.StartsWith(Peak, StringComparison.Ordinal));
-            return line is null ? 0 : long.Parse(line[Peak.Length..].Replace("kB", "", StringComparison.Ordinal), NumberStyles.AllowLeadingWhite | NumberStyles.AllowTrailingWhite, CultureInfo.InvariantCulture) << 10;
+            var line = File.ReadLines(Path.Combine(folder, "status"))
+                .FirstOrDefault(line => line.StartsWith(Peak, StringComparison.Ordinal));
+            return line is null
+                ? 0
+                : long.Parse(
+                    line[Peak.Length..].Replace("kB", "", StringComparison.Ordinal),
+                    NumberStyles.AllowLeadingWhite | NumberStyles.AllowTrailingWhite,
+                    CultureInfo.InvariantCulture) << 10;
         }
         catch (IOException)
         {

@@ -4,7 +4,8 @@ using System.Runtime.InteropServices;
 namespace Cluster.Benchmarks.Measuring;
 
 /// <summary>
-/// How much processor time this process and all that it has started have used, servers of peers among them: unlike a rate it does not depend on what else the machine does.
+/// How much processor time this process and all that it has started have used, servers of peers among them: unlike a rate it does not
+/// depend on what else the machine does.
 /// </summary>
 internal static class ProcessorTime
 {
@@ -18,15 +19,21 @@ internal static class ProcessorTime
             return null;
         }
 
-        var children = Directory.EnumerateDirectories("/proc").Select(Read).OfType<(int Id, int Parent)>().ToLookup(process => process.Parent, process => process.Id);
+        var children = Directory.EnumerateDirectories("/proc").Select(Read).OfType<(int Id, int Parent)>()
+            .ToLookup(process => process.Parent, process => process.Id);
         return Sum(Environment.ProcessId);
 
         TimeSpan Sum(int process) => children[process].Aggregate(Of(process), (sum, child) => sum + Sum(child));
     }
 
-    /// <summary>The time of one process, to the nanosecond; zero when it has ended. <c>/proc</c> counts in hundredths of a second, which is as long as a small query takes.</summary>
+    /// <summary>
+    /// The time of one process, to the nanosecond; zero when it has ended. <c>/proc</c> counts in hundredths of a second, which is as long
+    /// as a small query takes.
+    /// </summary>
     private static TimeSpan Of(int process) =>
-        FindClock(process, out var clock) == 0 && ReadClock(clock, out var time) == 0 ? TimeSpan.FromSeconds(time.Seconds) + TimeSpan.FromTicks(time.Nanoseconds / TimeSpan.NanosecondsPerTick) : TimeSpan.Zero;
+        FindClock(process, out var clock) == 0 && ReadClock(clock, out var time) == 0
+            ? TimeSpan.FromSeconds(time.Seconds) + TimeSpan.FromTicks(time.Nanoseconds / TimeSpan.NanosecondsPerTick)
+            : TimeSpan.Zero;
 
     private static (int Id, int Parent)? Read(string folder)
     {

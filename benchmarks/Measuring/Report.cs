@@ -5,14 +5,17 @@ using Spectre.Console;
 
 namespace Cluster.Benchmarks.Measuring;
 
-/// <summary>Prints a comparison as a table and writes it as JSON. Ratios are to the first contender: how many times as long another one takes.</summary>
+/// <summary>
+/// Prints a comparison as a table and writes it as JSON. Ratios are to the first contender: how many times as long another one takes.
+/// </summary>
 internal static class Report
 {
     private static readonly JsonSerializerOptions Indented = new(JsonSerializerDefaults.Web) { WriteIndented = true };
 
     public static void Print(string title, IReadOnlyList<Measurement> measurements, long bytes)
     {
-        var table = new Table().Title(Markup.Escape(title)).AddColumns("contender", "first s", "median s", "best s", "worst s", "MB/s", "ratio", "CPU s", "peak MB");
+        var table = new Table().Title(Markup.Escape(title))
+            .AddColumns("contender", "first s", "median s", "best s", "worst s", "MB/s", "ratio", "CPU s", "peak MB");
         foreach (var measurement in measurements)
         {
             table.AddRow(
@@ -31,7 +34,8 @@ internal static class Report
         AnsiConsole.Write(table);
     }
 
-    public static async Task WriteAsync(string file, string title, IReadOnlyList<Measurement> measurements, long bytes, CancellationToken cancellationToken)
+    public static async Task WriteAsync(
+        string file, string title, IReadOnlyList<Measurement> measurements, long bytes, CancellationToken cancellationToken)
     {
         var report = new
         {

@@ -6,7 +6,8 @@ using DuckDB.NET.Data;
 namespace Cluster.Benchmarks.Pipelines;
 
 /// <summary>The most frequent words, one way or another.</summary>
-internal sealed class TopWordsContender(string name, bool isOnSilos, Func<CancellationToken, Task<IEnumerable<(string Word, long Count)>>> count) : IContender
+internal sealed class TopWordsContender(
+    string name, bool isOnSilos, Func<CancellationToken, Task<IEnumerable<(string Word, long Count)>>> count) : IContender
 {
     public const int Top = 1000;
 
@@ -17,20 +18,24 @@ internal sealed class TopWordsContender(string name, bool isOnSilos, Func<Cancel
     public async Task<string> RunAsync(CancellationToken cancellationToken) =>
         string.Join('\n', (await count(cancellationToken)).Select(word => $"{word.Word} {word.Count}"));
 
-    public static TopWordsContender Job(ClusterData data, string input) => new("Cluster, WordCountAsync", isOnSilos: true, async cancellationToken =>
-        (await data.WordCountAsync(new WordCountOptions { Paths = [input], Top = Top }, cancellationToken: cancellationToken)).Top.Select(word => (word.Key, word.Value)));
+    public static TopWordsContender Job(ClusterData data, string input) =>
+        new("Cluster, WordCountAsync", isOnSilos: true, async cancellationToken =>
+            (await data.WordCountAsync(new WordCountOptions { Paths = [input], Top = Top }, cancellationToken: cancellationToken)).Top
+                .Select(word => (word.Key, word.Value)));
 
     public static TopWordsContender Pipeline(string name, Dataset<KeyValuePair<string, long>> words) =>
-        new(name, isOnSilos: true, async cancellationToken => (await words.TopAsync(Top, cancellationToken)).Select(word => (word.Key, word.Value)));
+        new(name, isOnSilos: true, async cancellationToken => (await words.TopAsync(Top, cancellationToken))
+            .Select(word => (word.Key, word.Value)));
 
-    public static TopWordsContender Linq(string input) => new("LINQ, one thread", isOnSilos: false, _ => Task.FromResult(File.ReadLines(input)
-        .SelectMany(line => line.Words())
-        .CountBy(word => word)
-        .OrderByDescending(word => word.Value).ThenBy(word => word.Key, Utf8Order.Instance)
-        .Take(Top)
-        .Select(word => (word.Key, (long)word.Value))
-        .ToList()
-        .AsEnumerable()));
+    public static TopWordsContender Linq(string input) =>
+        new("LINQ, one thread", isOnSilos: false, _ => Task.FromResult(File.ReadLines(input)
+            .SelectMany(line => line.Words())
+            .CountBy(word => word)
+            .OrderByDescending(word => word.Value).ThenBy(word => word.Key, Utf8Order.Instance)
+            .Take(Top)
+            .Select(word => (word.Key, (long)word.Value))
+            .ToList()
+            .AsEnumerable()));
 
     public static TopWordsContender DuckDb(string input) => new("DuckDB.NET", isOnSilos: false, async cancellationToken =>
     {

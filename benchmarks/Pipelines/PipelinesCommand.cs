@@ -15,9 +15,12 @@ internal static class PipelinesCommand
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
         var silos = new Option<int>("--silos") { Description = "Silo processes.", DefaultValueFactory = _ => 2 };
         var alone = new Option<bool>("--alone") { Description = "Measure Cluster without its peers." };
-        var command = new Command("pipelines", "The word count as a pipeline beside the job, LINQ and DuckDB.") { megabytes, runs, silos, alone };
+        var command =
+            new Command("pipelines", "The word count as a pipeline beside the job, LINQ and DuckDB.") { megabytes, runs, silos, alone };
         command.SetAction((arguments, cancellationToken) =>
-            RunAsync(arguments.GetValue(megabytes) * 1_000_000L, arguments.GetValue(runs), arguments.GetValue(silos), arguments.GetValue(alone), cancellationToken));
+            RunAsync(
+                arguments.GetValue(megabytes) * 1_000_000L, arguments.GetValue(runs), arguments.GetValue(silos), arguments.GetValue(alone),
+                cancellationToken));
         return command;
     }
 
@@ -30,7 +33,10 @@ internal static class PipelinesCommand
             Corpus.Write(input, bytes);
 
             // As many workers as cores in all, since the silos share this machine.
-            var settings = new Dictionary<string, string> { ["Cluster__Data__Workers"] = Math.Max(1, Environment.ProcessorCount / siloCount).ToString(CultureInfo.InvariantCulture) };
+            var settings = new Dictionary<string, string>
+            {
+                ["Cluster__Data__Workers"] = Math.Max(1, Environment.ProcessorCount / siloCount).ToString(CultureInfo.InvariantCulture),
+            };
             await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, siloCount, cancellationToken, settings);
             var own = typeof(WordPipelines).Assembly.Location;
             File.Copy(own, Path.Combine(silos.JobAssemblies, Path.GetFileName(own)));
@@ -47,7 +53,11 @@ internal static class PipelinesCommand
                 (_, _, _) => { },
                 cancellationToken);
             var size = new FileInfo(input).Length;
-            Report.Print($"The {TopWordsContender.Top} most frequent words of {size / 1e6:F0} MB, {siloCount} silo processes, {Environment.ProcessorCount} cores, {runs} alternating runs", measurements, size);
+            Report.Print(
+                $"The {TopWordsContender.Top} most frequent words of {size / 1e6:F0} MB, {siloCount} silo processes, "
+                    + $"{Environment.ProcessorCount} cores, {runs} alternating runs",
+                measurements,
+                size);
         }
         finally
         {

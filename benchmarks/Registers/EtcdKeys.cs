@@ -4,7 +4,9 @@ using Grpc.Net.Client;
 
 namespace Cluster.Benchmarks.Registers;
 
-/// <summary>Keys of etcd over gRPC: puts, and ranges, which are linearizable unless they ask not to be. Callers are spread over the nodes.</summary>
+/// <summary>
+/// Keys of etcd over gRPC: puts, and ranges, which are linearizable unless they ask not to be. Callers are spread over the nodes.
+/// </summary>
 internal sealed class EtcdKeys : IDisposable
 {
     private readonly GrpcChannel[] _channels;
@@ -17,7 +19,8 @@ internal sealed class EtcdKeys : IDisposable
     }
 
     public async Task PutAsync(int caller, string name, byte[] value) =>
-        await _keys[caller % _keys.Length].PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8(name), Value = ByteString.CopyFrom(value) });
+        await _keys[caller % _keys.Length].PutAsync(
+            new PutRequest { Key = ByteString.CopyFromUtf8(name), Value = ByteString.CopyFrom(value) });
 
     /// <summary>Puts several keys in one transaction.</summary>
     public async Task PutAsync(int caller, IEnumerable<string> names, byte[] value)
@@ -28,7 +31,8 @@ internal sealed class EtcdKeys : IDisposable
     }
 
     public async Task GetAsync(int caller, string name, bool isSerializable) =>
-        await _keys[caller % _keys.Length].RangeAsync(new RangeRequest { Key = ByteString.CopyFromUtf8(name), Serializable = isSerializable });
+        await _keys[caller % _keys.Length].RangeAsync(
+            new RangeRequest { Key = ByteString.CopyFromUtf8(name), Serializable = isSerializable });
 
     public void Dispose()
     {

@@ -34,8 +34,10 @@ internal sealed class LocalSilo : IAsyncDisposable
         var host = builder.Build();
         await host.StartAsync(cancellationToken);
         var local = new LocalSilo(others, host);
-        await local.Registers.WriteManyAsync(RegisterWorkload.AllNames.Select(name => KeyValuePair.Create(name, new byte[1])), cancellationToken: cancellationToken);
-        while ((await local.Registers.ListAsync(cancellationToken: cancellationToken)).Any(register => register.Replicas.Count(replica => replica.Votes) != 3))
+        await local.Registers.WriteManyAsync(
+            RegisterWorkload.AllNames.Select(name => KeyValuePair.Create(name, new byte[1])), cancellationToken: cancellationToken);
+        while ((await local.Registers.ListAsync(cancellationToken: cancellationToken))
+            .Any(register => register.Replicas.Count(replica => replica.Votes) != 3))
         {
             await Task.Delay(100, cancellationToken);
         }

@@ -4,8 +4,8 @@ using StackExchange.Redis;
 namespace Cluster.Benchmarks.Registers;
 
 /// <summary>
-/// A Redis with two replicas on loopback, in memory. WAIT holds up its connection, so that each caller has one of its own. What it says is that a replica has the
-/// write in memory: this is neither durable nor linearizable.
+/// A Redis with two replicas on loopback, in memory. WAIT holds up its connection, so that each caller has one of its own. What it says is
+/// that a replica has the write in memory: this is neither durable nor linearizable.
 /// </summary>
 internal sealed class RedisReplicas : IAsyncDisposable
 {
@@ -27,11 +27,16 @@ internal sealed class RedisReplicas : IAsyncDisposable
         {
             string[] primary = port == ports[0] ? [] : ["--replicaof", "127.0.0.1", $"{ports[0]}"];
             redis._servers.Add(ServerProcess.Start(
-                program, ["--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--repl-diskless-sync-delay", "0", "--dir", folder.CreateSubdirectory($"redis-{port}").FullName, .. primary]));
+                program,
+                [
+                    "--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--repl-diskless-sync-delay", "0",
+                    "--dir", folder.CreateSubdirectory($"redis-{port}").FullName, .. primary,
+                ]));
             await redis._servers[^1].ListensAsync(port, cancellationToken);
         }
 
-        redis._connections.AddRange(await Task.WhenAll(Enumerable.Range(0, callers).Select(_ => ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{ports[0]}"))));
+        redis._connections.AddRange(
+            await Task.WhenAll(Enumerable.Range(0, callers).Select(_ => ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{ports[0]}"))));
         while ((long)await redis._connections[0].GetDatabase().ExecuteAsync("WAIT", 2, 1000) < 2)
         {
             await Task.Delay(100, cancellationToken);

@@ -22,7 +22,8 @@ internal sealed record RegisterWorkload(string Title, int Callers, IReadOnlyList
     public async Task<RegisterRun> RunAsync(RegisterContender contender, TimeSpan duration)
     {
         var (processors, start) = (ProcessorTime.OfFamily(), Stopwatch.GetTimestamp());
-        var latencies = await Task.WhenAll(Enumerable.Range(0, Callers).Select(caller => Task.Run(() => CallAsync(contender, caller, start, duration))));
+        var latencies = await Task.WhenAll(
+            Enumerable.Range(0, Callers).Select(caller => Task.Run(() => CallAsync(contender, caller, start, duration))));
         var all = latencies.SelectMany(caller => caller).ToArray();
         var seconds = Stopwatch.GetElapsedTime(start).TotalSeconds;
         var used = ProcessorTime.OfFamily() - processors;

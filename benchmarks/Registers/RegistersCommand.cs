@@ -11,8 +11,8 @@ using Spectre.Console;
 namespace Cluster.Benchmarks.Registers;
 
 /// <summary>
-/// Registers at several levels, from a client process of three silo processes and from code in a silo, beside etcd, Redis with replicas and Akka.NET's distributed
-/// data on the same machine in the same run.
+/// Registers at several levels, from a client process of three silo processes and from code in a silo, beside etcd, Redis with replicas and
+/// Akka.NET's distributed data on the same machine in the same run.
 /// </summary>
 internal static class RegistersCommand
 {
@@ -26,12 +26,29 @@ internal static class RegistersCommand
     {
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
         var seconds = new Option<double>("--seconds") { Description = "How long a run is.", DefaultValueFactory = _ => 1 };
-        var warmUp = new Option<double>("--warm-up") { Description = "How long each contender runs before that, in seconds.", DefaultValueFactory = _ => 8 };
-        var settle = new Option<double>("--settle") { Description = "How long it runs before the first workload, in seconds: the just-in-time compilers of four processes take half of two processors for some 35 s.", DefaultValueFactory = _ => 40 };
+        var warmUp = new Option<double>("--warm-up")
+        {
+            Description = "How long each contender runs before that, in seconds.",
+            DefaultValueFactory = _ => 8,
+        };
+        var settle = new Option<double>("--settle")
+        {
+            Description = "How long it runs before the first workload, in seconds: "
+                + "the just-in-time compilers of four processes take half of two processors for some 35 s.",
+            DefaultValueFactory = _ => 40,
+        };
         var callers = new Option<int>("--callers") { Description = "Callers of the workloads with many.", DefaultValueFactory = _ => 64 };
-        var peers = new Option<string>("--peers") { Description = "Which of etcd, redis, akka; none for Cluster alone.", DefaultValueFactory = _ => string.Join(',', AllPeers) };
-        var only = new Option<string>("--only") { Description = "Only workloads whose titles have this text.", DefaultValueFactory = _ => "" };
-        var beside = new Option<string?>("--beside") { Description = "Also measure strong operations of silos with this variable, such as Cluster__Silo__Links=false." };
+        var peers = new Option<string>("--peers")
+        {
+            Description = "Which of etcd, redis, akka; none for Cluster alone.",
+            DefaultValueFactory = _ => string.Join(',', AllPeers),
+        };
+        var only =
+            new Option<string>("--only") { Description = "Only workloads whose titles have this text.", DefaultValueFactory = _ => "" };
+        var beside = new Option<string?>("--beside")
+        {
+            Description = "Also measure strong operations of silos with this variable, such as Cluster__Silo__Links=false.",
+        };
         beside.Validators.Add(given =>
         {
             if (given.GetValueOrDefault<string>()?.Contains('=') == false)
@@ -40,7 +57,10 @@ internal static class RegistersCommand
             }
         });
         var json = new Option<FileInfo?>("--json") { Description = "Write the figures to this file." };
-        var command = new Command("registers", "Reads and writes of registers, at several levels, beside etcd, Redis and Akka.NET.") { runs, seconds, warmUp, settle, callers, peers, only, beside, json };
+        var command = new Command("registers", "Reads and writes of registers, at several levels, beside etcd, Redis and Akka.NET.")
+        {
+            runs, seconds, warmUp, settle, callers, peers, only, beside, json,
+        };
         command.SetAction((arguments, cancellationToken) => RunAsync(
             arguments.GetValue(runs),
             TimeSpan.FromSeconds(arguments.GetValue(seconds)),
@@ -56,14 +76,17 @@ internal static class RegistersCommand
     }
 
     private static async Task RunAsync(
-        int runs, TimeSpan duration, TimeSpan warmUp, TimeSpan settle, int callers, string[] peers, string only, string? beside, string? json, CancellationToken cancellationToken)
+        int runs, TimeSpan duration, TimeSpan warmUp, TimeSpan settle, int callers, string[] peers, string only, string? beside,
+        string? json, CancellationToken cancellationToken)
     {
         var folder = Directory.CreateTempSubdirectory("cluster-benchmark-");
         var figures = new List<object>();
         try
         {
             await using var etcd = new EtcdServers();
-            using var keys = peers.Contains("etcd") && await etcd.StartAsync(folder, cancellationToken) is { } nodes ? new EtcdKeys(nodes) : null;
+            using var keys = peers.Contains("etcd") && await etcd.StartAsync(folder, cancellationToken) is { } nodes
+                ? new EtcdKeys(nodes)
+                : null;
             await using var redis = peers.Contains("redis") ? await RedisReplicas.StartAsync(folder, callers, cancellationToken) : null;
             await using var akka = peers.Contains("akka") ? await AkkaNodes.StartAsync(cancellationToken) : null;
 
@@ -72,10 +95,13 @@ internal static class RegistersCommand
                 await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, cancellationToken);
                 var cluster = await silos.ConnectAsync(cancellationToken);
                 await using var others = beside?.Split('=', 2) is [var name, var value]
-                    ? await SiloProcesses.StartAsync(NodeAssembly.Path, 3, cancellationToken, new Dictionary<string, string> { [name] = value })
+                    ? await SiloProcesses.StartAsync(
+                        NodeAssembly.Path, 3, cancellationToken, new Dictionary<string, string> { [name] = value })
                     : null;
                 var other = others is null ? null : await others.ConnectAsync(cancellationToken);
-                figures.AddRange(await CompareAsync(FromAClient(cluster.Registers, other?.Registers, keys, redis, akka?.Here, callers), only, runs, duration, warmUp, settle));
+                figures.AddRange(await CompareAsync(
+                    FromAClient(cluster.Registers, other?.Registers, keys, redis, akka?.Here, callers), only, runs, duration, warmUp,
+                    settle));
             }
 
             if (only.Length == 0 || only.Contains("silo", StringComparison.Ordinal))
@@ -95,11 +121,14 @@ internal static class RegistersCommand
         }
     }
 
-    private static IEnumerable<RegisterWorkload> FromAClient(ClusterRegisters registers, ClusterRegisters? beside, EtcdKeys? etcd, RedisReplicas? redis, AkkaNode? akka, int callers)
+    private static IEnumerable<RegisterWorkload> FromAClient(
+        ClusterRegisters registers, ClusterRegisters? beside, EtcdKeys? etcd, RedisReplicas? redis, AkkaNode? akka, int callers)
     {
         var (value, text) = (new byte[ValueBytes], new string('x', ValueBytes));
-        RegisterContender Write(string name, ConsistencyLevel level) => new(name, async (_, register) => await registers.Get<byte[]>(register).WriteAsync(value, level));
-        RegisterContender Read(string name, ConsistencyLevel level) => new(name, async (_, register) => await registers.Get<byte[]>(register).ReadAsync(level));
+        RegisterContender Write(string name, ConsistencyLevel level) =>
+            new(name, async (_, register) => await registers.Get<byte[]>(register).WriteAsync(value, level));
+        RegisterContender Read(string name, ConsistencyLevel level) =>
+            new(name, async (_, register) => await registers.Get<byte[]>(register).ReadAsync(level));
         foreach (var count in new[] { callers, 1 })
         {
             var who = count == 1 ? "1 caller" : $"{count} callers";
@@ -148,9 +177,11 @@ internal static class RegistersCommand
         }
     }
 
-    private static RegisterWorkload Workload(string title, int callers, params RegisterContender?[] contenders) => new(title, callers, [.. contenders.OfType<RegisterContender>()]);
+    private static RegisterWorkload Workload(string title, int callers, params RegisterContender?[] contenders) =>
+        new(title, callers, [.. contenders.OfType<RegisterContender>()]);
 
-    private static async Task<List<object>> CompareAsync(IEnumerable<RegisterWorkload> workloads, string only, int runs, TimeSpan duration, TimeSpan warmUp, TimeSpan settle)
+    private static async Task<List<object>> CompareAsync(
+        IEnumerable<RegisterWorkload> workloads, string only, int runs, TimeSpan duration, TimeSpan warmUp, TimeSpan settle)
     {
         var figures = new List<object>();
         var isTouched = false;
@@ -172,7 +203,10 @@ internal static class RegistersCommand
         return figures;
     }
 
-    /// <summary>Runs contenders in turns, after one run each that is longer and not measured, and prints medians. Ratios are how many times as fast the first one is.</summary>
+    /// <summary>
+    /// Runs contenders in turns, after one run each that is longer and not measured, and prints medians. Ratios are how many times as fast
+    /// the first one is.
+    /// </summary>
     private static async Task<List<object>> CompareAsync(RegisterWorkload workload, int runs, TimeSpan duration, TimeSpan warmUp)
     {
         var measured = workload.Contenders.ToDictionary(contender => contender, _ => new List<RegisterRun>());
@@ -194,15 +228,20 @@ internal static class RegistersCommand
             AnsiConsole.Profile.Width = PipeWidth;
         }
 
-        var table = new Table().Title(Markup.Escape(workload.Title)).AddColumns("contender", "ops/s", "least", "most", "p50 us", "p99 us", "processor us", "ratio");
+        var table = new Table().Title(Markup.Escape(workload.Title))
+            .AddColumns("contender", "ops/s", "least", "most", "p50 us", "p99 us", "processor us", "ratio");
         var first = Statistics.Median(measured[workload.Contenders[0]].Select(run => run.PerSecond));
         var figures = new List<object>();
         foreach (var contender in workload.Contenders)
         {
             var results = measured[contender];
             var rate = Statistics.Median(results.Select(run => run.PerSecond));
-            var (p50, p99) = (Statistics.Median(results.Select(run => run.Microseconds(.5))), Statistics.Median(results.Select(run => run.Microseconds(.99))));
-            var processor = results.Exists(run => run.ProcessorMicroseconds is null) ? (double?)null : Statistics.Median(results.Select(run => run.ProcessorMicroseconds!.Value));
+            var (p50, p99) = (
+                Statistics.Median(results.Select(run => run.Microseconds(.5))),
+                Statistics.Median(results.Select(run => run.Microseconds(.99))));
+            var processor = results.Exists(run => run.ProcessorMicroseconds is null)
+                ? (double?)null
+                : Statistics.Median(results.Select(run => run.ProcessorMicroseconds!.Value));
             table.AddRow(
                 Markup.Escape(contender.Name),
                 Number("N0", rate),
@@ -212,7 +251,17 @@ internal static class RegistersCommand
                 Number(p99 < 10 ? "F1" : "N0", p99),
                 processor is { } used ? Number(used < 10 ? "F1" : "N0", used) : "",
                 Number("F2", first / rate));
-            figures.Add(new { workload = workload.Title, contender = contender.Name, median = rate, perSecond = results.Select(run => run.PerSecond), p50, p99, processor, ratio = first / rate });
+            figures.Add(new
+            {
+                workload = workload.Title,
+                contender = contender.Name,
+                median = rate,
+                perSecond = results.Select(run => run.PerSecond),
+                p50,
+                p99,
+                processor,
+                ratio = first / rate,
+            });
         }
 
         AnsiConsole.Write(table);

@@ -3,7 +3,9 @@ using System.Net.Sockets;
 
 namespace Cluster.Benchmarks.Servers;
 
-/// <summary>A server of another project, started for the benchmark on loopback with its data in a folder of its own, and ended with it.</summary>
+/// <summary>
+/// A server of another project, started for the benchmark on loopback with its data in a folder of its own, and ended with it.
+/// </summary>
 internal sealed class ServerProcess : IAsyncDisposable
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
@@ -17,7 +19,9 @@ internal sealed class ServerProcess : IAsyncDisposable
     /// <summary>Where a program is, or null when it is not installed.</summary>
     public static string? Find(string program) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-        .Concat(Directory.Exists("/usr/lib/postgresql") ? Directory.GetDirectories("/usr/lib/postgresql").Order().Select(version => Path.Combine(version, "bin")) : [])
+        .Concat(Directory.Exists("/usr/lib/postgresql")
+            ? Directory.GetDirectories("/usr/lib/postgresql").Order().Select(version => Path.Combine(version, "bin"))
+            : [])
         .Select(folder => Path.Combine(folder, program))
         .LastOrDefault(File.Exists);
 

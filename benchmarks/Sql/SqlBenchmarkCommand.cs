@@ -16,38 +16,70 @@ internal static class SqlBenchmarkCommand
     /// <summary>Silos that have just started still compile.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
 
-    /// <summary>Each with a place for the table. They give whole numbers only, which are the same in whatever order they are added.</summary>
+    /// <summary>
+    /// Each with a place for the table. They give whole numbers only, which are the same in whatever order they are added.
+    /// </summary>
     private static readonly (string Name, string Query)[] Queries =
     [
-        ("by city, top 10", "SELECT city, count(*) AS sales, sum(cents) AS total FROM {0} GROUP BY city ORDER BY total DESC, city LIMIT 10"),
-        ("join, by category", "SELECT category, count(*) AS sales, sum(cents) AS total FROM {0} JOIN {1} USING (product) GROUP BY category ORDER BY category"),
+        ("by city, top 10",
+            "SELECT city, count(*) AS sales, sum(cents) AS total FROM {0} GROUP BY city ORDER BY total DESC, city LIMIT 10"),
+        ("join, by category",
+            "SELECT category, count(*) AS sales, sum(cents) AS total FROM {0} JOIN {1} USING (product) GROUP BY "
+            + "category ORDER BY category"),
         ("top 20 rows", "SELECT id, city, cents FROM {0} ORDER BY cents DESC, id LIMIT 20"),
-        ("by a million users", "SELECT count(*), max(sales), max(total) FROM (SELECT id % 1000003 AS buyer, count(*) AS sales, sum(cents) AS total FROM {0} GROUP BY buyer)"),
+        ("by a million users",
+            "SELECT count(*), max(sales), max(total) FROM (SELECT id % 1000003 AS buyer, count(*) AS sales, sum(cents) AS total "
+            + "FROM {0} GROUP BY buyer)"),
         ("median by city", "SELECT city, median(cents)::BIGINT AS middle FROM {0} GROUP BY city ORDER BY middle DESC, city LIMIT 10"),
     ];
 
     public static Command Create()
     {
-        var rows = new Option<double[]>("--rows") { Description = "Rows of the table, in millions; several for several tables.", DefaultValueFactory = _ => [10], AllowMultipleArgumentsPerToken = true };
+        var rows = new Option<double[]>("--rows")
+        {
+            Description = "Rows of the table, in millions; several for several tables.",
+            DefaultValueFactory = _ => [10],
+            AllowMultipleArgumentsPerToken = true,
+        };
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
         var silos = new Option<int>("--silos") { Description = "Silo processes.", DefaultValueFactory = _ => 2 };
-        var formats = new Option<string[]>("--formats") { Description = "parquet, csv or both.", DefaultValueFactory = _ => ["parquet", "csv"], AllowMultipleArgumentsPerToken = true };
-        var only = new Option<string>("--only") { Description = "Only the queries with this in their names, such as join.", DefaultValueFactory = _ => "" };
-        var warmUp = new Option<double>("--warm-up") { Description = "Seconds of small queries after the first answer, in which the silos' code is optimised.", DefaultValueFactory = _ => 30 };
-        var command = new Command("sql", "Queries over Parquet and CSV files: silo processes beside DuckDB.NET in this process.") { rows, runs, silos, formats, only, warmUp };
+        var formats = new Option<string[]>("--formats")
+        {
+            Description = "parquet, csv or both.",
+            DefaultValueFactory = _ => ["parquet", "csv"],
+            AllowMultipleArgumentsPerToken = true,
+        };
+        var only = new Option<string>("--only")
+        {
+            Description = "Only the queries with this in their names, such as join.",
+            DefaultValueFactory = _ => "",
+        };
+        var warmUp = new Option<double>("--warm-up")
+        {
+            Description = "Seconds of small queries after the first answer, in which the silos' code is optimised.",
+            DefaultValueFactory = _ => 30,
+        };
+        var command = new Command("sql", "Queries over Parquet and CSV files: silo processes beside DuckDB.NET in this process.")
+        {
+            rows, runs, silos, formats, only, warmUp,
+        };
         command.SetAction((arguments, cancellationToken) =>
-            RunAsync(arguments.GetValue(rows)!, arguments.GetValue(runs), arguments.GetValue(silos), arguments.GetValue(formats)!, arguments.GetValue(only)!, TimeSpan.FromSeconds(arguments.GetValue(warmUp)), cancellationToken));
+            RunAsync(
+                arguments.GetValue(rows)!, arguments.GetValue(runs), arguments.GetValue(silos), arguments.GetValue(formats)!,
+                arguments.GetValue(only)!, TimeSpan.FromSeconds(arguments.GetValue(warmUp)), cancellationToken));
         return command;
     }
 
-    private static async Task RunAsync(double[] sizes, int runs, int siloCount, string[] formats, string only, TimeSpan warmUp, CancellationToken cancellationToken)
+    private static async Task RunAsync(
+        double[] sizes, int runs, int siloCount, string[] formats, string only, TimeSpan warmUp, CancellationToken cancellationToken)
     {
         var folder = Directory.CreateTempSubdirectory("cluster-benchmark-");
         try
         {
             // Silos of one machine share no query unless they are told to.
             await using var whole = await SiloProcesses.StartAsync(NodeAssembly.Path, siloCount, cancellationToken);
-            await using var sharing = await SiloProcesses.StartAsync(NodeAssembly.Path, siloCount, cancellationToken, new Dictionary<string, string> { ["Cluster__Sql__SplitBytes"] = "0" });
+            await using var sharing = await SiloProcesses.StartAsync(
+                NodeAssembly.Path, siloCount, cancellationToken, new Dictionary<string, string> { ["Cluster__Sql__SplitBytes"] = "0" });
             var (one, all) = (await whole.ConnectAsync(cancellationToken), await sharing.ConnectAsync(cancellationToken));
             await WriteAsync(folder.FullName, SmallRows, ["parquet"], cancellationToken);
             var small = Queries.Select(query => Text(query.Query, folder.FullName, "parquet")).ToList();
@@ -55,7 +87,8 @@ internal static class SqlBenchmarkCommand
             await FirstAnswersAsync(one, small[0], cancellationToken);
             for (var (began, next) = (Stopwatch.GetTimestamp(), 0); Stopwatch.GetElapsedTime(began) < warmUp; next++)
             {
-                await Task.WhenAll(new[] { one, all }.Select(cluster => cluster.Sql.QueryAsync(SqlQuery.FromText(small[next % small.Count]), cancellationToken)));
+                await Task.WhenAll(new[] { one, all }.Select(
+                    cluster => cluster.Sql.QueryAsync(SqlQuery.FromText(small[next % small.Count]), cancellationToken)));
             }
 
             foreach (var millions in sizes)
@@ -69,9 +102,16 @@ internal static class SqlBenchmarkCommand
                         var text = Text(query, folder.FullName, format);
                         var shared = new ClusterSqlContender(all, text, $"Cluster, shared by {siloCount} silos");
                         using var peer = new DuckDbSqlContender(text);
-                        var measurements = await Comparison.RunAsync([peer, new ClusterSqlContender(one, text, "Cluster, one silo"), shared], runs, (_, _, _) => { }, cancellationToken);
+                        var measurements = await Comparison.RunAsync(
+                            [peer, new ClusterSqlContender(one, text, "Cluster, one silo"), shared],
+                            runs,
+                            (_, _, _) => { },
+                            cancellationToken);
                         var size = new FileInfo(file).Length;
-                        Report.Print(string.Create(CultureInfo.InvariantCulture, $"{name}, {format}, {size / 1e6:N1} MB, {runs} alternating runs"), measurements, size);
+                        Report.Print(
+                            string.Create(CultureInfo.InvariantCulture, $"{name}, {format}, {size / 1e6:N1} MB, {runs} alternating runs"),
+                            measurements,
+                            size);
                         Console.WriteLine(shared.Plan);
                     }
                 }
@@ -84,7 +124,8 @@ internal static class SqlBenchmarkCommand
     }
 
     private static string Text(string query, string folder, string format) =>
-        string.Format(CultureInfo.InvariantCulture, query, $"'{Path.Combine(folder, $"sales.{format}")}'", $"'{Path.Combine(folder, "products.parquet")}'");
+        string.Format(CultureInfo.InvariantCulture, query, $"'{Path.Combine(folder, $"sales.{format}")}'",
+            $"'{Path.Combine(folder, "products.parquet")}'");
 
     /// <summary>A process has one first query, so each of these is a single run.</summary>
     private static async Task FirstAnswersAsync(ClusterClient cluster, string query, CancellationToken cancellationToken)
@@ -94,7 +135,8 @@ internal static class SqlBenchmarkCommand
         {
             var began = Stopwatch.GetTimestamp();
             await contender.RunAsync(cancellationToken);
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"First answer of {contender.Name}: {Stopwatch.GetElapsedTime(began).TotalSeconds:F3} s"));
+            Console.WriteLine(string.Create(
+                CultureInfo.InvariantCulture, $"First answer of {contender.Name}: {Stopwatch.GetElapsedTime(began).TotalSeconds:F3} s"));
         }
     }
 

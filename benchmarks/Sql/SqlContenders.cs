@@ -19,7 +19,8 @@ internal sealed class ClusterSqlContender(ClusterClient cluster, string query, s
     {
         var table = await cluster.Sql.QueryAsync(SqlQuery.FromText(query), cancellationToken);
         Plan = table.Plan?.Reason;
-        return string.Join('\n', table.Rows.Select(row => string.Join(' ', row.Select(value => Convert.ToString(value, CultureInfo.InvariantCulture)))));
+        return string.Join(
+            '\n', table.Rows.Select(row => string.Join(' ', row.Select(value => Convert.ToString(value, CultureInfo.InvariantCulture)))));
     }
 }
 
@@ -43,7 +44,8 @@ internal sealed class DuckDbSqlContender(string query) : IContender, IDisposable
         var rows = new List<string>();
         while (await reader.ReadAsync(cancellationToken))
         {
-            rows.Add(string.Join(' ', Enumerable.Range(0, reader.FieldCount).Select(i => Convert.ToString(reader.GetValue(i), CultureInfo.InvariantCulture))));
+            rows.Add(string.Join(' ', Enumerable.Range(0, reader.FieldCount)
+                .Select(i => Convert.ToString(reader.GetValue(i), CultureInfo.InvariantCulture))));
         }
 
         return string.Join('\n', rows);

@@ -24,5 +24,6 @@ public static class Clicks
     public static StreamOutputs Counted(ClusterStreams streams, long events, int keys) => streams.From(new NumberSequence(events))
         .Select(number => Of(number, keys)).Select(click => click.Key).CountByKey().Where(count => count.Key < ComparedKeys).ToView(View);
 
-    public static StreamOutputs Pushed(ClusterStreams streams) => streams.From(new PushedEvents<Click>()).Select(click => click.Key).CountByKey().ToView(View, latest: true);
+    public static StreamOutputs Pushed(ClusterStreams streams) =>
+        streams.From(new PushedEvents<Click>()).Select(click => click.Key).CountByKey().ToView(View, latest: true);
 }

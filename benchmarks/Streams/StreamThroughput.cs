@@ -20,15 +20,22 @@ internal static class StreamThroughput
         (string Name, long Events, Func<Task<Counts>> Count, List<double> Rates)[] contenders =
         [
             ("Cluster", events, () => CountAsync(streams, events, keys, cancellationToken), []),
-            ("Akka.Streams", PeerEvents, () => Source.From(Enumerable.Range(0, PeerEvents)).Select(number => Clicks.Of(number, keys)).RunAggregate(new Counts(), Add, actors.Materializer()), []),
+            (
+                "Akka.Streams",
+                PeerEvents,
+                () => Source.From(Enumerable.Range(0, PeerEvents)).Select(number => Clicks.Of(number, keys))
+                    .RunAggregate(new Counts(), Add, actors.Materializer()),
+                []),
             ("Dataflow", PeerEvents, () => DataflowAsync(keys), []),
         ];
-        var expected = contenders.Select(contender => contender.Events).Distinct().ToDictionary(count => count, count => Expected(count, keys));
+        var expected = contenders.Select(contender => contender.Events).Distinct()
+            .ToDictionary(count => count, count => Expected(count, keys));
         for (var run = 0; run <= runs; run++)
         {
             foreach (var (name, count, work, rates) in contenders)
             {
-                var before = ProcessorTime.OfFamily() ?? throw new PlatformNotSupportedException("Processor time is measured on Linux only.");
+                var before = ProcessorTime.OfFamily()
+                    ?? throw new PlatformNotSupportedException("Processor time is measured on Linux only.");
                 var counts = await work();
                 rates.Add(count / 1e6 / (ProcessorTime.OfFamily()!.Value - before).TotalSeconds);
                 if (expected[count].Any(right => counts.GetValueOrDefault(right.Key) != right.Value))
@@ -42,7 +49,9 @@ internal static class StreamThroughput
         foreach (var (name, _, _, rates) in contenders)
         {
             var (median, own) = (Statistics.Median(rates.Skip(1)), Statistics.Median(contenders[0].Rates.Skip(1)));
-            Console.WriteLine($"  {name,-14}{median,6:F1} ({rates.Skip(1).Min():F1} to {rates.Skip(1).Max():F1}); Cluster is {own / median:F1} times as fast");
+            Console.WriteLine(
+                $"  {name,-14}{median,6:F1} ({rates.Skip(1).Min():F1} to {rates.Skip(1).Max():F1}); "
+                + $"Cluster is {own / median:F1} times as fast");
         }
     }
 
@@ -56,7 +65,9 @@ internal static class StreamThroughput
     private static async Task<Counts> DataflowAsync(int keys)
     {
         var (counts, options) = (new Counts(), new ExecutionDataflowBlockOptions { SingleProducerConstrained = true });
-        var (make, count) = (new TransformBlock<long, Click>(number => Clicks.Of(number, keys), options), new ActionBlock<Click>(click => Add(counts, click), options));
+        var (make, count) = (
+            new TransformBlock<long, Click>(number => Clicks.Of(number, keys), options),
+            new ActionBlock<Click>(click => Add(counts, click), options));
         make.LinkTo(count, new DataflowLinkOptions { PropagateCompletion = true });
         for (var number = 0; number < PeerEvents; number++)
         {
@@ -69,7 +80,8 @@ internal static class StreamThroughput
     }
 
     private static Counts Expected(long events, int keys) =>
-        Enumerable.Sequence(0, events - 1, 1).Select(number => Clicks.Of(number, keys)).Where(click => click.Key < Clicks.ComparedKeys).Aggregate(new Counts(), Add);
+        Enumerable.Sequence(0, events - 1, 1).Select(number => Clicks.Of(number, keys)).Where(click => click.Key < Clicks.ComparedKeys)
+            .Aggregate(new Counts(), Add);
 
     private static Counts Add(Counts counts, Click click)
     {

@@ -6,18 +6,30 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Streams;
 
-/// <summary>Streams on silo processes: throughput beside Akka.Streams and Dataflow, the time from an event to a view, and the pause after a kill.</summary>
+/// <summary>
+/// Streams on silo processes: throughput beside Akka.Streams and Dataflow, the time from an event to a view, and the pause after a kill.
+/// </summary>
 internal static class StreamsBenchmarkCommand
 {
     private const int Samples = 500;
 
     public static Command Create()
     {
-        var keys = new Option<int[]>("--keys") { Description = "Different keys; several for several streams.", DefaultValueFactory = _ => [10_000, 1_000_000], AllowMultipleArgumentsPerToken = true };
+        var keys = new Option<int[]>("--keys")
+        {
+            Description = "Different keys; several for several streams.",
+            DefaultValueFactory = _ => [10_000, 1_000_000],
+            AllowMultipleArgumentsPerToken = true,
+        };
         var events = new Option<int>("--events") { Description = "Events of a run, in millions.", DefaultValueFactory = _ => 100 };
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
-        var only = new Option<string?>("--only") { Description = "One measurement." }.AcceptOnlyFromAmong("throughput", "latency", "recovery");
-        var command = new Command("streams", "Streams: throughput beside Akka.Streams and Dataflow, latency of a view, recovery from a kill.") { keys, events, runs, only };
+        var only = new Option<string?>("--only") { Description = "One measurement." }
+            .AcceptOnlyFromAmong("throughput", "latency", "recovery");
+        var command = new Command(
+            "streams", "Streams: throughput beside Akka.Streams and Dataflow, latency of a view, recovery from a kill.")
+        {
+            keys, events, runs, only,
+        };
         command.SetAction(async (arguments, cancellationToken) =>
         {
             await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 2, cancellationToken);
@@ -31,7 +43,8 @@ internal static class StreamsBenchmarkCommand
 
             foreach (var count in arguments.GetValue(only) is null or "throughput" ? arguments.GetValue(keys)! : [])
             {
-                await StreamThroughput.RunAsync(cluster.Streams, arguments.GetValue(events) * 1_000_000L, count, arguments.GetValue(runs), cancellationToken);
+                await StreamThroughput.RunAsync(
+                    cluster.Streams, arguments.GetValue(events) * 1_000_000L, count, arguments.GetValue(runs), cancellationToken);
             }
 
             foreach (var count in arguments.GetValue(only) is null or "recovery" ? arguments.GetValue(keys)! : [])
@@ -60,11 +73,14 @@ internal static class StreamsBenchmarkCommand
         }
 
         var sorted = times.Skip(Samples).Order().ToList();
-        Console.WriteLine($"From a push to a view of {Clicks.ComparedKeys} rows, {sorted.Count:N0} events: p50 {Statistics.Median(sorted):F1} ms, p99 {sorted[sorted.Count * 99 / 100]:F1} ms");
+        Console.WriteLine(
+            $"From a push to a view of {Clicks.ComparedKeys} rows, {sorted.Count:N0} events: "
+            + $"p50 {Statistics.Median(sorted):F1} ms, p99 {sorted[sorted.Count * 99 / 100]:F1} ms");
     }
 
     /// <summary>Kills one of two silos under full load, and waits for the first epoch that the other commits alone.</summary>
-    private static async Task MeasureRecoveryAsync(SiloProcesses silos, ClusterStreams streams, int keys, int runs, CancellationToken cancellationToken)
+    private static async Task MeasureRecoveryAsync(
+        SiloProcesses silos, ClusterStreams streams, int keys, int runs, CancellationToken cancellationToken)
     {
         var (epochs, pauses, memory) = (new List<double>(), new List<double>(), new List<double>());
         for (var run = 0; run < runs; run++)

@@ -37,9 +37,11 @@ internal static class ClusterTransfers
             accounts => Parallel.ForEachAsync(
                 Enumerable.Range(0, accounts),
                 new ParallelOptions { MaxDegreeOfParallelism = 64 },
-                async (account, _) => await cluster.Transactions.RunAsync(_ => Account(account).AddAsync(Opening), Patient, CancellationToken.None)),
+                async (account, _) =>
+                    await cluster.Transactions.RunAsync(_ => Account(account).AddAsync(Opening), Patient, CancellationToken.None)),
             TransferAsync,
-            async accounts => (await cluster.Transactions.ReadAsync(_ => Task.WhenAll(Enumerable.Range(0, accounts).Select(account => Account(account).BalanceAsync())), Patient)).Sum());
+            async accounts => (await cluster.Transactions.ReadAsync(
+                _ => Task.WhenAll(Enumerable.Range(0, accounts).Select(account => Account(account).BalanceAsync())), Patient)).Sum());
     }
 
     /// <summary>The same transfers over the same accounts, declared.</summary>

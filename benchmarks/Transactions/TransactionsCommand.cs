@@ -8,7 +8,10 @@ using Spectre.Console;
 
 namespace Cluster.Benchmarks.Transactions;
 
-/// <summary>Transfers between two accounts over two silo processes, beside Orleans.Transactions over several storages and PostgreSQL's own two-phase commit, in the same run.</summary>
+/// <summary>
+/// Transfers between two accounts over two silo processes, beside Orleans.Transactions over several storages and PostgreSQL's own two-phase
+/// commit, in the same run.
+/// </summary>
 internal static class TransactionsCommand
 {
     public const int Accounts = 10_000;
@@ -21,22 +24,50 @@ internal static class TransactionsCommand
     {
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
         var seconds = new Option<double>("--seconds") { Description = "How long a run is.", DefaultValueFactory = _ => 2 };
-        var warmUp = new Option<double>("--warm-up") { Description = "How long each contender runs before the first workload is measured.", DefaultValueFactory = _ => 35 };
+        var warmUp = new Option<double>("--warm-up")
+        {
+            Description = "How long each contender runs before the first workload is measured.",
+            DefaultValueFactory = _ => 35,
+        };
         var callers = new Option<int>("--callers") { Description = "Callers of the workloads with many.", DefaultValueFactory = _ => 64 };
         var peers = new Option<string>("--peers")
         {
-            Description = "Which others: memory, redis and postgres (Orleans.Transactions over that storage), twophase (PREPARE TRANSACTION on two PostgreSQL servers); or none.",
+            Description = "Which others: memory, redis and postgres (Orleans.Transactions over that storage), twophase (PREPARE "
+                + "TRANSACTION on two PostgreSQL servers); or none.",
             DefaultValueFactory = _ => string.Join(',', AllPeers),
         };
-        var kinds = new Option<string>("--kinds") { Description = "Which kinds of Cluster's transactions: calls, declared.", DefaultValueFactory = _ => "calls,declared" };
-        var variants = new Option<bool>("--variants") { Description = "Also Cluster without its journal for people, and with accounts in any order." };
-        var apart = new Option<bool>("--apart") { Description = "Let each contender reach its steady state before a run, and finish its late work after it. Orleans.Transactions needs a minute for either." };
-        var only = new Option<string[]>("--only") { Description = $"Which workloads: {string.Join(", ", AllWorkloads)}. All by default.", DefaultValueFactory = _ => AllWorkloads, AllowMultipleArgumentsPerToken = true };
+        var kinds = new Option<string>("--kinds")
+        {
+            Description = "Which kinds of Cluster's transactions: calls, declared.",
+            DefaultValueFactory = _ => "calls,declared",
+        };
+        var variants = new Option<bool>("--variants")
+        {
+            Description = "Also Cluster without its journal for people, and with accounts in any order.",
+        };
+        var apart = new Option<bool>("--apart")
+        {
+            Description = "Let each contender reach its steady state before a run, and finish its late work after it. "
+                + "Orleans.Transactions needs a minute for either.",
+        };
+        var only = new Option<string[]>("--only")
+        {
+            Description = $"Which workloads: {string.Join(", ", AllWorkloads)}. All by default.",
+            DefaultValueFactory = _ => AllWorkloads,
+            AllowMultipleArgumentsPerToken = true,
+        };
         only.AcceptOnlyFromAmong(AllWorkloads);
         var json = new Option<FileInfo?>("--json") { Description = "Write the figures to this file." };
-        var command = new Command("transactions", "Transfers beside Orleans.Transactions and PostgreSQL.") { runs, seconds, warmUp, callers, peers, kinds, variants, apart, only, json };
+        var command = new Command("transactions", "Transfers beside Orleans.Transactions and PostgreSQL.")
+        {
+            runs, seconds, warmUp, callers, peers, kinds, variants, apart, only, json,
+        };
         command.SetAction((arguments, cancellationToken) => RunAsync(
-            new TransferComparison(arguments.GetValue(runs), TimeSpan.FromSeconds(arguments.GetValue(seconds)), TimeSpan.FromSeconds(arguments.GetValue(warmUp)), arguments.GetValue(apart)),
+            new TransferComparison(
+                arguments.GetValue(runs),
+                TimeSpan.FromSeconds(arguments.GetValue(seconds)),
+                TimeSpan.FromSeconds(arguments.GetValue(warmUp)),
+                arguments.GetValue(apart)),
             arguments.GetValue(callers),
             arguments.GetRequiredValue(peers).Split(','),
             arguments.GetRequiredValue(kinds).Split(','),
@@ -48,7 +79,8 @@ internal static class TransactionsCommand
     }
 
     private static async Task RunAsync(
-        TransferComparison comparison, int callers, string[] peers, string[] kinds, bool variants, string[] only, string? json, CancellationToken cancellationToken)
+        TransferComparison comparison, int callers, string[] peers, string[] kinds, bool variants, string[] only, string? json,
+        CancellationToken cancellationToken)
     {
         var folder = Directory.CreateTempSubdirectory("cluster-benchmark-");
         var owned = new Stack<IAsyncDisposable>();
@@ -70,7 +102,9 @@ internal static class TransactionsCommand
             {
                 contenders.Add(ClusterTransfers.Create("Cluster, accounts in any order", cluster, isOrdered: false));
                 contenders.Add(ClusterTransfers.Create(
-                    "Cluster, without the journal", await StartAsync(owned, new Dictionary<string, string> { ["Cluster__Transactions__Journal"] = "0" }, cancellationToken)));
+                    "Cluster, without the journal",
+                    await StartAsync(
+                        owned, new Dictionary<string, string> { ["Cluster__Transactions__Journal"] = "0" }, cancellationToken)));
             }
 
             foreach (var peer in peers.Where(peer => peer != "none"))
@@ -117,14 +151,16 @@ internal static class TransactionsCommand
         }
     }
 
-    private static async Task<ClusterClient> StartAsync(Stack<IAsyncDisposable> owned, IReadOnlyDictionary<string, string> settings, CancellationToken cancellationToken)
+    private static async Task<ClusterClient> StartAsync(
+        Stack<IAsyncDisposable> owned, IReadOnlyDictionary<string, string> settings, CancellationToken cancellationToken)
     {
         var silos = await SiloProcesses.StartAsync(NodeAssembly.Of("tests", "Cluster.Bank"), 2, cancellationToken, settings);
         owned.Push(silos);
         return await silos.ConnectAsync(cancellationToken);
     }
 
-    private static async Task<TransferContender?> StartPeerAsync(string peer, DirectoryInfo folder, Stack<IAsyncDisposable> owned, CancellationToken cancellationToken)
+    private static async Task<TransferContender?> StartPeerAsync(
+        string peer, DirectoryInfo folder, Stack<IAsyncDisposable> owned, CancellationToken cancellationToken)
     {
         switch (peer)
         {
@@ -132,10 +168,16 @@ internal static class TransactionsCommand
                 return await StartOrleansAsync("Orleans.Transactions, in memory", peer, "-", owned, cancellationToken);
             case "redis" when ServerProcess.Find("redis-server") is { } program:
                 var port = FreePorts.Take(1)[0];
-                var redis = ServerProcess.Start(program, ["--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--dir", folder.CreateSubdirectory("redis").FullName]);
+                var redis = ServerProcess.Start(
+                    program,
+                    [
+                        "--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--dir",
+                        folder.CreateSubdirectory("redis").FullName,
+                    ]);
                 owned.Push(redis);
                 await redis.ListensAsync(port, cancellationToken);
-                return await StartOrleansAsync("Orleans.Transactions, Redis in memory", peer, $"127.0.0.1:{port}", owned, cancellationToken);
+                return await StartOrleansAsync(
+                    "Orleans.Transactions, Redis in memory", peer, $"127.0.0.1:{port}", owned, cancellationToken);
             case "redis":
                 Console.WriteLine("redis-server is not installed here: it is left out.");
                 return null;
@@ -148,7 +190,8 @@ internal static class TransactionsCommand
             case "twophase" when PostgresServers.AreThere():
                 var servers = new PostgresServers(folder, peer);
                 owned.Push(servers);
-                var transfers = new PostgresTransfers(await servers.StartAsync(cancellationToken), await servers.StartAsync(cancellationToken));
+                var transfers = new PostgresTransfers(
+                    await servers.StartAsync(cancellationToken), await servers.StartAsync(cancellationToken));
                 owned.Push(transfers);
                 return transfers.Contender("PREPARE TRANSACTION, 2 PostgreSQL servers");
             case "postgres" or "twophase":
@@ -158,7 +201,8 @@ internal static class TransactionsCommand
         }
     }
 
-    private static async Task<TransferContender> StartOrleansAsync(string name, string storage, string connection, Stack<IAsyncDisposable> owned, CancellationToken cancellationToken)
+    private static async Task<TransferContender> StartOrleansAsync(
+        string name, string storage, string connection, Stack<IAsyncDisposable> owned, CancellationToken cancellationToken)
     {
         var silos = await OrleansSilos.StartAsync(storage, connection, cancellationToken);
         owned.Push(silos);

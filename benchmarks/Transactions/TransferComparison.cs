@@ -5,13 +5,16 @@ using Spectre.Console;
 namespace Cluster.Benchmarks.Transactions;
 
 /// <summary>
-/// Runs contenders in turns, after one run each that is long enough for just-in-time compilers to settle and is not measured, and prints medians. Ratios are how many times as fast the first one is. Refuses a contender
-/// whose accounts do not add up in the end.
+/// Runs contenders in turns, after one run each that is long enough for just-in-time compilers to settle and is not measured, and prints
+/// medians. Ratios are how many times as fast the first one is. Refuses a contender whose accounts do not add up in the end.
 /// </summary>
 /// <param name="runs">Measured runs of each contender.</param>
 /// <param name="duration">How long a run is.</param>
 /// <param name="warmUp">How long each contender runs before the first workload.</param>
-/// <param name="isApart">Whether each contender pays for all of its <see cref="TransferContender.LateWork"/>, and for nobody else's. That takes two minutes for each run of Orleans.Transactions.</param>
+/// <param name="isApart">
+/// Whether each contender pays for all of its <see cref="TransferContender.LateWork"/>, and for nobody else's. That takes two minutes for
+/// each run of Orleans.Transactions.
+/// </param>
 internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan warmUp, bool isApart)
 {
     private const int PipeWidth = 170;
@@ -52,26 +55,33 @@ internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan w
     }
 
     /// <summary>A run begins with unmeasured transfers, so that their late work falls into it.</summary>
-    private TimeSpan LeadInOf(TransferContender contender) => isApart ? contender.LateWork : warmUp < TransferContender.LeastLateWork ? warmUp : TransferContender.LeastLateWork;
+    private TimeSpan LeadInOf(TransferContender contender) =>
+        isApart ? contender.LateWork : warmUp < TransferContender.LeastLateWork ? warmUp : TransferContender.LeastLateWork;
 
     private Task FinishAsync(TransferContender contender) => isApart ? Task.Delay(contender.LateWork) : Task.CompletedTask;
 
-    private void Print(TransferWorkload workload, IReadOnlyList<TransferContender> contenders, Dictionary<TransferContender, List<TransferRun>> measured)
+    private void Print(
+        TransferWorkload workload, IReadOnlyList<TransferContender> contenders, Dictionary<TransferContender, List<TransferRun>> measured)
     {
         if (Console.IsOutputRedirected)
         {
             AnsiConsole.Profile.Width = PipeWidth;
         }
 
-        var table = new Table().Title(Markup.Escape(workload.Title)).AddColumns("contender", "transfers/s", "least", "most", "p50 ms", "p99 ms", "longest ms", "processor us", "repeated", "ratio");
+        var table = new Table().Title(Markup.Escape(workload.Title))
+            .AddColumns("contender", "transfers/s", "least", "most", "p50 ms", "p99 ms", "longest ms", "processor us", "repeated", "ratio");
         var first = Statistics.Median(measured[contenders[0]].Select(run => run.PerSecond));
         foreach (var contender in contenders)
         {
             var results = measured[contender];
             var rate = Statistics.Median(results.Select(run => run.PerSecond));
-            var (p50, p99) = (Statistics.Median(results.Select(run => run.Milliseconds(.5))), Statistics.Median(results.Select(run => run.Milliseconds(.99))));
+            var (p50, p99) = (
+                Statistics.Median(results.Select(run => run.Milliseconds(.5))),
+                Statistics.Median(results.Select(run => run.Milliseconds(.99))));
             var (longest, repeated) = (results.Max(run => run.Milliseconds(1)), results.Average(run => run.Repeated));
-            var processor = results.Exists(run => run.ProcessorMicroseconds is null) ? (double?)null : Statistics.Median(results.Select(run => run.ProcessorMicroseconds!.Value));
+            var processor = results.Exists(run => run.ProcessorMicroseconds is null)
+                ? (double?)null
+                : Statistics.Median(results.Select(run => run.ProcessorMicroseconds!.Value));
             table.AddRow(
                 Markup.Escape(contender.Name),
                 Number("N0", rate),
@@ -83,7 +93,19 @@ internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan w
                 processor is { } used ? Number("N0", used) : "?",
                 Number("P1", repeated),
                 Number("F2", first / rate));
-            Figures.Add(new { workload = workload.Title, contender = contender.Name, median = rate, perSecond = results.Select(run => run.PerSecond), p50, p99, longest, processor, repeated, ratio = first / rate });
+            Figures.Add(new
+            {
+                workload = workload.Title,
+                contender = contender.Name,
+                median = rate,
+                perSecond = results.Select(run => run.PerSecond),
+                p50,
+                p99,
+                longest,
+                processor,
+                repeated,
+                ratio = first / rate,
+            });
         }
 
         AnsiConsole.Write(table);

@@ -3,7 +3,9 @@ using Cluster.Benchmarks.Measuring;
 
 namespace Cluster.Benchmarks.Transactions;
 
-/// <summary>Callers that move money between accounts drawn at random, each as soon as its last transfer has committed, for a time.</summary>
+/// <summary>
+/// Callers that move money between accounts drawn at random, each as soon as its last transfer has committed, for a time.
+/// </summary>
 /// <param name="Title">What it is.</param>
 /// <param name="Callers">How many at once.</param>
 /// <param name="Accounts">How many accounts.</param>
@@ -15,13 +17,17 @@ internal sealed record TransferWorkload(string Title, int Callers, int Accounts,
     public async Task<TransferRun> RunAsync(TransferContender contender, TimeSpan duration)
     {
         var (processors, start) = (ProcessorTime.OfFamily(), Stopwatch.GetTimestamp());
-        var callers = await Task.WhenAll(Enumerable.Range(0, Callers).Select(caller => Task.Run(() => CallAsync(contender, caller, start, duration))));
+        var callers = await Task.WhenAll(
+            Enumerable.Range(0, Callers).Select(caller => Task.Run(() => CallAsync(contender, caller, start, duration))));
         var all = callers.SelectMany(caller => caller.Ticks).ToArray();
         var seconds = Stopwatch.GetElapsedTime(start).TotalSeconds;
         var used = ProcessorTime.OfFamily() - processors;
         Array.Sort(all);
         return new TransferRun(
-            all.Length / seconds, all, used?.TotalMicroseconds / Math.Max(1, all.Length), callers.Sum(caller => caller.Attempts - caller.Ticks.Count) / (double)Math.Max(1, all.Length));
+            all.Length / seconds,
+            all,
+            used?.TotalMicroseconds / Math.Max(1, all.Length),
+            callers.Sum(caller => caller.Attempts - caller.Ticks.Count) / (double)Math.Max(1, all.Length));
     }
 
     private async Task<(List<long> Ticks, long Attempts)> CallAsync(TransferContender contender, int caller, long start, TimeSpan duration)

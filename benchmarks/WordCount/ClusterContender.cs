@@ -24,8 +24,10 @@ internal sealed class ClusterContender(ClusterClient cluster, string input, int 
     }
 
     /// <summary>When the stages of the last run began and ended, in seconds after its acceptance.</summary>
-    public string Course() => string.Join(", ", _last!.Stages.Select(stage => $"{stage.Name} {After(stage.StartedAt)}-{After(stage.FinishedAt)}"))
-        + $", end {After(_last.FinishedAt)}";
+    public string Course() =>
+        string.Join(", ", _last!.Stages.Select(stage => $"{stage.Name} {After(stage.StartedAt)}-{After(stage.FinishedAt)}"))
+            + $", end {After(_last.FinishedAt)}";
 
-    private string After(DateTimeOffset? at) => string.Create(CultureInfo.InvariantCulture, $"{(at - _last!.SubmittedAt)?.TotalSeconds:F3}");
+    private string After(DateTimeOffset? at) =>
+        string.Create(CultureInfo.InvariantCulture, $"{(at - _last!.SubmittedAt)?.TotalSeconds:F3}");
 }

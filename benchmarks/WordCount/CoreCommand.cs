@@ -4,7 +4,9 @@ using Cluster.Silo.Data.Pairs;
 
 namespace Cluster.Benchmarks.WordCount;
 
-/// <summary>Scanning and folding alone: one thread, text in memory, no silo. In processor time, so that other work on the machine counts less.</summary>
+/// <summary>
+/// Scanning and folding alone: one thread, text in memory, no silo. In processor time, so that other work on the machine counts less.
+/// </summary>
 internal static class CoreCommand
 {
     private const int ChunkBytes = 256 * 1024;
@@ -27,7 +29,9 @@ internal static class CoreCommand
             {
                 var settings = new Dictionary<string, string> { ["words"] = words.ToString(), ["foldCase"] = foldCase ? "true" : "false" };
                 var rates = Enumerable.Range(0, runs + 2).Select(_ => Count(text, settings)).Skip(2).Order().ToList();
-                Console.WriteLine($"{words}{(foldCase ? ", folded" : "")}: median {rates[runs / 2]:F0} MB, best {rates[^1]:F0} MB a second of processor time");
+                Console.WriteLine(
+                    $"{words}{(foldCase ? ", folded" : "")}: "
+                    + $"median {rates[runs / 2]:F0} MB, best {rates[^1]:F0} MB a second of processor time");
             }
         }
     }

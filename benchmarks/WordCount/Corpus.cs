@@ -30,7 +30,9 @@ internal static class Corpus
         }
     }
 
-    /// <summary>Words of nine letters and digits, made by chance: nearly all of them are different, as identities and addresses are.</summary>
+    /// <summary>
+    /// Words of nine letters and digits, made by chance: nearly all of them are different, as identities and addresses are.
+    /// </summary>
     public static void WriteDifferent(string file, long bytes)
     {
         const int WordBytes = 10;
@@ -61,6 +63,7 @@ internal static class Corpus
             }
         }
 
-        throw new InvalidOperationException($"No samples/data/text above {AppContext.BaseDirectory}: run the benchmarks from a build in the source tree.");
+        throw new InvalidOperationException(
+            $"No samples/data/text above {AppContext.BaseDirectory}: run the benchmarks from a build in the source tree.");
     }
 }

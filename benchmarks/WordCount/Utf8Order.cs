@@ -1,6 +1,8 @@
 namespace Cluster.Benchmarks.WordCount;
 
-/// <summary>Compares strings as their UTF-8 bytes compare: by code points, which differ from UTF-16 code units where surrogates are.</summary>
+/// <summary>
+/// Compares strings as their UTF-8 bytes compare: by code points, which differ from UTF-16 code units where surrogates are.
+/// </summary>
 internal sealed class Utf8Order : IComparer<string>
 {
     public static Utf8Order Instance { get; } = new();

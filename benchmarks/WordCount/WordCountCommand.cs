@@ -66,9 +66,11 @@ internal static class WordCountCommand
             var measurements = await Comparison.RunAsync(
                 contenders,
                 runs,
-                (name, run, seconds) => Console.WriteLine($"{(run == 0 ? "warm-up" : $"run {run}")}: {name} {seconds:F3} s, {size / 1e6 / seconds:F0} MB/s"),
+                (name, run, seconds) =>
+                    Console.WriteLine($"{(run == 0 ? "warm-up" : $"run {run}")}: {name} {seconds:F3} s, {size / 1e6 / seconds:F0} MB/s"),
                 cancellationToken);
-            var title = $"Word count of {size / 1e6:F0} MB{(different ? " of different words" : "")}, {Environment.ProcessorCount} cores, {runs} alternating runs";
+            var title = $"Word count of {size / 1e6:F0} MB{(different ? " of different words" : "")}, {Environment.ProcessorCount} cores, "
+                + $"{runs} alternating runs";
             Report.Print(title, measurements, size);
             Console.WriteLine($"The last run of Cluster, in seconds after its acceptance: {own.Course()}");
             if (json is not null)

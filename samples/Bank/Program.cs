@@ -91,7 +91,9 @@ async Task<int> WorkAsync()
         try
         {
             var amount = Random.Shared.Next(1, 50);
-            await (done % 2 == 0 ? TransferAsync(owners[from], owners[to], amount) : transactions.RunDeclaredAsync(new Transfer(Account(owners[from]), Account(owners[to]), amount)));
+            await (done % 2 == 0
+                ? TransferAsync(owners[from], owners[to], amount)
+                : transactions.RunDeclaredAsync(new Transfer(Account(owners[from]), Account(owners[to]), amount)));
             done++;
         }
         catch (InvalidOperationException)

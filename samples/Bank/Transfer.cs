@@ -7,7 +7,8 @@ namespace Bank;
 /// in the grain's methods.
 /// </summary>
 [GenerateSerializer, Immutable]
-internal sealed record Transfer([property: Id(0)] IAccountGrain From, [property: Id(1)] IAccountGrain To, [property: Id(2)] long Amount) : IDeclaredTransaction<long>
+internal sealed record Transfer([property: Id(0)] IAccountGrain From, [property: Id(1)] IAccountGrain To, [property: Id(2)] long Amount)
+    : IDeclaredTransaction<long>
 {
     private DeclaredState<long> Source => DeclaredState.Of<long>(From, "balance");
 

@@ -27,7 +27,8 @@ string[] drawn =
     "   ##   ",
     "   #    ",
 ];
-var pixels = drawn.SelectMany((line, y) => line.Select((ink, x) => (Name: $"pixel_{y}_{x}", Value: ink == '#' ? 14 : 0))).ToDictionary(pixel => pixel.Name, pixel => pixel.Value);
+var pixels = drawn.SelectMany((line, y) => line.Select((ink, x) => (Name: $"pixel_{y}_{x}", Value: ink == '#' ? 14 : 0)))
+    .ToDictionary(pixel => pixel.Name, pixel => pixel.Value);
 var prediction = await cluster.Models.PredictAsync("digits", pixels);
 Console.WriteLine();
 Console.WriteLine(string.Join(Environment.NewLine, drawn));

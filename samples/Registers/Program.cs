@@ -32,4 +32,6 @@ Show("session", await note.ReadAsync(ConsistencyLevel.Session(RegisterSession.Pa
 await host.StopAsync();
 
 static void Show<T>(string level, RegisterValue<T> read) =>
-    Console.WriteLine($"{level,-8} {read.Value} at version {read.Version}, from {read.Replica}, stale by {read.Staleness?.TotalMilliseconds.ToString("0") ?? "?"} ms at most");
+    Console.WriteLine(
+        $"{level,-8} {read.Value} at version {read.Version}, from {read.Replica}, stale by "
+        + $"{read.Staleness?.TotalMilliseconds.ToString("0") ?? "?"} ms at most");

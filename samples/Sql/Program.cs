@@ -11,7 +11,9 @@ using var host = builder.Build();
 await host.StartAsync();
 
 var file = Path.Combine(Directory.CreateTempSubdirectory("sales-").FullName, "sales.csv");
-await File.WriteAllLinesAsync(file, ["city,price,sold", "Oslo,120,2026-01-02", "Rome,310,2026-01-02", "Oslo,80,2026-01-03", "Rome,15,2026-01-05", "Bonn,44,2026-02-01"]);
+await File.WriteAllLinesAsync(
+    file,
+    ["city,price,sold", "Oslo,120,2026-01-02", "Rome,310,2026-01-02", "Oslo,80,2026-01-03", "Rome,15,2026-01-05", "Bonn,44,2026-02-01"]);
 
 var cluster = host.Services.GetRequiredService<ClusterClient>();
 var until = new DateOnly(2026, 1, 31);

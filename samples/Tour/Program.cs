@@ -51,7 +51,8 @@ catch (Exception e) when (e is ClusterException or OperationCanceledException)
 static async Task MeetTheSilosAsync(ClusterClient cluster, CancellationToken cancellationToken)
 {
     var silos = await cluster.Silos.ListAsync(cancellationToken: cancellationToken);
-    Console.WriteLine($"A cluster of {silos.Count} {(silos.Count == 1 ? "silo" : "silos")}: {string.Join(", ", silos.Select(silo => silo.Name))}.");
+    Console.WriteLine(
+        $"A cluster of {silos.Count} {(silos.Count == 1 ? "silo" : "silos")}: {string.Join(", ", silos.Select(silo => silo.Name))}.");
 }
 
 static async Task CountWordsAsync(ClusterClient cluster, CancellationToken cancellationToken)
@@ -69,7 +70,9 @@ static async Task CountWordsAsync(ClusterClient cluster, CancellationToken cance
     }
 
     var silos = status.Partitions.Select(partition => partition.Silo).Distinct().Order();
-    Console.WriteLine($"{result.Total:N0} words, {result.Distinct:N0} different, counted in {result.Elapsed.TotalSeconds:0.00} s on {string.Join(", ", silos)}.");
+    Console.WriteLine(
+        $"{result.Total:N0} words, {result.Distinct:N0} different, counted in {result.Elapsed.TotalSeconds:0.00} s on "
+        + $"{string.Join(", ", silos)}.");
 }
 
 static async Task AskTheBookAsync(ClusterClient cluster, CancellationToken cancellationToken)
@@ -83,7 +86,9 @@ static async Task AskTheBookAsync(ClusterClient cluster, CancellationToken cance
         """,
         cancellationToken);
     Console.WriteLine();
-    Console.WriteLine($"SQL over the same book names its people: {string.Join(", ", people.Select(person => $"{person.Name} ({person.Times:N0} times)"))}.");
+    Console.WriteLine(
+        $"SQL over the same book names its people: "
+        + $"{string.Join(", ", people.Select(person => $"{person.Name} ({person.Times:N0} times)"))}.");
 }
 
 static async Task CountInThreeLinesAsync(ClusterClient cluster, CancellationToken cancellationToken)
@@ -177,7 +182,8 @@ static async Task BookTripsAsync(ClusterClient cluster, CancellationToken cancel
     foreach (var (traveller, budget) in new[] { ("Ada", 1000), ("Bob", 100) })
     {
         var trip = new Trip { Traveller = traveller, Destination = "Lisbon", Budget = budget };
-        var saga = await cluster.Sagas.StartAsync(nameof(TripSaga), $"tour-{traveller}-{Guid.NewGuid().ToString("N")[..6]}", trip, cancellationToken);
+        var saga = await cluster.Sagas.StartAsync(
+            nameof(TripSaga), $"tour-{traveller}-{Guid.NewGuid().ToString("N")[..6]}", trip, cancellationToken);
         var result = await saga.WaitAsync<Trip>(cancellationToken);
         Console.WriteLine(result.IsCompleted
             ? $"The saga {saga.Id} booked {string.Join(", ", result.Value.Booked)} for {traveller}."
@@ -197,9 +203,12 @@ static async Task KnowPenguinsAsync(ClusterClient cluster, CancellationToken can
     // Delete the previous run's model, so that versions do not accumulate.
     await cluster.Models.DeleteAsync("tour-penguins", cancellationToken);
     await cluster.Models.PublishAsync("tour-penguins", model, cancellationToken);
-    var penguin = await cluster.Models.PredictAsync("tour-penguins", new { island = "Torgersen", bill_length_mm = 39.1 }, cancellationToken);
+    var penguin = await cluster.Models.PredictAsync(
+        "tour-penguins", new { island = "Torgersen", bill_length_mm = 39.1 }, cancellationToken);
     Console.WriteLine();
-    Console.WriteLine($"A forest of trees, trained on {train.Rows} penguins, names the species of {score.Score:P0} of {test.Rows} others. For one of Torgersen with a bill of 39.1 mm it says {penguin}.");
+    Console.WriteLine(
+        $"A forest of trees, trained on {train.Rows} penguins, names the species of {score.Score:P0} of {test.Rows} others. "
+        + $"For one of Torgersen with a bill of 39.1 mm it says {penguin}.");
 }
 
 static void WhatToTryNext()
@@ -230,7 +239,9 @@ static void WhatToTryNext()
 
 // Quotes a path for the shell, if necessary.
 static string Quoted(string path) =>
-    path.All(character => char.IsLetterOrDigit(character) || "/._-:".Contains(character) || character == Path.DirectorySeparatorChar) ? path : $"'{path.Replace("'", @"'\''")}'";
+    path.All(character => char.IsLetterOrDigit(character) || "/._-:".Contains(character) || character == Path.DirectorySeparatorChar)
+        ? path
+        : $"'{path.Replace("'", @"'\''")}'";
 
 internal static partial class Program
 {

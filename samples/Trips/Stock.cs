@@ -7,7 +7,8 @@ namespace Trips;
 public static class Stock
 {
     /// <summary>Stocks a destination with seats, rooms and cars. Later calls for the same destination have no effect.</summary>
-    public static Task OpenAsync(ClusterClient cluster, string destination, int flights, int hotels, int cars, CancellationToken cancellationToken = default)
+    public static Task OpenAsync(
+        ClusterClient cluster, string destination, int flights, int hotels, int cars, CancellationToken cancellationToken = default)
     {
         var isOpen = cluster.Registers.Get<bool>($"trips/{destination}/open");
         return cluster.Transactions.RunAsync(
@@ -35,6 +36,9 @@ public static class Stock
     }
 
     /// <summary>Returns the remaining stock of an item at a destination.</summary>
-    public static async Task<int> LeftAsync(ClusterClient cluster, string what, string destination, CancellationToken cancellationToken = default) =>
-        (await cluster.Registers.Get<Guarded<int>>(TripSaga.StockOf(what, destination)).ReadAsync(cancellationToken: cancellationToken)).Value?.Value ?? 0;
+    public static async Task<int> LeftAsync(
+        ClusterClient cluster, string what, string destination, CancellationToken cancellationToken = default) =>
+            (await cluster.Registers.Get<Guarded<int>>(TripSaga.StockOf(what, destination)).ReadAsync(cancellationToken: cancellationToken))
+                .Value?.Value
+                ?? 0;
 }

@@ -12,5 +12,6 @@ public sealed class TicketOffice(ClusterClient cluster) : IOutboxHandler<Ticket>
     /// <inheritdoc/>
     public async Task HandleAsync(Ticket message, string key, CancellationToken cancellationToken) =>
         await cluster.Registers.Get<SortedDictionary<string, string>>(SentTo(message.Destination)).UpdateAsync(
-            sent => new SortedDictionary<string, string>(sent.Value ?? [], StringComparer.Ordinal) { [key] = message.Traveller }, cancellationToken);
+            sent => new SortedDictionary<string, string>(sent.Value ?? [], StringComparer.Ordinal) { [key] = message.Traveller },
+            cancellationToken);
 }

@@ -30,7 +30,9 @@ public sealed class TripSaga : Saga<Trip>
     private static async Task BookAsync(SagaStep<Trip> step, CancellationToken cancellationToken)
     {
         await step.ApplyAsync(
-            Stock(step), left => left > 0 ? left - 1 : throw new SagaStepRefusedException($"No {step.Name} is left in {step.State.Destination}."), cancellationToken);
+            Stock(step),
+            left => left > 0 ? left - 1 : throw new SagaStepRefusedException($"No {step.Name} is left in {step.State.Destination}."),
+            cancellationToken);
         step.Update(trip => trip with { Booked = [.. trip.Booked, step.Name] });
     }
 
@@ -46,7 +48,9 @@ public sealed class TripSaga : Saga<Trip>
         var income = step.Cluster.Registers.Get<Guarded<int>>(IncomeOf(step.State.Destination));
         await step.ApplyAsync(
             income,
-            paid => step.State.Budget >= Price ? paid + Price : throw new SagaStepRefusedException($"{step.State.Traveller} has {step.State.Budget}, and the trip costs {Price}."),
+            paid => step.State.Budget >= Price
+                ? paid + Price
+                : throw new SagaStepRefusedException($"{step.State.Traveller} has {step.State.Budget}, and the trip costs {Price}."),
             cancellationToken);
         step.Update(trip => trip with { Paid = Price });
     }

@@ -8,7 +8,8 @@ using Microsoft.CodeAnalysis.Operations;
 namespace Cluster.Analyzers;
 
 /// <summary>
-/// Marks what a function that is given to a pipeline uses and the silos cannot get: <c>this</c>, services, streams, locks. Starting such a pipeline throws; here it shows while it is written.
+/// Marks what a function that is given to a pipeline uses and the silos cannot get: <c>this</c>, services, streams, locks. Starting such a
+/// pipeline throws; here it shows while it is written.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
@@ -16,12 +17,14 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
     /// <summary>The rule's identity, for settings of its severity.</summary>
     public const string Id = "CLUSTER001";
 
-    private static readonly string[] Datasets = ["Cluster.Data.Dataset`1", "Cluster.Data.GroupedDataset`2", "Cluster.Data.DatasetExtensions"];
+    private static readonly string[] Datasets =
+        ["Cluster.Data.Dataset`1", "Cluster.Data.GroupedDataset`2", "Cluster.Data.DatasetExtensions"];
 
     private static readonly DiagnosticDescriptor Rule = new(
         Id,
         "A function of a pipeline uses what cannot be sent to the silos",
-        "{0} cannot be sent to the silos, where this function runs: {1}. Put what you need of it into a local variable before, and use that.",
+        "{0} cannot be sent to the silos, where this function runs: {1}. "
+            + "Put what you need of it into a local variable before, and use that.",
         "Usage",
         DiagnosticSeverity.Error,
         isEnabledByDefault: true);
@@ -59,10 +62,15 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
                 case IAnonymousFunctionOperation function:
                     new Use(context).Check(function);
                     break;
-                case IMethodReferenceOperation { Method.MethodKind: MethodKind.LocalFunction } local when LocalFunction(context, local, local.Method) is { } function:
+                case IMethodReferenceOperation { Method.MethodKind: MethodKind.LocalFunction } local
+                    when LocalFunction(context, local, local.Method) is { } function:
                     new Use(context).Check(function);
                     break;
-                case IMethodReferenceOperation { Method.MethodKind: not MethodKind.LocalFunction, Instance: IInstanceReferenceOperation self }:
+                case IMethodReferenceOperation
+                {
+                    Method.MethodKind: not MethodKind.LocalFunction,
+                    Instance: IInstanceReferenceOperation self,
+                }:
                     Report(context, self, "'this'", "the method belongs to an object");
                     break;
                 default:
@@ -93,7 +101,8 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
     }
 
     private static ILocalFunctionOperation? LocalFunction(OperationAnalysisContext context, IOperation at, IMethodSymbol method) =>
-        method.DeclaringSyntaxReferences.FirstOrDefault()?.GetSyntax(context.CancellationToken) is { } syntax && at.SemanticModel is { } model && model.SyntaxTree == syntax.SyntaxTree
+        method.DeclaringSyntaxReferences.FirstOrDefault()?.GetSyntax(context.CancellationToken) is { } syntax
+            && at.SemanticModel is { } model && model.SyntaxTree == syntax.SyntaxTree
             ? model.GetOperation(syntax, context.CancellationToken) as ILocalFunctionOperation
             : null;
 
@@ -118,12 +127,14 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
             {
                 switch (used)
                 {
-                    case IInvocationOperation { TargetMethod.MethodKind: MethodKind.LocalFunction } call when LocalFunction(context, call, call.TargetMethod) is { } called:
+                    case IInvocationOperation { TargetMethod.MethodKind: MethodKind.LocalFunction } call
+                        when LocalFunction(context, call, call.TargetMethod) is { } called:
                         Check(called);
                         break;
 
                     // The object that an initializer or an anonymous type makes is none of outside.
-                    case IInstanceReferenceOperation { ReferenceKind: InstanceReferenceKind.ContainingTypeInstance } self when _reported.Add(null):
+                    case IInstanceReferenceOperation { ReferenceKind: InstanceReferenceKind.ContainingTypeInstance } self
+                        when _reported.Add(null):
                         Report(context, self, "'this'", "it is an object of your program");
                         break;
                     case ILocalReferenceOperation { IsDeclaration: false, Local: { IsConst: false } local }:

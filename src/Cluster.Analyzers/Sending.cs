@@ -4,16 +4,23 @@ using Microsoft.CodeAnalysis;
 
 namespace Cluster.Analyzers;
 
-/// <summary>Which values can be sent to the silos: what <c>Cluster.Data.Pipelines.CodecSet</c> takes. In doubt a type passes; the start of the pipeline looks again.</summary>
+/// <summary>
+/// Which values can be sent to the silos: what <c>Cluster.Data.Pipelines.CodecSet</c> takes. In doubt a type passes; the start of the
+/// pipeline looks again.
+/// </summary>
 internal static class Sending
 {
-    private static readonly HashSet<string> Values = ["System.DateTimeOffset", "System.DateOnly", "System.TimeOnly", "System.TimeSpan", "System.Guid"];
+    private static readonly HashSet<string> Values =
+        ["System.DateTimeOffset", "System.DateOnly", "System.TimeOnly", "System.TimeSpan", "System.Guid"];
 
     private static readonly HashSet<string> Generics =
     [
-        "System.Nullable", "System.ValueTuple", "System.Tuple", "System.Collections.Generic.KeyValuePair", "System.Collections.Generic.List", "System.Collections.Generic.HashSet",
-        "System.Collections.Generic.Dictionary", "System.Collections.Generic.IEnumerable", "System.Collections.Generic.IReadOnlyCollection", "System.Collections.Generic.IReadOnlyList",
-        "System.Collections.Generic.ICollection", "System.Collections.Generic.IList", "System.Collections.Generic.ISet", "System.Collections.Generic.IReadOnlySet",
+        "System.Nullable", "System.ValueTuple", "System.Tuple", "System.Collections.Generic.KeyValuePair",
+        "System.Collections.Generic.List", "System.Collections.Generic.HashSet",
+        "System.Collections.Generic.Dictionary", "System.Collections.Generic.IEnumerable", "System.Collections.Generic.IReadOnlyCollection",
+        "System.Collections.Generic.IReadOnlyList",
+        "System.Collections.Generic.ICollection", "System.Collections.Generic.IList", "System.Collections.Generic.ISet",
+        "System.Collections.Generic.IReadOnlySet",
         "System.Collections.Generic.IDictionary", "System.Collections.Generic.IReadOnlyDictionary",
     ];
 
@@ -58,21 +65,25 @@ internal static class Sending
             return null;
         }
 
-        if (named.TypeKind is TypeKind.Delegate or TypeKind.Interface or TypeKind.Pointer || name.StartsWith("System.", System.StringComparison.Ordinal))
+        if (named.TypeKind is TypeKind.Delegate or TypeKind.Interface or TypeKind.Pointer
+            || name.StartsWith("System.", System.StringComparison.Ordinal))
         {
-            return $"{named.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)} is no value that can be made again from its properties";
+            return $"{named.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)} is no value that can be made "
+                + $"again from its properties";
         }
 
         return named.IsAnonymousType ? ObstacleOfProperties(named, seen) : ObstacleOfState(named, seen);
     }
 
     private static string? ObstacleOfProperties(INamedTypeSymbol type, HashSet<ITypeSymbol> seen) =>
-        type.GetMembers().OfType<IPropertySymbol>().Select(property => Obstacle(property.Type, seen)).FirstOrDefault(obstacle => obstacle is not null);
+        type.GetMembers().OfType<IPropertySymbol>().Select(property => Obstacle(property.Type, seen))
+            .FirstOrDefault(obstacle => obstacle is not null);
 
     /// <summary>A record or class can be sent when properties and public fields are all that it has.</summary>
     private static string? ObstacleOfState(INamedTypeSymbol type, HashSet<ITypeSymbol> seen)
     {
-        for (var at = type; at is not null && at.SpecialType is not (SpecialType.System_Object or SpecialType.System_ValueType); at = at.BaseType)
+        for (var at = type; at is not null
+            && at.SpecialType is not (SpecialType.System_Object or SpecialType.System_ValueType); at = at.BaseType)
         {
             foreach (var field in at.GetMembers().OfType<IFieldSymbol>().Where(field => !field.IsStatic))
             {

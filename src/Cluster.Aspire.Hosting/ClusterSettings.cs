@@ -5,12 +5,14 @@ namespace Cluster.AspireHosting;
 /// <param name="ForSilos">Configuration keys.</param>
 internal sealed record ClusterSettings(object ForClients, IReadOnlyDictionary<string, string?> ForSilos)
 {
-    private static readonly string[] Shared = ["Orleans__", "ConnectionStrings__", "Cluster__Sagas__", "Cluster__Data__JobAssemblies", "CLUSTER_DATA"];
+    private static readonly string[] Shared =
+        ["Orleans__", "ConnectionStrings__", "Cluster__Sagas__", "Cluster__Data__JobAssemblies", "CLUSTER_DATA"];
 
     /// <summary>Each silo's own.</summary>
     private static readonly string[] Own = ["Orleans__Name", "Orleans__Endpoints__SiloPort", "Orleans__Endpoints__GatewayPort"];
 
-    public static async Task<ClusterSettings> OfAsync(IResource silo, DistributedApplicationExecutionContext execution, CancellationToken cancellationToken)
+    public static async Task<ClusterSettings> OfAsync(
+        IResource silo, DistributedApplicationExecutionContext execution, CancellationToken cancellationToken)
     {
         var variables = await VariablesOfAsync(silo, execution, IsShared, cancellationToken);
         var settings = variables.ToDictionary(one => one.Key.Replace("__", ":", StringComparison.Ordinal), one => one.Value);

@@ -33,7 +33,8 @@ internal sealed partial class LocalApplication
         // Spare silos would fill Aspire's dashboard.
         if (change.Snapshot.IsHidden == IsInUse(resource))
         {
-            _ = _notifications.PublishUpdateAsync(change.Resource, change.ResourceId, snapshot => snapshot with { IsHidden = !IsInUse(resource) });
+            _ = _notifications.PublishUpdateAsync(
+                change.Resource, change.ResourceId, snapshot => snapshot with { IsHidden = !IsInUse(resource) });
         }
 
         var before = resource.Status;
@@ -63,7 +64,9 @@ internal sealed partial class LocalApplication
         }
     }
 
-    /// <summary>Keeps what the process writes, and what keeps it from starting; Aspire's remarks about its start are in Aspire's dashboard.</summary>
+    /// <summary>
+    /// Keeps what the process writes, and what keeps it from starting; Aspire's remarks about its start are in Aspire's dashboard.
+    /// </summary>
     private async Task FollowOutputAsync(ShownResource resource, string instance, CancellationToken stoppingToken)
     {
         const string remark = "[sys] ";
@@ -87,7 +90,10 @@ internal sealed partial class LocalApplication
 
     /// <summary>Aspire puts the time before each line, and so does the log store.</summary>
     private static string WithoutTime(string line) =>
-        line.IndexOf(' ', StringComparison.Ordinal) is > 19 and var end && line[4] == '-' && line[10] == 'T' && DateTime.TryParse(line.AsSpan(0, end), out _) ? line[(end + 1)..] : line;
+        line.IndexOf(' ', StringComparison.Ordinal) is > 19 and var end && line[4] == '-' && line[10] == 'T'
+            && DateTime.TryParse(line.AsSpan(0, end), out _)
+            ? line[(end + 1)..]
+            : line;
 
     [LoggerMessage(LogLevel.Warning, "{Resource} {Reason}")]
     private partial void LogDied(string resource, string? reason);

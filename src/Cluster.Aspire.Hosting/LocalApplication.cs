@@ -6,7 +6,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.AspireHosting;
 
-/// <summary>The running application as the control API, the <c>cluster</c> command and the console see and change it, over Aspire's services.</summary>
+/// <summary>
+/// The running application as the control API, the <c>cluster</c> command and the console see and change it, over Aspire's services.
+/// </summary>
 internal sealed partial class LocalApplication : IControlledApplication
 {
     private const string AspireDashboard = "aspire-dashboard";
@@ -38,7 +40,11 @@ internal sealed partial class LocalApplication : IControlledApplication
         _lifetime = lifetime;
         _logger = logger;
         _groups = [.. model.Resources.OfType<SiloGroup>()];
-        _resources = [.. model.Resources.Where(resource => resource.HasAnnotationOfType<ShownAnnotation>()).Select(resource => new ShownResource(resource, run.Logs))];
+        _resources =
+        [
+            .. model.Resources.Where(resource => resource.HasAnnotationOfType<ShownAnnotation>())
+                .Select(resource => new ShownResource(resource, run.Logs)),
+        ];
     }
 
     public event Action<ResourceStatus>? StatusChanged
@@ -60,7 +66,8 @@ internal sealed partial class LocalApplication : IControlledApplication
 
     public IReadOnlyList<(string Name, string Address)> ExternalEndpoints =>
     [
-        .. Statuses.Where(status => status.Name == "dashboard").SelectMany(status => status.Endpoints, (_, address) => ("Dashboard", address)),
+        .. Statuses.Where(status => status.Name == "dashboard")
+            .SelectMany(status => status.Endpoints, (_, address) => ("Dashboard", address)),
         .. AspireDashboardUrl is { } url ? [("Aspire", url)] : Array.Empty<(string, string)>(),
     ];
 
@@ -79,7 +86,8 @@ internal sealed partial class LocalApplication : IControlledApplication
         return Task.WhenAll(Named(name).Select(resource => StartAsync(resource.Resource, _lifetime.ApplicationStopping)));
     }
 
-    public Task StopResourceAsync(string name) => Task.WhenAll(Named(name).Select(resource => StopAsync(resource.Resource, CancellationToken.None)));
+    public Task StopResourceAsync(string name) =>
+        Task.WhenAll(Named(name).Select(resource => StopAsync(resource.Resource, CancellationToken.None)));
 
     public async Task RestartResourceAsync(string name)
     {
@@ -93,7 +101,8 @@ internal sealed partial class LocalApplication : IControlledApplication
         if (_groups.FirstOrDefault(silos => silos.Name == group) is not { } scalable)
         {
             _ = Named(group);
-            throw new RequestRefusedException(400, $"'{group}' has no replicas. Those that have: {string.Join(", ", _groups.Select(silos => silos.Name))}.");
+            throw new RequestRefusedException(
+                400, $"'{group}' has no replicas. Those that have: {string.Join(", ", _groups.Select(silos => silos.Name))}.");
         }
 
         if (scalable.Refuse(count) is { } reason)
@@ -164,7 +173,8 @@ internal sealed partial class LocalApplication : IControlledApplication
 
     /// <summary>Spare silos do not count until they start.</summary>
     private bool IsInUse(ShownResource resource) =>
-        _groups.FirstOrDefault(group => group.Name == resource.Shown.Group) is not { } group || group.IsWanted(resource.Name) || !resource.IsDown;
+        _groups.FirstOrDefault(group => group.Name == resource.Shown.Group) is not { } group || group.IsWanted(resource.Name)
+            || !resource.IsDown;
 
     private List<ShownResource> Named(string name)
     {
@@ -172,7 +182,8 @@ internal sealed partial class LocalApplication : IControlledApplication
         var named = known.FindAll(resource => resource.Name == name || resource.Shown.Group == name);
         return named.Count > 0
             ? named
-            : throw new RequestRefusedException(404, $"There is no resource '{name}'. There are: {string.Join(", ", known.Select(resource => resource.Name))}.");
+            : throw new RequestRefusedException(
+                404, $"There is no resource '{name}'. There are: {string.Join(", ", known.Select(resource => resource.Name))}.");
     }
 
     private void ThrowIfStopping()

@@ -120,7 +120,10 @@ internal sealed class LocalLifetime(
         run.Folder.Dispose();
     }
 
-    /// <summary>Aspire's start lasts for as long as one resource waits for another, and to stop meanwhile is an error to it; then the application ends here.</summary>
+    /// <summary>
+    /// Aspire's start lasts for as long as one resource waits for another, and to stop meanwhile is an error to it; then the application
+    /// ends here.
+    /// </summary>
     private async Task StopWhenAskedAsync()
     {
         await application.ShutdownRequested;

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Cluster.AspireHosting;
 
 /// <summary>
-/// Repeats a check that fails, for a while. Aspire pauses for a second longer after each failed check, and so would find a silo that needs eleven seconds to start after
-/// fifteen; whatever waits for the silo would lose the difference.
+/// Repeats a check that fails, for a while. Aspire pauses for a second longer after each failed check, and so would find a silo that needs
+/// eleven seconds to start after fifteen; whatever waits for the silo would lose the difference.
 /// </summary>
 internal sealed class PatientHealthCheck(IHealthCheck check) : IHealthCheck
 {

@@ -33,7 +33,8 @@ internal static class ServerExtensions
         return await driver.PrepareAsync(CancellationToken.None) is { } program
             ? Configure(AddProcess(builder, name, program, driver.ConnectionString, driver.Endpoints))
             : Configure(builder.AddResource(new GivenServer(name, driver.ConnectionString))
-                .WithInitialState(new CustomResourceSnapshot { ResourceType = driver.Type, State = KnownResourceStates.Running, Properties = [] }));
+                .WithInitialState(
+                    new CustomResourceSnapshot { ResourceType = driver.Type, State = KnownResourceStates.Running, Properties = [] }));
 
         IResourceBuilder<IResourceWithConnectionString> Configure<T>(IResourceBuilder<T> resource)
             where T : IResourceWithConnectionString =>
@@ -48,7 +49,8 @@ internal static class ServerExtensions
         var server = builder.AddResource(new ServerProcess(name, program, connectionString)).WithArgs([.. program.Arguments]);
         var port = int.Parse(endpoints[0].Split(':')[^1], CultureInfo.InvariantCulture);
         server.WithEndpoint(port: port, targetPort: port, scheme: "tcp", name: "tcp", isProxied: false);
-        foreach (var (key, value) in program.Environment.Where(variable => Environment.GetEnvironmentVariable(variable.Key) != variable.Value))
+        foreach (var (key, value) in program.Environment.Where(
+            variable => Environment.GetEnvironmentVariable(variable.Key) != variable.Value))
         {
             server.WithEnvironment(key, value);
         }

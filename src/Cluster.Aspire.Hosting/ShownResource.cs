@@ -12,7 +12,9 @@ namespace Cluster.AspireHosting;
 /// <param name="Source">What serves it, in one line.</param>
 internal sealed record ShownAnnotation(string Type, string Group, string Source) : IResourceAnnotation;
 
-/// <summary>What is known of one resource: Aspire's snapshots told as a <see cref="ResourceStatus"/>, and when to start it again after it died.</summary>
+/// <summary>
+/// What is known of one resource: Aspire's snapshots told as a <see cref="ResourceStatus"/>, and when to start it again after it died.
+/// </summary>
 internal sealed class ShownResource
 {
     private readonly LogStore _logs;
@@ -26,7 +28,8 @@ internal sealed class ShownResource
         Resource = resource;
         Shown = resource.Annotations.OfType<ShownAnnotation>().Last();
         IsProgram = Shown.Type == "project" && !resource.Annotations.OfType<EndpointAnnotation>().Any();
-        Status = new ResourceStatus(resource.Name, Shown.Type, Shown.Group, ResourceState.Waiting, null, Shown.Source, [], null, null, 0, null, null);
+        Status = new ResourceStatus(
+            resource.Name, Shown.Type, Shown.Group, ResourceState.Waiting, null, Shown.Source, [], null, null, 0, null, null);
     }
 
     public IResource Resource { get; }
@@ -78,7 +81,10 @@ internal sealed class ShownResource
         {
             State = told,
             Reason = reason,
-            Endpoints = snapshot.Urls.Length == 0 ? Status.Endpoints : [.. snapshot.Urls.Where(url => !url.IsInternal && !url.Name!.StartsWith("orleans-", StringComparison.Ordinal)).Select(url => url.Url)],
+            Endpoints = snapshot.Urls.Length == 0
+                ? Status.Endpoints
+                : [.. snapshot.Urls.Where(url => !url.IsInternal && !url.Name!.StartsWith("orleans-", StringComparison.Ordinal))
+                    .Select(url => url.Url)],
             ProcessId = IsDown ? null : snapshot.Properties.FirstOrDefault(property => property.Name == "executable.pid")?.Value as int?,
             StartedAt = snapshot.StartTimeStamp is { } started ? new DateTimeOffset(started.ToUniversalTime()) : null,
             Restarts = Restarts,
@@ -100,9 +106,13 @@ internal sealed class ShownResource
         return true;
     }
 
-    /// <summary>False for a container that is yet to be made or could not be, which Aspire itself has tried several times, and for a database, which lives and dies with its server.</summary>
+    /// <summary>
+    /// False for a container that is yet to be made or could not be, which Aspire itself has tried several times, and for a database, which
+    /// lives and dies with its server.
+    /// </summary>
     private bool HasRun(string? state, CustomResourceSnapshot snapshot) =>
-        Shown.Type == "project" || (snapshot.StartTimeStamp is not null && state != KnownResourceStates.FailedToStart && Shown.Type != "database");
+        Shown.Type == "project"
+            || (snapshot.StartTimeStamp is not null && state != KnownResourceStates.FailedToStart && Shown.Type != "database");
 
     private TimeSpan? Die(CustomResourceSnapshot snapshot)
     {
@@ -121,7 +131,8 @@ internal sealed class ShownResource
         Set(ResourceState.Waiting, string.Create(CultureInfo.InvariantCulture, $"{reason}; starts again after {pause.TotalSeconds:0.#} s"));
         return pause;
 
-        void Set(ResourceState state, string why) => Status = Status with { State = state, Reason = why, ProcessId = null, ExitCode = snapshot.ExitCode };
+        void Set(ResourceState state, string why) =>
+            Status = Status with { State = state, Reason = why, ProcessId = null, ExitCode = snapshot.ExitCode };
     }
 
     private (ResourceState State, string? Reason) Tell(string? state, CustomResourceSnapshot snapshot)
@@ -145,7 +156,8 @@ internal sealed class ShownResource
             "RuntimeUnhealthy" => (ResourceState.Unhealthy, "the container engine is not healthy"),
             "FailedToStart" when Shown.Type == "database" => (ResourceState.FailedToStart, "its server could not be started"),
             "FailedToStart" => (ResourceState.FailedToStart, LastError() ?? "it could not be started"),
-            "Exited" or "Finished" when IsProgram && IsWanted && snapshot.ExitCode is not (0 or null) => (ResourceState.FailedToStart, DescribeEnd(snapshot)),
+            "Exited" or "Finished" when IsProgram && IsWanted && snapshot.ExitCode is not (0 or null) =>
+                (ResourceState.FailedToStart, DescribeEnd(snapshot)),
             "Exited" or "Finished" => (ResourceState.Exited, null),
             _ => (ResourceState.Waiting, null),
         };
@@ -153,11 +165,16 @@ internal sealed class ShownResource
 
     private string DescribeEnd(CustomResourceSnapshot snapshot)
     {
-        var end = snapshot.ExitCode is { } code and >= 0 and <= 128 ? string.Create(CultureInfo.InvariantCulture, $"ended with exit code {code}") : "was killed";
+        var end = snapshot.ExitCode is { } code and >= 0 and <= 128
+            ? string.Create(CultureInfo.InvariantCulture, $"ended with exit code {code}")
+            : "was killed";
         return snapshot.ExitCode is > 0 and <= 128 && LastError() is { } error ? $"{end}: {error}" : end;
     }
 
     /// <summary>The last line on standard error. What a container engine says comes on standard output, marked by its first word.</summary>
     private string? LastError() => _logs.Tail(name => name == Name, 100)
-        .LastOrDefault(line => (line.IsError || line.Text.StartsWith("Error: ", StringComparison.Ordinal)) && !string.IsNullOrWhiteSpace(line.Text))?.Text.Trim();
+        .LastOrDefault(
+            line => (line.IsError || line.Text.StartsWith("Error: ", StringComparison.Ordinal)) && !string.IsNullOrWhiteSpace(line.Text))
+        ?.Text
+        .Trim();
 }

@@ -98,7 +98,9 @@ internal static class StorageExtensions
         // Silos end that Redis does not know any more: it saves what changes at once, for the time when its container dies.
         var redis = builder.AddRedis(Redis, password: password).WithDataVolume($"{volume}-redis").WithPersistence(TimeSpan.FromSeconds(1))
             .WithAnnotation(new ShownAnnotation("redis", Redis, "a container"));
-        var postgres = builder.AddPostgres(Postgres, password: password).WithDataVolume($"{volume}-pg").WithArgs([.. LocalPostgresDriver.Settings])
+        var postgres = builder.AddPostgres(Postgres, password: password)
+            .WithDataVolume($"{volume}-pg")
+            .WithArgs([.. LocalPostgresDriver.Settings])
             .WithAnnotation(new ShownAnnotation("postgres", Postgres, "a container"));
         cluster.WithRedis(redis).WithPostgres(
             postgres.AddDatabase(Grains).WithAnnotation(new ShownAnnotation("database", Grains, $"database {Grains} of {Postgres}")));
@@ -110,7 +112,8 @@ internal static class StorageExtensions
         var reason = "neither docker nor podman is on this machine";
         foreach (var engine in ((string[])["docker", "podman"]).Select(MachineServers.FindExecutable).OfType<string>())
         {
-            var (exitCode, output) = await programs.CaptureAsync(new ProcessSpec(engine, ["ps", "--quiet"], ProcessEnvironment.Inherited(), "/"), CancellationToken.None);
+            var (exitCode, output) = await programs.CaptureAsync(
+                new ProcessSpec(engine, ["ps", "--quiet"], ProcessEnvironment.Inherited(), "/"), CancellationToken.None);
             if (exitCode == 0)
             {
                 return;
@@ -119,6 +122,7 @@ internal static class StorageExtensions
             reason = $"{Path.GetFileName(engine)} says: {output.Split('\n')[^1].TrimEnd('.')}";
         }
 
-        throw new CannotStartException($"--storage containers needs a container engine that runs; {reason}. Start one, or leave the option out to use SQLite.");
+        throw new CannotStartException(
+            $"--storage containers needs a container engine that runs; {reason}. Start one, or leave the option out to use SQLite.");
     }
 }

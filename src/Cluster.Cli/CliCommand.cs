@@ -12,7 +12,9 @@ internal abstract class CliCommand : Command
     /// <summary>Shown by <c>--help</c>.</summary>
     public virtual IReadOnlyList<string> Examples => [];
 
-    /// <summary>How long the command may go on after Ctrl+C before the process ends regardless; null when it answers signals itself.</summary>
+    /// <summary>
+    /// How long the command may go on after Ctrl+C before the process ends regardless; null when it answers signals itself.
+    /// </summary>
     public virtual TimeSpan? TerminationTimeout => TimeSpan.FromSeconds(5);
 
     /// <summary>The same for one invocation, where it depends on that.</summary>

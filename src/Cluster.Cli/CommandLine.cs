@@ -92,7 +92,8 @@ internal sealed class CommandLine
                     Output = Terminal.Output,
                     Error = Terminal.Error,
                     EnableDefaultExceptionHandler = false,
-                    ProcessTerminationTimeout = (parsed.CommandResult.Command as CliCommand)?.TerminationTimeoutOf(new CommandContext(this, parsed)),
+                    ProcessTerminationTimeout = (parsed.CommandResult.Command as CliCommand)
+                        ?.TerminationTimeoutOf(new CommandContext(this, parsed)),
                 },
                 cancellationToken);
         }

@@ -3,7 +3,8 @@ using Spectre.Console.Rendering;
 namespace Cluster.Cli;
 
 /// <summary>
-/// Cuts lines off where the terminal ends. For what is drawn again and again: a line that the terminal folds would be one line to Spectre and two on the screen.
+/// Cuts lines off where the terminal ends. For what is drawn again and again: a line that the terminal folds would be one line to Spectre
+/// and two on the screen.
 /// </summary>
 internal sealed class Cropped(IRenderable inner) : IRenderable
 {

@@ -37,7 +37,8 @@ internal sealed class ErrorReporter(TextWriter error, bool json, bool verbose)
         ControlException { Status: null } e => (ExitCode.NoCluster, e.Message),
         ControlException e => (ExitCode.Failed, e.Message),
         // What the client's connection failed with is about its parts, and stands in the trace.
-        ClusterUnreachableException { InnerException: not null } => (ExitCode.NoCluster, "No silo could be reached; nothing was done. See 'cluster status' and 'cluster logs silo'."),
+        ClusterUnreachableException { InnerException: not null } =>
+            (ExitCode.NoCluster, "No silo could be reached; nothing was done. See 'cluster status' and 'cluster logs silo'."),
         ClusterUnreachableException e => (ExitCode.NoCluster, e.Message),
         QuorumUnreachableException { MayHaveTakenEffect: true } e => (ExitCode.Unknown, e.Message),
         OutcomeUnknownException e => (ExitCode.Unknown, e.Message),
@@ -46,7 +47,8 @@ internal sealed class ErrorReporter(TextWriter error, bool json, bool verbose)
         ArgumentException e => (ExitCode.Usage, e.Message),
         IOException or UnauthorizedAccessException or InvalidDataException => (ExitCode.Failed, exception.Message),
         _ => (ExitCode.Failed,
-            $"Unexpected {exception.GetType().Name}: {exception.Message} (run again with {GlobalOptions.VerboseName} for the stack trace, and report it)"),
+            $"Unexpected {exception.GetType().Name}: "
+            + $"{exception.Message} (run again with {GlobalOptions.VerboseName} for the stack trace, and report it)"),
     };
 
     private static string Kind(int exitCode) => exitCode switch
@@ -75,7 +77,8 @@ internal sealed class ErrorReporter(TextWriter error, bool json, bool verbose)
         var trace = verbose ? exception?.ToString() : null;
         if (json)
         {
-            var document = new ErrorDocument(new ErrorDetail(Kind(exitCode), exitCode, hint is null ? message : $"{message} {hint}", trace));
+            var document = new ErrorDocument(
+                new ErrorDetail(Kind(exitCode), exitCode, hint is null ? message : $"{message} {hint}", trace));
             error.WriteLine(JsonSerializer.Serialize(document, CliJson.Documents.ErrorDocument));
             return;
         }

@@ -21,7 +21,9 @@ internal static class ExitCode
     /// <summary><c>lock run</c>: the lock was lost while the command ran, and the command was ended.</summary>
     public const int LockLost = 123;
 
-    /// <summary><c>lock run</c>: the lock was not to be had in the time given; the command was not started. The same number as timeout(1)'s.</summary>
+    /// <summary>
+    /// <c>lock run</c>: the lock was not to be had in the time given; the command was not started. The same number as timeout(1)'s.
+    /// </summary>
     public const int LockTimeout = 124;
 
     /// <summary><c>lock run</c>: the command is none that can be run, as shells have it.</summary>

@@ -36,7 +36,9 @@ internal sealed partial class HelpWithExamples(HelpAction help) : SynchronousCom
         return result;
     }
 
-    /// <summary>The default that the parser adds to a description of the same option that names it already. The parser writes it as the code does.</summary>
+    /// <summary>
+    /// The default that the parser adds to a description of the same option that names it already. The parser writes it as the code does.
+    /// </summary>
     [GeneratedRegex(@"(?<=Default: (?:(?!\n  -)[^\[])*)\s*\[default: [^\]]*\]")]
     private static partial Regex SecondDefault();
 }

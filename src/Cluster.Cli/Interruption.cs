@@ -16,7 +16,9 @@ internal sealed class Interruption : IDisposable
     private int? _child;
     private int? _pending;
 
-    /// <param name="terminalAttached">True when a terminal sends its signals to the child as well, so that it must not get them twice.</param>
+    /// <param name="terminalAttached">
+    /// True when a terminal sends its signals to the child as well, so that it must not get them twice.
+    /// </param>
     /// <param name="cancellationToken">Cancels too.</param>
     public Interruption(bool terminalAttached, CancellationToken cancellationToken)
     {

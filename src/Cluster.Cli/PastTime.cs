@@ -3,7 +3,10 @@ using System.Text.RegularExpressions;
 
 namespace Cluster.Cli;
 
-/// <summary>A moment in the past as people write it: <c>15m</c> for 15 minutes ago, with s, m, h or d; or a date with or without a time, in UTC unless it says otherwise.</summary>
+/// <summary>
+/// A moment in the past as people write it: <c>15m</c> for 15 minutes ago, with s, m, h or d; or a date with or without a time, in UTC
+/// unless it says otherwise.
+/// </summary>
 internal static partial class PastTime
 {
     /// <summary>What can be written, for messages.</summary>
@@ -27,7 +30,10 @@ internal static partial class PastTime
             return now - TimeSpan.FromDays(Math.Min(days, LongestDays));
         }
 
-        return Date().IsMatch(text) && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment) ? moment.ToUniversalTime() : null;
+        return Date().IsMatch(text)
+            && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment)
+            ? moment.ToUniversalTime()
+            : null;
     }
 
     [GeneratedRegex(@"\A(?<number>[0-9]{1,9})(?<unit>[smhd])\z")]

@@ -9,7 +9,10 @@ internal static class Spelling
     public static string Question(string word, IEnumerable<string> known, int? length = null) =>
         Near(word, known, length) is { Count: > 0 } near ? $"Did you mean {string.Join(" or ", near.Select(one => $"'{one}'"))}?" : "";
 
-    /// <summary>The known words that are nearest to one, if they differ in few letters or begin with it. A word that differs in its number only, such as silo-9, is no misspelling.</summary>
+    /// <summary>
+    /// The known words that are nearest to one, if they differ in few letters or begin with it. A word that differs in its number only,
+    /// such as silo-9, is no misspelling.
+    /// </summary>
     /// <param name="word">The word.</param>
     /// <param name="known">The words that it may have been meant to be.</param>
     /// <param name="length">Of how many letters one in three may be wrong; those of the word by default.</param>
@@ -23,7 +26,10 @@ internal static class Spelling
 
         var near = candidates
             .Where(one => WithoutNumber(one) != WithoutNumber(word) || one.Length != word.Length)
-            .Select(one => (Word: one, Distance: word.Length >= ShortestBeginning && one.StartsWith(word, StringComparison.OrdinalIgnoreCase) ? 1 : Distance(word.ToLowerInvariant(), one.ToLowerInvariant())))
+            .Select(
+                one => (Word: one, Distance: word.Length >= ShortestBeginning && one.StartsWith(word, StringComparison.OrdinalIgnoreCase)
+                    ? 1
+                    : Distance(word.ToLowerInvariant(), one.ToLowerInvariant())))
             .Where(one => one.Distance <= Math.Max(1, Math.Min(length ?? word.Length, one.Word.Length) / 3))
             .ToList();
         return [.. near.Where(one => one.Distance == near.Min(other => other.Distance)).Select(one => one.Word)];

@@ -59,19 +59,24 @@ internal sealed class Terminal
         return new Terminal
         {
             Pipe = pipe,
-            Output = pipe is null ? Console.Out : TextWriter.Synchronized(new StreamWriter(pipe, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)) { AutoFlush = true }),
+            Output = pipe is null
+                ? Console.Out
+                : TextWriter.Synchronized(
+                    new StreamWriter(pipe, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)) { AutoFlush = true }),
             Error = Console.Error,
             Input = Console.In,
             IsInputInteractive = !Console.IsInputRedirected,
             IsOutputInteractive = !Console.IsOutputRedirected,
             IsErrorInteractive = !Console.IsErrorRedirected,
             WorkingDirectory = Environment.CurrentDirectory,
-            UserFolder = Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify),
+            UserFolder = Environment.GetFolderPath(
+                Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify),
         };
     }
 
     /// <summary>
-    /// A Spectre console over <see cref="Output"/>, with colours on a terminal. A terminal that is too narrow for a table folds its lines, which is easier to read than columns that are folded each by itself.
+    /// A Spectre console over <see cref="Output"/>, with colours on a terminal. A terminal that is too narrow for a table folds its lines,
+    /// which is easier to read than columns that are folded each by itself.
     /// </summary>
     public IAnsiConsole OutputConsole() => CreateConsole(Output, IsOutputInteractive, isLive: false);
 
@@ -85,7 +90,8 @@ internal sealed class Terminal
     public string FullPath(string path) => Path.GetFullPath(path, WorkingDirectory);
 
     /// <summary>
-    /// Standard output when it is a pipe, else null. The console would hide that the reader has ended, and a command that follows something would go on for nobody.
+    /// Standard output when it is a pipe, else null. The console would hide that the reader has ended, and a command that follows something
+    /// would go on for nobody.
     /// </summary>
     private static AnonymousPipeClientStream? OutputPipe()
     {

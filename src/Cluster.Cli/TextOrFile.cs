@@ -18,7 +18,8 @@ internal static class TextOrFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CommandFailedException(ExitCode.Usage, $"{option} {text} cannot be read: {(File.Exists(path) ? e.Message : $"there is no file {path}.")}", e);
+            throw new CommandFailedException(
+                ExitCode.Usage, $"{option} {text} cannot be read: {(File.Exists(path) ? e.Message : $"there is no file {path}.")}", e);
         }
     }
 }

@@ -18,5 +18,6 @@ internal sealed class TimeOption : Option<string?>
         });
     }
 
-    public DateTimeOffset? Of(CommandContext context) => context.Arguments.GetValue(this) is { } text ? PastTime.Parse(text, context.Terminal.Time.GetUtcNow()) : null;
+    public DateTimeOffset? Of(CommandContext context) =>
+        context.Arguments.GetValue(this) is { } text ? PastTime.Parse(text, context.Terminal.Time.GetUtcNow()) : null;
 }

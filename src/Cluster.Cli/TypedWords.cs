@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 namespace Cluster.Cli;
 
 /// <summary>
-/// Says what the client library says of its parameters and methods in the words of the command line: of <c>--timeout</c> rather than of a parameter <c>timeout</c>, and of
-/// <c>cluster saga start</c> rather than of a method of a grain.
+/// Says what the client library says of its parameters and methods in the words of the command line: of <c>--timeout</c> rather than of a
+/// parameter <c>timeout</c>, and of <c>cluster saga start</c> rather than of a method of a grain.
 /// </summary>
 internal static partial class TypedWords
 {
@@ -56,7 +56,8 @@ internal static partial class TypedWords
 
     private static string? Typed(string parameter, ParseResult parsed)
     {
-        var names = UsageError.Options(parsed.CommandResult).Select(option => option.Name).Concat(parsed.CommandResult.Command.Arguments.Select(argument => argument.Name)).ToList();
+        var names = UsageError.Options(parsed.CommandResult).Select(option => option.Name)
+            .Concat(parsed.CommandResult.Command.Arguments.Select(argument => argument.Name)).ToList();
         return names.Find(name => name.Replace("-", "").Equals(parameter, StringComparison.OrdinalIgnoreCase))
             ?? (Others.TryGetValue(parameter, out var other) && names.Contains(other) ? other : null);
     }

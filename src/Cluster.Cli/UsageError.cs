@@ -42,7 +42,8 @@ internal sealed record UsageError(string Command, string Message, string Questio
         if (command.Command.TreatUnmatchedTokensAsErrors && parsed.UnmatchedTokens is [var word, ..])
         {
             return command.Command.Subcommands.Count > 0
-                ? new(path, $"There is no command '{path} {word}'.", Spelling.Question($"{path} {word}", Paths(parsed.RootCommandResult.Command, "cluster"), word.Length))
+                ? new(path, $"There is no command '{path} {word}'.", Spelling.Question(
+                    $"{path} {word}", Paths(parsed.RootCommandResult.Command, "cluster"), word.Length))
                 : new(
                     path,
                     $"Unexpected argument '{word}' for '{path}'.",
@@ -59,7 +60,9 @@ internal sealed record UsageError(string Command, string Message, string Questio
     {
         for (SymbolResult? at = command; at is not null; at = at.Parent)
         {
-            foreach (var option in at is CommandResult { Command: var owner } ? owner.Options.Where(option => at == command || option.Recursive) : [])
+            foreach (var option in at is CommandResult { Command: var owner }
+                ? owner.Options.Where(option => at == command || option.Recursive)
+                : [])
             {
                 yield return option;
             }
@@ -70,8 +73,8 @@ internal sealed record UsageError(string Command, string Message, string Questio
         command.Parent is CommandResult parent ? $"{PathOf(parent)} {command.Command.Name}" : "cluster";
 
     /// <summary>
-    /// An option that the command does not have. The parser takes it for an argument where one is still to come: for a lock's name, a file, or the program to run under a lock.
-    /// What follows that program's name is the program's, and VALUE may be any text.
+    /// An option that the command does not have. The parser takes it for an argument where one is still to come: for a lock's name, a file,
+    /// or the program to run under a lock. What follows that program's name is the program's, and VALUE may be any text.
     /// </summary>
     private static string? UnknownOption(ParseResult parsed, IReadOnlyList<string> args)
     {
@@ -85,14 +88,16 @@ internal sealed record UsageError(string Command, string Message, string Questio
     }
 
     /// <summary>A number below zero does not, nor does a lone dash.</summary>
-    private static bool LooksLikeAnOption(string word) => word.StartsWith('-') && word.TrimStart('-') is [var first, ..] && char.IsAsciiLetter(first);
+    private static bool LooksLikeAnOption(string word) =>
+        word.StartsWith('-') && word.TrimStart('-') is [var first, ..] && char.IsAsciiLetter(first);
 
     private static IEnumerable<string> Paths(Command command, string path) =>
         command.Subcommands.SelectMany(child => Paths(child, $"{path} {child.Name}").Prepend($"{path} {child.Name}"));
 
     private static string Describe(ParseError error)
     {
-        if (error.SymbolResult is ArgumentResult { Parent: CommandResult } missing && missing.Tokens.Count < missing.Argument.Arity.MinimumNumberOfValues)
+        if (error.SymbolResult is ArgumentResult { Parent: CommandResult } missing
+            && missing.Tokens.Count < missing.Argument.Arity.MinimumNumberOfValues)
         {
             return $"{missing.Argument.Name} is missing.";
         }

@@ -7,15 +7,18 @@ namespace Cluster.Cli;
 internal static class WholeNumber
 {
     /// <summary>A parser for an argument or an option called <paramref name="name"/>.</summary>
-    public static Func<ArgumentResult, int> InRange(string name, int least, int greatest) => result => Parse(result, name, least, greatest) ?? 0;
+    public static Func<ArgumentResult, int> InRange(string name, int least, int greatest) =>
+        result => Parse(result, name, least, greatest) ?? 0;
 
     /// <summary>The same where the number may be left out.</summary>
-    public static Func<ArgumentResult, int?> OptionalInRange(string name, int least, int greatest) => result => Parse(result, name, least, greatest);
+    public static Func<ArgumentResult, int?> OptionalInRange(string name, int least, int greatest) =>
+        result => Parse(result, name, least, greatest);
 
     private static int? Parse(ArgumentResult result, string name, int least, int greatest)
     {
         var text = result.Tokens[0].Value;
-        if (int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number >= least && number <= greatest)
+        if (int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number >= least
+            && number <= greatest)
         {
             return number;
         }

@@ -32,9 +32,11 @@ internal static class Urls
     /// <summary>Only ever back into this site: "//elsewhere" and "https://elsewhere" lead to the overview.</summary>
     public static string Local(string? url) => url is ['/', not ('/' or '\\'), ..] && !url.Any(char.IsControl) ? url : Overview;
 
-    public static string Lock(string name, bool isSemaphore) => $"{Locks}?name={Uri.EscapeDataString(name)}{(isSemaphore ? "&semaphore=true" : "")}";
+    public static string Lock(string name, bool isSemaphore) =>
+        $"{Locks}?name={Uri.EscapeDataString(name)}{(isSemaphore ? "&semaphore=true" : "")}";
 
-    public static string Register(string name, RegisterType type) => $"{Registers}?name={Uri.EscapeDataString(name)}{(type == RegisterType.Value ? "" : $"&type={type}")}";
+    public static string Register(string name, RegisterType type) =>
+        $"{Registers}?name={Uri.EscapeDataString(name)}{(type == RegisterType.Value ? "" : $"&type={type}")}";
 
     public static string Saga(string id) => $"{Sagas}/{Uri.EscapeDataString(id)}";
 

@@ -20,9 +20,12 @@ internal sealed partial class KafkaClients(IConfiguration configuration, ILogger
     public IReadOnlyDictionary<string, string> SettingsOf(string brokers)
     {
         // Shells allow no dots in the names of variables.
-        var settings = configuration.GetSection($"Cluster:Kafka:{brokers}").GetChildren().ToDictionary(setting => setting.Key.Replace('_', '.').ToLowerInvariant(), setting => setting.Value ?? "");
+        var settings = configuration.GetSection($"Cluster:Kafka:{brokers}").GetChildren()
+            .ToDictionary(setting => setting.Key.Replace('_', '.').ToLowerInvariant(), setting => setting.Value ?? "");
         settings["bootstrap.servers"] = configuration.GetConnectionString(brokers)
-            ?? throw new ClusterException($"The silo has no connection string '{brokers}'. Set ConnectionStrings:{brokers} to Kafka's bootstrap servers, such as kafka-1:9092,kafka-2:9092.");
+            ?? throw new ClusterException(
+                $"The silo has no connection string '{brokers}'. "
+                + $"Set ConnectionStrings:{brokers} to Kafka's bootstrap servers, such as kafka-1:9092,kafka-2:9092.");
         settings["allow.auto.create.topics"] = "false";
         return settings;
     }
@@ -82,7 +85,8 @@ internal sealed partial class KafkaClients(IConfiguration configuration, ILogger
         }
     }
 
-    private void Log(IClient client, LogMessage message) => Said(message.Level <= SyslogLevel.Error ? LogLevel.Warning : LogLevel.Debug, message.Message);
+    private void Log(IClient client, LogMessage message) =>
+        Said(message.Level <= SyslogLevel.Error ? LogLevel.Warning : LogLevel.Debug, message.Message);
 
     [LoggerMessage(EventId = 1, Message = "Kafka: {Text}")]
     private partial void Said(LogLevel level, string text);

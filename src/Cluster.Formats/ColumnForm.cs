@@ -83,17 +83,26 @@ internal sealed record ColumnForm(ValueKind Kind)
     public string? ToPlain(ReadOnlySpan<byte> field)
     {
         var text = Encoding.UTF8.GetString(field);
-        if (Kind is ValueKind.Text or ValueKind.Id or ValueKind.Empty) return text;
-        if (Kind == ValueKind.Number && MissingValues.IsNotFinite(text)) return text;
-        if (MissingValues.Contains(text)) return "";
-        if (Kind == ValueKind.Boolean) return bool.TryParse(text, out var truth) ? (truth ? "true" : "false") : null;
-        if (Kind == ValueKind.Date) return DateText.Parse(text, DayFirst) is { } day && (HasTime || !day.HasTime) ? day.ToString() : null;
+        if (Kind is ValueKind.Text or ValueKind.Id or ValueKind.Empty)
+            return text;
+        if (Kind == ValueKind.Number && MissingValues.IsNotFinite(text))
+            return text;
+        if (MissingValues.Contains(text))
+            return "";
+        if (Kind == ValueKind.Boolean)
+            return bool.TryParse(text, out var truth) ? (truth ? "true" : "false") : null;
+        if (Kind == ValueKind.Date)
+            return DateText.Parse(text, DayFirst) is { } day && (HasTime || !day.HasTime) ? day.ToString() : null;
 
         var numbers = new CsvNumbers(DecimalComma ?? false, ';');
-        if (!numbers.TryParse(text, out double number, out var unit) || !double.IsFinite(number)) return null;
-        if ((unit != default && unit != Unit) || !new ColumnUnit(Unit).Accepts(unit, number == 0)) return null;
-        if (Kind == ValueKind.Integer) return numbers.TryParse(text, out long integer, out _) ? Invariant(integer) : null;
-        if (ColumnSurvey.IsPlainNumber(text) && !(DecimalComma == true && text.Contains('.'))) return text;
+        if (!numbers.TryParse(text, out double number, out var unit) || !double.IsFinite(number))
+            return null;
+        if ((unit != default && unit != Unit) || !new ColumnUnit(Unit).Accepts(unit, number == 0))
+            return null;
+        if (Kind == ValueKind.Integer)
+            return numbers.TryParse(text, out long integer, out _) ? Invariant(integer) : null;
+        if (ColumnSurvey.IsPlainNumber(text) && !(DecimalComma == true && text.Contains('.')))
+            return text;
         // A decimal keeps all digits, unless the number is very small or large.
         return Math.Abs(number) > 1e-9 && numbers.TryParse(text, out decimal exact, out _) ? Invariant(exact) : Invariant(number);
 
@@ -120,11 +129,16 @@ internal sealed record ColumnForm(ValueKind Kind)
 
     private ColumnForm OfNumbers(ColumnSurvey column, byte separator, bool allowsComma)
     {
-        if (IsCode(column)) return this with { Kind = ValueKind.Id };
-        if (IsAddresses(column)) return this;
-        if (column.OtherUnit is { } otherUnit) return With(DoubtKind.MixedUnits, otherUnit);
-        if (column is { OnlyComma: { } pair, OnlyPoint: null } && !allowsComma) return With(DoubtKind.CommaInValue, pair);
-        if ((DecimalComma == true ? column.OnlyPoint : column.OnlyComma) is { } stray) return With(DoubtKind.StrayText, stray);
+        if (IsCode(column))
+            return this with { Kind = ValueKind.Id };
+        if (IsAddresses(column))
+            return this;
+        if (column.OtherUnit is { } otherUnit)
+            return With(DoubtKind.MixedUnits, otherUnit);
+        if (column is { OnlyComma: { } pair, OnlyPoint: null } && !allowsComma)
+            return With(DoubtKind.CommaInValue, pair);
+        if ((DecimalComma == true ? column.OnlyPoint : column.OnlyComma) is { } stray)
+            return With(DoubtKind.StrayText, stray);
 
         var comma = DecimalComma == true;
         var hasFraction = column.Seen.HasFlag(comma ? Traits.FractionByComma : Traits.FractionByPoint);
@@ -145,7 +159,8 @@ internal sealed record ColumnForm(ValueKind Kind)
             false => column.OnlyDayFirst,
             null => column.OnlyDayFirst is null ? null : column.OnlyMonthFirst,
         };
-        if (stray is not null) return With(DoubtKind.StrayText, stray);
+        if (stray is not null)
+            return With(DoubtKind.StrayText, stray);
 
         var form = this with
         {

@@ -111,8 +111,10 @@ internal sealed class ColumnSurvey
     /// <param name="line">Its line, for messages.</param>
     public void See(ReadOnlySpan<byte> field, long line)
     {
-        if (field.IsEmpty) Missing++;
-        else if (!SeeShortNumber(field, line)) SeeOther(field, line);
+        if (field.IsEmpty)
+            Missing++;
+        else if (!SeeShortNumber(field, line))
+            SeeOther(field, line);
     }
 
     /// <summary>The survey of a column whose file gives its type, as Parquet does.</summary>
@@ -156,7 +158,8 @@ internal sealed class ColumnSurvey
         UnclearDate = First(UnclearDate, other.UnclearDate);
         WithUnit = First(WithUnit, other.WithUnit);
         OtherUnit = First(OtherUnit, other.OtherUnit);
-        if (!_unit.Accepts(other._unit)) OtherUnit ??= other.WithUnit ?? WithUnit;
+        if (!_unit.Accepts(other._unit))
+            OtherUnit ??= other.WithUnit ?? WithUnit;
     }
 
     private static Example? First(Example? one, Example? other) => one is null || other?.Line < one.Line ? other : one;
@@ -171,20 +174,26 @@ internal sealed class ColumnSurvey
         var point = -1;
         for (var i = 0; i < digits.Length; i++)
         {
-            if ((uint)(digits[i] - '0') <= 9) continue;
-            if (digits[i] != '.' || point >= 0) return false;
+            if ((uint)(digits[i] - '0') <= 9)
+                continue;
+            if (digits[i] != '.' || point >= 0)
+                return false;
             point = i;
         }
 
         var whole = point < 0 ? digits.Length : point;
-        if (whole is 0 or > SafeDigits || digits.Length > LongestValue || Unit == '%') return false;
-        if (digits[0] == '0' && whole > 1) Seen |= Traits.Code;
+        if (whole is 0 or > SafeDigits || digits.Length > LongestValue || Unit == '%')
+            return false;
+        if (digits[0] == '0' && whole > 1)
+            Seen |= Traits.Code;
         _widths |= 1 << whole;
         if (point >= 0)
         {
             Seen |= Traits.FractionByPoint;
-            if (whole <= 3 && digits.Length == whole + 4 && digits[0] != '0') UnclearPoint ??= At(field, line);
-            else OnlyPoint ??= At(field, line);
+            if (whole <= 3 && digits.Length == whole + 4 && digits[0] != '0')
+                UnclearPoint ??= At(field, line);
+            else
+                OnlyPoint ??= At(field, line);
         }
 
         Numbers++;
@@ -222,44 +231,61 @@ internal sealed class ColumnSurvey
         }
 
         NoDate ??= At(field, line);
-        if (hasDigit && !char.IsLetter(text[0]) && SeeNumber(text, field, line)) return;
+        if (hasDigit && !char.IsLetter(text[0]) && SeeNumber(text, field, line))
+            return;
         NoNumber ??= At(field, line);
-        if (Ascii.EqualsIgnoreCase(field, "true"u8) || Ascii.EqualsIgnoreCase(field, "false"u8)) Booleans++;
-        else Texts++;
+        if (Ascii.EqualsIgnoreCase(field, "true"u8) || Ascii.EqualsIgnoreCase(field, "false"u8))
+            Booleans++;
+        else
+            Texts++;
     }
 
     private bool SeeNumber(ReadOnlySpan<char> text, ReadOnlySpan<byte> field, long line)
     {
         var byPoint = new CsvNumbers(false, ';').TryParse(text, out double point, out var unit) && double.IsFinite(point);
         var byComma = new CsvNumbers(true, ';').TryParse(text, out double comma, out var commaUnit) && double.IsFinite(comma);
-        if (!byPoint && !byComma) return false;
+        if (!byPoint && !byComma)
+            return false;
 
         unit = byPoint ? unit : commaUnit;
         Numbers++;
         var mark = text.IndexOf(',');
-        if (!byComma) OnlyPoint ??= At(field, line);
-        else if (!byPoint) OnlyComma ??= At(field, line);
-        else if (mark >= 0) UnclearComma ??= At(field, line);
-        else if (text.Contains('.')) UnclearPoint ??= At(field, line);
+        if (!byComma)
+            OnlyPoint ??= At(field, line);
+        else if (!byPoint)
+            OnlyComma ??= At(field, line);
+        else if (mark >= 0)
+            UnclearComma ??= At(field, line);
+        else if (text.Contains('.'))
+            UnclearPoint ??= At(field, line);
 
         var size = Math.Abs(byPoint ? point : comma);
-        if (unit != default) WithUnit ??= At(field, line);
-        if (!_unit.Accepts(unit, size == 0)) OtherUnit ??= At(field, line);
+        if (unit != default)
+            WithUnit ??= At(field, line);
+        if (!_unit.Accepts(unit, size == 0))
+            OtherUnit ??= At(field, line);
 
         var isScaled = unit == '%' || text.ContainsAny('e', 'E');
-        if (isScaled || text.Contains('.')) Seen |= Traits.FractionByPoint;
-        if (isScaled || mark >= 0) Seen |= Traits.FractionByComma;
-        if (!IsPlainNumber(text)) Seen |= Traits.NotPlain;
+        if (isScaled || text.Contains('.'))
+            Seen |= Traits.FractionByPoint;
+        if (isScaled || mark >= 0)
+            Seen |= Traits.FractionByComma;
+        if (!IsPlainNumber(text))
+            Seen |= Traits.NotPlain;
         var isPhone = text is ['+', .. { Length: >= PhoneDigits } digits] && !digits.ContainsAnyExceptInRange('0', '9');
-        if (isPhone || text is ['0', >= '0' and <= '9', ..]) Seen |= Traits.Code;
-        if (byPoint || text.Count('.') != 3 || !System.Net.IPAddress.TryParse(text, out _)) Seen |= Traits.NoAddress;
+        if (isPhone || text is ['0', >= '0' and <= '9', ..])
+            Seen |= Traits.Code;
+        if (byPoint || text.Count('.') != 3 || !System.Net.IPAddress.TryParse(text, out _))
+            Seen |= Traits.NoAddress;
         if (!byPoint && mark >= 0 && (unit != default || isScaled || text.Contains('.') || text[mark..] is [_, '0', _, ..]))
         {
             Seen |= Traits.ClearComma;
         }
 
-        if (size >= 1L << 53) Seen |= Traits.BeyondDouble;
-        if (size >= long.MaxValue && !long.TryParse(text, CultureInfo.InvariantCulture, out _)) Seen |= Traits.BeyondLong;
+        if (size >= 1L << 53)
+            Seen |= Traits.BeyondDouble;
+        if (size >= long.MaxValue && !long.TryParse(text, CultureInfo.InvariantCulture, out _))
+            Seen |= Traits.BeyondLong;
         return true;
     }
 
@@ -268,18 +294,27 @@ internal sealed class ColumnSurvey
         var isIso = text is [_, _, _, _, '-', _, _, '-', _, _, ..] && char.IsAsciiDigit(text[2]) && char.IsAsciiDigit(text[1]);
         var asDay = DateText.Parse(text, dayFirst: true);
         var asMonth = isIso ? asDay : DateText.Parse(text, dayFirst: false);
-        if ((asDay ?? asMonth) is not { } date) return false;
+        if ((asDay ?? asMonth) is not { } date)
+            return false;
 
         Dates++;
-        if (!isIso || text[^1] is 'M' or 'm') Seen |= Traits.NotPlain;
-        if (date.HasTime) Seen |= Traits.Time;
-        if (date.Offset is not null) Seen |= Traits.Offset;
-        if (isIso) return true;
+        if (!isIso || text[^1] is 'M' or 'm')
+            Seen |= Traits.NotPlain;
+        if (date.HasTime)
+            Seen |= Traits.Time;
+        if (date.Offset is not null)
+            Seen |= Traits.Offset;
+        if (isIso)
+            return true;
 
-        if (asMonth is null) OnlyDayFirst ??= At(field, line);
-        if (asDay is null) OnlyMonthFirst ??= At(field, line);
-        if (DateText.Parse(text, null) is not { } alone) UnclearDate ??= At(field, line);
-        else if (asDay != asMonth) Seen |= alone == asDay ? Traits.DayFirst : Traits.MonthFirst;
+        if (asMonth is null)
+            OnlyDayFirst ??= At(field, line);
+        if (asDay is null)
+            OnlyMonthFirst ??= At(field, line);
+        if (DateText.Parse(text, null) is not { } alone)
+            UnclearDate ??= At(field, line);
+        else if (asDay != asMonth)
+            Seen |= alone == asDay ? Traits.DayFirst : Traits.MonthFirst;
         return true;
     }
 }

@@ -24,22 +24,32 @@ internal static class CsvDetection
         var isCut = sample.Length >= SampleBytes;
         var firstLine = skipped > 0 ? 2 : 1;
         var separators = (settings.Separator ?? declared) is { } given ? [given] : Separators;
-        var (separator, rows) = separators.Select(candidate => (candidate, Rows: Read(text, candidate, firstLine, isCut))).MaxBy(read => Clarity(read.Rows, settings));
-        if (rows.Count == 0) throw new TableException($"{path} has no rows.");
+        var (separator, rows) = separators.Select(candidate => (candidate, Rows: Read(text, candidate, firstLine, isCut)))
+            .MaxBy(read => Clarity(read.Rows, settings));
+        if (rows.Count == 0)
+            throw new TableException($"{path} has no rows.");
 
         // Some programs end every row with a separator.
         var width = Math.Min(Width(rows), rows.Max(row => Array.FindLastIndex(row.Fields, field => field.Length > 0) + 1));
         // A title above the table fills a field or two. Of a header the first field may be empty.
-        var first = rows.FindIndex(row => row.Fields.Length >= width && row.Fields[1..width].Append(row.Fields[width - 1]).Count(field => field.Length > 0) > width / 2);
-        if (first < 0) throw new TableException($"{path} is no table: no row has a value in most of its {width} columns. Give the separator if it is another than {Name(separator)}.");
+        var first = rows.FindIndex(row =>
+            row.Fields.Length >= width && row.Fields[1..width].Append(row.Fields[width - 1]).Count(field => field.Length > 0) > width / 2);
+        if (first < 0)
+            throw new TableException(
+                $"{path} is no table: no row has a value in most of its {width} columns. "
+                + $"Give the separator if it is another than {Name(separator)}.");
 
         var data = rows[(first + 1)..];
         var hasHeader = settings.HasHeader ?? HasHeader(rows[first].Fields, data, settings);
         // A column does not vanish because most rows end before it.
-        if (hasHeader) width = Math.Max(width, Array.FindLastIndex(rows[first].Fields, field => field.Length > 0) + 1);
-        else first = FirstOfData(rows, first, width, path);
+        if (hasHeader)
+            width = Math.Max(width, Array.FindLastIndex(rows[first].Fields, field => field.Length > 0) + 1);
+        else
+            first = FirstOfData(rows, first, width, path);
         var start = hasHeader ? rows[first].Next : rows[first].Start;
-        var names = hasHeader ? Names(rows[first].Fields, width) : [.. Enumerable.Range(1, width).Select(number => number.ToString(CultureInfo.InvariantCulture))];
+        var names = hasHeader
+            ? Names(rows[first].Fields, width)
+            : [.. Enumerable.Range(1, width).Select(number => number.ToString(CultureInfo.InvariantCulture))];
         return (new CsvDialect(separator, hasHeader, names), start with { Offset = start.Offset + skipped });
     }
 
@@ -57,9 +67,11 @@ internal static class CsvDetection
         while (rows.Count < SampleRows && reader.Read())
         {
             // The last row of a sample may be cut.
-            if (isCut && reader.End == text.Length) break;
+            if (isCut && reader.End == text.Length)
+                break;
             var fields = new byte[reader.Count][];
-            for (var i = 0; i < fields.Length; i++) fields[i] = reader[i].ToArray();
+            for (var i = 0; i < fields.Length; i++)
+                fields[i] = reader[i].ToArray();
             rows.Add(new Row(fields, new CsvStart(reader.Start, reader.Line), new CsvStart(reader.End, reader.NextLine)));
         }
         return rows;
@@ -69,14 +81,16 @@ internal static class CsvDetection
     private static double Clarity(List<Row> rows, CsvSettings settings)
     {
         var width = Width(rows);
-        if (width < 2) return 0;
+        if (width < 2)
+            return 0;
         var (clear, fields) = (0, 0);
         foreach (var row in rows)
         {
             foreach (var field in row.Fields)
             {
                 fields++;
-                if (settings.IsMissing(field) || NumberText.IsNumber(field)) clear++;
+                if (settings.IsMissing(field) || NumberText.IsNumber(field))
+                    clear++;
             }
         }
         return (double)rows.Count(row => row.Fields.Length == width) / rows.Count + (double)clear / fields + width * 1e-6;
@@ -84,7 +98,10 @@ internal static class CsvDetection
 
     // The most frequent number of fields; of several the largest.
     private static int Width(List<Row> rows) =>
-        rows.Count == 0 ? 0 : rows.GroupBy(row => row.Fields.Length).OrderByDescending(group => group.Count()).ThenByDescending(group => group.Key).First().Key;
+        rows.Count == 0
+            ? 0
+            : rows.GroupBy(row => row.Fields.Length).OrderByDescending(group => group.Count()).ThenByDescending(group => group.Key).First()
+                .Key;
 
     // Without a header, what looks like a title may be a row with few values, or a header that is shorter than the rows.
     private static int FirstOfData(List<Row> rows, int first, int width, string path)
@@ -109,16 +126,19 @@ internal static class CsvDetection
 
     private static bool HasHeader(byte[][] first, List<Row> data, CsvSettings settings)
     {
-        if (data.Count == 0 || (HasYears(first) && !HasYears(data[0].Fields))) return true;
+        if (data.Count == 0 || (HasYears(first) && !HasYears(data[0].Fields)))
+            return true;
         var isSame = false;
         for (var column = 0; column < first.Length; column++)
         {
             var kinds = data.Where(row => row.Fields.Length > column && !IsMissing(row.Fields[column]))
                 .Select(row => KindOf(row.Fields[column])).ToList();
             var usual = kinds.CountBy(kind => kind).FirstOrDefault(kind => kind.Value * 2 > kinds.Count, new(ValueKind.Text, 0)).Key;
-            if (usual == ValueKind.Text || first[column].Length == 0) continue;
+            if (usual == ValueKind.Text || first[column].Length == 0)
+                continue;
             // Anything else above numbers, dates or booleans is their name.
-            if (KindOf(first[column]) != usual && !IsMissing(first[column])) return true;
+            if (KindOf(first[column]) != usual && !IsMissing(first[column]))
+                return true;
             isSame = true;
         }
         return !isSame;
@@ -128,7 +148,8 @@ internal static class CsvDetection
 
     private static ValueKind KindOf(byte[] field)
     {
-        if (NumberText.IsNumber(field) || MissingValues.IsNotFinite(field)) return ValueKind.Number;
+        if (NumberText.IsNumber(field) || MissingValues.IsNotFinite(field))
+            return ValueKind.Number;
         var text = Encoding.UTF8.GetString(field);
         var isTime = text.Contains(':') && TimeOnly.TryParse(text, CultureInfo.InvariantCulture, out _);
         return isTime || (DateText.Parse(text, true) ?? DateText.Parse(text, false)) is not null ? ValueKind.Date
@@ -144,7 +165,8 @@ internal static class CsvDetection
             var name = Encoding.UTF8.GetString(header[column]).Trim();
             var unique = name;
             // As in pandas: a second "x" is "x.1". The first column of R and pandas has no name and holds row numbers.
-            for (var i = 1; names.Contains(unique) && name.Length > 0; i++) unique = $"{name}.{i}";
+            for (var i = 1; names.Contains(unique) && name.Length > 0; i++)
+                unique = $"{name}.{i}";
             names.Add(unique);
         }
         return [.. names];

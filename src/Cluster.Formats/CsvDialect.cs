@@ -14,12 +14,14 @@ internal sealed record CsvDialect(byte Separator, bool HasHeader, string[] Names
 /// <param name="HasHeader">Whether a row with the names of the columns comes first.</param>
 /// <param name="Missing">Texts that stand for a missing value, beside the usual ones.</param>
 /// <param name="Categories">The names of columns whose numbers are categories.</param>
-internal sealed record CsvSettings(byte? Separator = null, bool? DecimalComma = null, bool? HasHeader = null, string[]? Missing = null, string[]? Categories = null)
+internal sealed record CsvSettings(
+    byte? Separator = null, bool? DecimalComma = null, bool? HasHeader = null, string[]? Missing = null, string[]? Categories = null)
 {
     // Those of pandas, and the question mark of the UCI repository.
     private static readonly string[] Usual =
     [
-        "", "#N/A", "#N/A N/A", "#NA", "#DIV/0!", "#NUM!", "#VALUE!", "-1.#IND", "-1.#QNAN", "-NaN", "-nan", "1.#IND", "1.#QNAN", "<NA>", "N/A", "NA", "NULL", "NaN", "None", "n/a", "nan", "null", "?",
+        "", "#N/A", "#N/A N/A", "#NA", "#DIV/0!", "#NUM!", "#VALUE!", "-1.#IND", "-1.#QNAN", "-NaN", "-nan", "1.#IND", "1.#QNAN", "<NA>",
+        "N/A", "NA", "NULL", "NaN", "None", "n/a", "nan", "null", "?",
     ];
 
     private readonly byte[][] _missing = [.. Usual.Concat(Missing ?? []).Where(text => text.Length > 0).Select(Encoding.UTF8.GetBytes)];
@@ -30,10 +32,12 @@ internal sealed record CsvSettings(byte? Separator = null, bool? DecimalComma = 
     /// <summary>Whether a field is missing even among categories. Numbers have more markers: <see cref="MissingValues"/>.</summary>
     public bool IsMissing(ReadOnlySpan<byte> field)
     {
-        if (field.IsEmpty) return true;
+        if (field.IsEmpty)
+            return true;
         // Few fields end as one of these texts does, and none of the usual ones ends in a digit.
         var last = field[^1];
-        if (char.IsAsciiDigit((char)last) && _missing.Length < Usual.Length) return false;
+        if (char.IsAsciiDigit((char)last) && _missing.Length < Usual.Length)
+            return false;
         foreach (var missing in _missing)
             if (missing[^1] == last && field.SequenceEqual(missing))
                 return true;

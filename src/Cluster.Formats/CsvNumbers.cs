@@ -4,7 +4,9 @@ using System.Numerics;
 
 namespace Cluster.Formats;
 
-/// <summary>Reads numbers as people, spreadsheets and accounting programs write them: 1234.5, 1,234.5, 1.234,5 and 1 234,5; -5, 5- and (5).</summary>
+/// <summary>
+/// Reads numbers as people, spreadsheets and accounting programs write them: 1234.5, 1,234.5, 1.234,5 and 1 234,5; -5, 5- and (5).
+/// </summary>
 /// <param name="decimalComma">Whether the comma is the decimal mark; null when that is to be told from each number.</param>
 /// <param name="separator">What separates values. Spreadsheets that write a semicolon write decimal commas.</param>
 internal readonly struct CsvNumbers(bool? decimalComma, char separator)
@@ -104,7 +106,8 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
         var group = space >= 0 ? text[space] : point == ',' ? '.' : ',';
         var end = text.LastIndexOf(point);
         var whole = end < 0 ? text : text[..end];
-        if (text.Length > LongestNumber || (whole.Contains(group) && !IsGrouped(whole, group)) || (end >= 0 && (text[(end + 1)..].Contains(group) || whole.Contains(point))))
+        if (text.Length > LongestNumber || (whole.Contains(group) && !IsGrouped(whole, group))
+            || (end >= 0 && (text[(end + 1)..].Contains(group) || whole.Contains(point))))
         {
             return false;
         }

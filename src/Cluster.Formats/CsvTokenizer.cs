@@ -6,8 +6,9 @@ using System.Text;
 namespace Cluster.Formats;
 
 /// <summary>
-/// Reads rows of separated fields from text in UTF-8. Fields may be quoted, with line breaks and doubled quotes in them; lines end as on any system. Spaces around
-/// fields do not count, nor do rows without any content. A quote in the middle of a field is a character like others.
+/// Reads rows of separated fields from text in UTF-8. Fields may be quoted, with line breaks and doubled quotes in them; lines end as on
+/// any system. Spaces around fields do not count, nor do rows without any content. A quote in the middle of a field is a character like
+/// others.
 /// </summary>
 /// <param name="text">The text, from the beginning of a row on.</param>
 /// <param name="separator">What stands between fields.</param>
@@ -69,7 +70,8 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
     {
         for (var column = width; column < Count; column++)
         {
-            if (_fields[column].Length > 0) return false;
+            if (_fields[column].Length > 0)
+                return false;
         }
         return Count >= width;
     }
@@ -78,7 +80,8 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
     /// <exception cref="TableException">See <see cref="Fits"/>.</exception>
     public void ThrowIfRagged(int width)
     {
-        if (!Fits(width)) throw new TableException(RowFaults.Ragged(path, Line, Count, width)) { IsRagged = true };
+        if (!Fits(width))
+            throw new TableException(RowFaults.Ragged(path, Line, Count, width)) { IsRagged = true };
     }
 
     /// <summary>Reads the next row that has any content; false at the end of the text.</summary>
@@ -89,7 +92,8 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
         {
             Start = End;
             Line = NextLine;
-            if (!ReadRow()) return false;
+            if (!ReadRow())
+                return false;
             foreach (var field in _fields)
                 if (field.Length > 0)
                     return true;
@@ -108,7 +112,8 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
                 _next = end;
                 return true;
             }
-            if (_isEnd) return false;
+            if (_isEnd)
+                return false;
             Fill();
         }
     }
@@ -136,10 +141,12 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
         var all = _buffer.AsSpan(0, _length);
         for (var place = AddSimple(all); ; place++)
         {
-            while (place < _length && all[place] == ' ' && separator != ' ') place++;
+            while (place < _length && all[place] == ' ' && separator != ' ')
+                place++;
             if (place < _length && all[place] == Quote)
             {
-                if (ParseQuoted(place) is not { } after) return null;
+                if (ParseQuoted(place) is not { } after)
+                    return null;
                 place = after;
             }
             else
@@ -147,11 +154,15 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
                 place = AddPlain(place);
             }
 
-            if (place == _length) return _isEnd ? place : null;
-            if (all[place] == separator) continue;
-            if (all[place] == '\n') return place + 1;
+            if (place == _length)
+                return _isEnd ? place : null;
+            if (all[place] == separator)
+                continue;
+            if (all[place] == '\n')
+                return place + 1;
             // A carriage return and a line feed are one end of a line.
-            if (place + 1 == _length && !_isEnd) return null;
+            if (place + 1 == _length && !_isEnd)
+                return null;
             return place + 1 < _length && all[place + 1] == '\n' ? place + 2 : place + 1;
         }
     }
@@ -171,7 +182,8 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
                 _fields.Add(new Field(start, end - start, false));
                 start = end + 1;
             }
-            if (others != 0) break;
+            if (others != 0)
+                break;
         }
         return start;
     }
@@ -180,7 +192,8 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
     private int AddPlain(int start)
     {
         var length = _buffer.AsSpan(start, _length - start).IndexOfAny(_ends);
-        if (length < 0) length = _length - start;
+        if (length < 0)
+            length = _length - start;
         _fields.Add(new Field(start, _buffer.AsSpan(start, length).TrimEnd((byte)' ').Length, false));
         return start + length;
     }
@@ -191,7 +204,8 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
         for (var place = start + 1; ; place++)
         {
             var quote = _buffer.AsSpan(place, _length - place).IndexOf(Quote);
-            if (quote < 0) return _isEnd ? AddUnclosed(start) : null;
+            if (quote < 0)
+                return _isEnd ? AddUnclosed(start) : null;
             place += quote;
             if (place + 1 < _length && _buffer[place + 1] == Quote)
             {
@@ -201,8 +215,10 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
             }
 
             var after = place + 1;
-            while (after < _length && _buffer[after] == ' ') after++;
-            if (after == _length && !_isEnd) return null;
+            while (after < _length && _buffer[after] == ' ')
+                after++;
+            if (after == _length && !_isEnd)
+                return null;
             if (after < _length && !_ends.AsSpan().Contains(_buffer[after]))
             {
                 // In "Big" Joe the quotes are characters like others. A quote in a later line opens another field.
@@ -219,12 +235,14 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
 
     private ReadOnlySpan<byte> Unquote(ReadOnlySpan<byte> content)
     {
-        if (_unquoted.Length < content.Length) _unquoted = new byte[content.Length];
+        if (_unquoted.Length < content.Length)
+            _unquoted = new byte[content.Length];
         var length = 0;
         for (var i = 0; i < content.Length; i++)
         {
             _unquoted[length++] = content[i];
-            if (content[i] == Quote) i++;
+            if (content[i] == Quote)
+                i++;
         }
         return _unquoted.AsSpan(0, length);
     }

@@ -29,10 +29,12 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
     /// <param name="dayFirst">Whether the day comes before the month where the year comes last; null if unknown.</param>
     public static DateText? Parse(ReadOnlySpan<char> text, bool? dayFirst)
     {
-        if (text.Length is < Shortest or > Longest) return null;
+        if (text.Length is < Shortest or > Longest)
+            return null;
         var colon = text.IndexOf(':');
         var end = colon < 0 ? text.Length : text[..colon].LastIndexOfAny(' ', 'T');
-        if (end < 0 || Day(text[..end].TrimEnd(", "), dayFirst) is not { } day) return null;
+        if (end < 0 || Day(text[..end].TrimEnd(", "), dayFirst) is not { } day)
+            return null;
         return colon < 0 ? new DateText(day, null, false) : WithTime(day, text[(end + 1)..]);
     }
 
@@ -54,7 +56,8 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
     private static DateTime? Day(ReadOnlySpan<char> text, bool? dayFirst)
     {
         var first = text.IndexOfAnyExceptInRange('0', '9');
-        if (first < 0) return text.Length == 8 ? Valid(Number(text[..4]), Number(text[4..6]), Number(text[6..])) : null;
+        if (first < 0)
+            return text.Length == 8 ? Valid(Number(text[..4]), Number(text[4..6]), Number(text[6..])) : null;
         var (mark, last) = (text[first], text.LastIndexOf(text[first]));
         if (first == 0 || last == first || mark is not ('-' or '/' or '.') || !char.IsAsciiDigit(text[first + 1]))
         {
@@ -64,17 +67,22 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
 
         var (one, two, three) = (Number(text[..first]), Number(text[(first + 1)..last]), Number(text[(last + 1)..]));
         var (middleDigits, lastDigits) = (last - first - 1, text.Length - last - 1);
-        if (middleDigits > 2 || three < 0) return null;
+        if (middleDigits > 2 || three < 0)
+            return null;
         // 2024.1.2 and 1.2.10 are versions.
-        if (first == 4) return lastDigits > 2 || (mark == '.' && text.Length < 10) ? null : Valid(one, two, three);
-        if (first > 2 || lastDigits is not (2 or 4) || (mark == '.' && lastDigits == 2 && text.Length < 8)) return null;
+        if (first == 4)
+            return lastDigits > 2 || (mark == '.' && text.Length < 10) ? null : Valid(one, two, three);
+        if (first > 2 || lastDigits is not (2 or 4) || (mark == '.' && lastDigits == 2 && text.Length < 8))
+            return null;
 
         var year = lastDigits == 2 ? CultureInfo.InvariantCulture.Calendar.ToFourDigitYear(three) : three;
         var (asDay, asMonth) = (Valid(year, two, one), Valid(year, one, two));
         // No country puts the month first between points.
-        if ((dayFirst ?? (mark == '.' ? true : null)) is { } isDayFirst) return isDayFirst ? asDay : asMonth;
+        if ((dayFirst ?? (mark == '.' ? true : null)) is { } isDayFirst)
+            return isDayFirst ? asDay : asMonth;
         // 15/01/24 may also begin with its year.
-        if (lastDigits == 2 && first == 2 && Valid(2000 + one, two, three) is not null) return null;
+        if (lastDigits == 2 && first == 2 && Valid(2000 + one, two, three) is not null)
+            return null;
         return asDay is null || asMonth is null || asDay == asMonth ? asDay ?? asMonth : null;
     }
 
@@ -88,7 +96,8 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
         }
         else if (text.LastIndexOfAny('+', '-') is var sign and >= 0)
         {
-            if (!TimeSpan.TryParseExact(text[(sign + 1)..], Offsets, CultureInfo.InvariantCulture, out var span)) return null;
+            if (!TimeSpan.TryParseExact(text[(sign + 1)..], Offsets, CultureInfo.InvariantCulture, out var span))
+                return null;
             offset = text[sign] == '-' ? -span : span;
             text = text[..sign].TrimEnd(' ');
         }
@@ -99,7 +108,8 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
             text = text[..(point + 8)];
         }
 
-        if (!TimeOnly.TryParseExact(text, Times, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)) return null;
+        if (!TimeOnly.TryParseExact(text, Times, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time))
+            return null;
         var clock = day + time.ToTimeSpan();
         var utc = clock.Ticks - (offset?.Ticks ?? 0);
         return offset?.Duration() > TimeSpan.FromHours(14) || utc < 0 || utc > DateTime.MaxValue.Ticks ? null : new(clock, offset, true);

@@ -5,7 +5,10 @@ using System.Text.Unicode;
 
 namespace Cluster.Formats;
 
-/// <summary>Numbers in the bytes of a file, with a decimal point or comma. What is written in another way than most numbers is read by the rules of <see cref="CsvNumbers"/>.</summary>
+/// <summary>
+/// Numbers in the bytes of a file, with a decimal point or comma. What is written in another way than most numbers is read by the rules of
+/// <see cref="CsvNumbers"/>.
+/// </summary>
 internal static class NumberText
 {
     private const int Longest = 64;
@@ -27,8 +30,10 @@ internal static class NumberText
     /// <summary>Whether a text is a number with either decimal sign, perhaps with a unit.</summary>
     public static bool IsNumber(ReadOnlySpan<byte> text)
     {
-        if (TryParseShort(text, (byte)'.', out _)) return true;
-        if (text.Length > Longest || !text.ContainsAnyInRange((byte)'0', (byte)'9')) return false;
+        if (TryParseShort(text, (byte)'.', out _))
+            return true;
+        if (text.Length > Longest || !text.ContainsAnyInRange((byte)'0', (byte)'9'))
+            return false;
         Span<char> letters = stackalloc char[Longest];
         letters = letters[..Encoding.UTF8.GetChars(text, letters)];
         return new CsvNumbers(false, ';').TryParse(letters, out double _, out _)
@@ -39,8 +44,10 @@ internal static class NumberText
     {
         number = 0;
         // What begins with a letter is no number: "Infinity" may be a name.
-        if (text.IsEmpty || text.Length > Longest || char.IsAsciiLetter((char)text[0])) return false;
-        if (!decimalComma && double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out number)) return double.IsFinite(number);
+        if (text.IsEmpty || text.Length > Longest || char.IsAsciiLetter((char)text[0]))
+            return false;
+        if (!decimalComma && double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out number))
+            return double.IsFinite(number);
 
         Span<char> letters = stackalloc char[Longest];
         return Utf8.ToUtf16(text, letters, out _, out var length, replaceInvalidSequences: false) == OperationStatus.Done
@@ -51,7 +58,8 @@ internal static class NumberText
     private static bool TryParseShort(ReadOnlySpan<byte> text, byte sign, out double number)
     {
         number = 0;
-        if (text.IsEmpty) return false;
+        if (text.IsEmpty)
+            return false;
 
         // Without a branch for the minus sign, which could not be foreseen.
         var minus = text[0] == '-' ? 1 : 0;
@@ -60,12 +68,16 @@ internal static class NumberText
         for (var i = 0; i < text.Length; i++)
         {
             var digit = (uint)text[i] - '0';
-            if (digit <= 9) digits = digits * 10 + digit;
-            else if (text[i] == sign && point < 0) point = i;
-            else return false;
+            if (digit <= 9)
+                digits = digits * 10 + digit;
+            else if (text[i] == sign && point < 0)
+                point = i;
+            else
+                return false;
         }
         var count = point < 0 ? text.Length : text.Length - 1;
-        if (count is 0 or > MostDigits || digits > LargestWhole) return false;
+        if (count is 0 or > MostDigits || digits > LargestWhole)
+            return false;
         number = (long)digits / Powers[point < 0 ? 0 : count - point] * (1 - 2 * minus);
         return true;
     }

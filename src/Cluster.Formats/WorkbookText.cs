@@ -47,13 +47,16 @@ internal sealed class WorkbookText : Stream
             }
         }
 
-        if (sheets.Count == 0) throw new TableException($"{path} has no sheet with data. If it has, save it as an ordinary workbook.");
+        if (sheets.Count == 0)
+            throw new TableException($"{path} has no sheet with data. If it has, save it as an ordinary workbook.");
         var sheet = name is null
             ? sheets.FirstOrDefault(sheet => sheet.IsVisible, sheets[0])
             : sheets.Find(sheet => sheet.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
         var others = string.Join(", ", sheets.Where(other => other != sheet).Select(other => $"'{other.Name}'"));
-        if (sheet.Name is null) throw new TableException($"{path} has no sheet '{name}' with data. Choose among {others}.");
-        if (name is null && sheets.Count > 1) warnings.Add($"Only the sheet '{sheet.Name}' of {path} is read, not {others}.");
+        if (sheet.Name is null)
+            throw new TableException($"{path} has no sheet '{name}' with data. Choose among {others}.");
+        if (name is null && sheets.Count > 1)
+            warnings.Add($"Only the sheet '{sheet.Name}' of {path} is read, not {others}.");
 
         Rewind(sheet.Number);
         if (IsTooLarge)
@@ -104,7 +107,8 @@ internal sealed class WorkbookText : Stream
         }
         finally
         {
-            if (text is null) file.Dispose();
+            if (text is null)
+                file.Dispose();
         }
     }
 
@@ -135,7 +139,8 @@ internal sealed class WorkbookText : Stream
 
     protected override void Dispose(bool disposing)
     {
-        if (disposing) _reader.Dispose();
+        if (disposing)
+            _reader.Dispose();
         base.Dispose(disposing);
     }
 
@@ -151,7 +156,8 @@ internal sealed class WorkbookText : Stream
         using var xml = XmlReader.Create(part.Open(), new XmlReaderSettings { CloseInput = true });
         while (xml.Read())
         {
-            if (xml.NodeType == XmlNodeType.Element && isWanted(xml)) return true;
+            if (xml.NodeType == XmlNodeType.Element && isWanted(xml))
+                return true;
         }
         return false;
     }
@@ -175,7 +181,8 @@ internal sealed class WorkbookText : Stream
     private void Rewind(int sheet)
     {
         _reader.Reset();
-        for (var number = 0; number < sheet; number++) _reader.NextResult();
+        for (var number = 0; number < sheet; number++)
+            _reader.NextResult();
     }
 
     // A table need not begin in column A, and cells that only have a style count as the sheet's.
@@ -186,7 +193,8 @@ internal sealed class WorkbookText : Stream
         {
             for (var column = 0; column < _reader.FieldCount; column++)
             {
-                if (_reader.GetValue(column) is not (null or "")) (first, last) = (Math.Min(first, column), Math.Max(last, column));
+                if (_reader.GetValue(column) is not (null or ""))
+                    (first, last) = (Math.Min(first, column), Math.Max(last, column));
             }
         }
         return (first, last);
@@ -196,7 +204,8 @@ internal sealed class WorkbookText : Stream
     {
         try
         {
-            if (!_reader.Read()) return false;
+            if (!_reader.Read())
+                return false;
         }
         catch (Exception e) when (IsDamage(e))
         {

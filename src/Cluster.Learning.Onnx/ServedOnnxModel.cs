@@ -7,7 +7,9 @@ using Microsoft.ML.OnnxRuntime.Tensors;
 
 namespace Cluster.Learning.Onnx;
 
-/// <summary>A model of another program. Its rows are objects with an entry for each input, or arrays of numbers if it has one input only.</summary>
+/// <summary>
+/// A model of another program. Its rows are objects with an entry for each input, or arrays of numbers if it has one input only.
+/// </summary>
 internal sealed class ServedOnnxModel : ServedModel
 {
     private readonly InferenceSession _session;
@@ -22,17 +24,22 @@ internal sealed class ServedOnnxModel : ServedModel
         (_session, _options) = (session, options);
         _labels = options.Classes.Count > 0 ? FindLabels(file) : null;
         var inputs = session.InputMetadata;
-        if (inputs.FirstOrDefault(input => !input.Value.IsTensor).Key is { } other) throw new LearningFailedException($"The model's input '{other}' is no tensor, and cannot be given as a row.");
+        if (inputs.FirstOrDefault(input => !input.Value.IsTensor).Key is { } other)
+            throw new LearningFailedException($"The model's input '{other}' is no tensor, and cannot be given as a row.");
         _takesManyRows = inputs.All(input => input.Value.Dimensions is [< 0, ..]);
-        if (options.Columns.Count > 0 && inputs.Count > 1) throw new LearningFailedException($"The model has {inputs.Count} inputs with names of their own: {Names}. Give no names of columns.");
+        if (options.Columns.Count > 0 && inputs.Count > 1)
+            throw new LearningFailedException(
+                $"The model has {inputs.Count} inputs with names of their own: {Names}. Give no names of columns.");
         if (options.Columns.Count > 0 && CountOf(inputs.First().Value) is { } count && count != options.Columns.Count)
-            throw new LearningFailedException($"The model takes {count} numbers in each row, and there are {options.Columns.Count} names of columns.");
+            throw new LearningFailedException(
+                $"The model takes {count} numbers in each row, and there are {options.Columns.Count} names of columns.");
         Description = new ModelDescription
         {
             Kind = session.ModelMetadata.ProducerName is { Length: > 0 } program ? program : "ONNX",
             Inputs = options.Columns.Count > 0
                 ? [.. options.Columns.Select(name => new ModelInput(name, []))]
-                : [.. inputs.Select(input => new ModelInput(input.Key, [], input.Value.ElementDataType == TensorElementType.String, CountOf(input.Value)))],
+                : [.. inputs.Select(
+                    input => new ModelInput(input.Key, [], input.Value.ElementDataType == TensorElementType.String, CountOf(input.Value)))],
             Classes = options.Classes,
         };
     }
@@ -54,15 +61,18 @@ internal sealed class ServedOnnxModel : ServedModel
     }
 
     // How many values a row has; null if the model does not say.
-    private static int? CountOf(NodeMetadata input) => input.Dimensions.Skip(input.Dimensions is [< 0, ..] ? 1 : 0).Aggregate((int?)1, (count, size) => size < 0 ? null : count * size);
+    private static int? CountOf(NodeMetadata input) =>
+        input.Dimensions.Skip(input.Dimensions is [< 0, ..] ? 1 : 0).Aggregate((int?)1, (count, size) => size < 0 ? null : count * size);
 
     private long[]? FindLabels(byte[] file)
     {
         var output = _session.OutputMetadata.FirstOrDefault(
             one => one.Value is { IsTensor: true, ElementDataType: TensorElementType.Int64 });
-        if (output.Key is null || OnnxLabels.Of(file, output.Key) is not { } labels) return null;
+        if (output.Key is null || OnnxLabels.Of(file, output.Key) is not { } labels)
+            return null;
         var count = _options.Classes.Count;
-        if (labels.Length == count) return labels;
+        if (labels.Length == count)
+            return labels;
 
         // With another number of names, each name stands for the label that equals its place, where that can be meant.
         return labels.All(label => label >= 0 && label < Math.Max(count, labels.Length))
@@ -73,8 +83,11 @@ internal sealed class ServedOnnxModel : ServedModel
 
     private ModelPrediction[] Run(JsonElement[] rows)
     {
-        if (rows.Length == 0) return [];
-        var inputs = _session.InputMetadata.Select(input => Tensor(input.Key, input.Value, [.. rows.Select((row, number) => Values(row, number, input.Key))])).ToList();
+        if (rows.Length == 0)
+            return [];
+        var inputs = _session.InputMetadata
+            .Select(input => Tensor(input.Key, input.Value, [.. rows.Select((row, number) => Values(row, number, input.Key))]))
+            .ToList();
         using var results = _session.Run(inputs);
         var (labels, numbers, scores, names) = ((string[]?)null, (long[]?)null, (double[][]?)null, _options.Classes);
         foreach (var result in results)
@@ -84,7 +97,8 @@ internal sealed class ServedOnnxModel : ServedModel
                 // Scikit-learn's converter gives a dictionary of classes for each row.
                 var maps = result.AsEnumerable<DisposableNamedOnnxValue>().Select(Map).ToArray();
                 scores ??= [.. maps.Select(map => map.Select(entry => entry.Score).ToArray())];
-                if (names.Count == 0) names = [.. maps[0].Select(entry => entry.Class)];
+                if (names.Count == 0)
+                    names = [.. maps[0].Select(entry => entry.Class)];
                 continue;
             }
 
@@ -107,9 +121,12 @@ internal sealed class ServedOnnxModel : ServedModel
 
         if (scores is not null && scores.Any(score => score.Any(double.IsNaN)))
             throw new LearningFailedException("The model gives NaN: a row lacks a value that it does not fill, or its weights hold NaN.");
-        if (numbers is not null) labels = [.. numbers.Select(Name)];
-        if (labels is null && scores is null) throw new LearningFailedException("The model gives neither numbers nor texts.");
-        if (labels?.Length != rows.Length) labels = null;
+        if (numbers is not null)
+            labels = [.. numbers.Select(Name)];
+        if (labels is null && scores is null)
+            throw new LearningFailedException("The model gives neither numbers nor texts.");
+        if (labels?.Length != rows.Length)
+            labels = null;
         return [.. Enumerable.Range(0, rows.Length).Select(row => Predicted(labels?[row], scores?[row] ?? []))];
 
         string Name(long label, int row)
@@ -131,15 +148,17 @@ internal sealed class ServedOnnxModel : ServedModel
         };
     }
 
-    private static double[][] Chunk(double[] values, int rows) => values.Length % rows == 0 ? [.. values.Chunk(Math.Max(1, values.Length / rows))]
-        : throw new LearningFailedException($"The model gives {values.Length} numbers for {rows} rows.");
+    private static double[][] Chunk(double[] values, int rows) =>
+        values.Length % rows == 0 ? [.. values.Chunk(Math.Max(1, values.Length / rows))]
+            : throw new LearningFailedException($"The model gives {values.Length} numbers for {rows} rows.");
 
     private static (string Class, double Score)[] Map(DisposableNamedOnnxValue map)
     {
         using (map)
         {
             return map.Value is IDictionary<string, float> texts ? [.. texts.Select(entry => (entry.Key, (double)entry.Value))]
-                : [.. map.AsDictionary<long, float>().Select(entry => (entry.Key.ToString(CultureInfo.InvariantCulture), (double)entry.Value))];
+                : [.. map.AsDictionary<long, float>()
+                    .Select(entry => (entry.Key.ToString(CultureInfo.InvariantCulture), (double)entry.Value))];
         }
     }
 
@@ -149,16 +168,20 @@ internal sealed class ServedOnnxModel : ServedModel
         var values = new List<JsonElement>();
         if (row.ValueKind != JsonValueKind.Object)
         {
-            if (_session.InputMetadata.Count > 1) throw new LearningFailedException($"Row {number + 1} is no object with the model's inputs by name: {Names}.");
+            if (_session.InputMetadata.Count > 1)
+                throw new LearningFailedException($"Row {number + 1} is no object with the model's inputs by name: {Names}.");
             Flatten(row, values);
             return values;
         }
 
         string[] wanted = _options.Columns.Count > 0 ? [.. _options.Columns] : [.. _session.InputMetadata.Keys];
-        if (row.EnumerateObject().FirstOrDefault(field => !wanted.Contains(field.Name)) is { Value.ValueKind: not JsonValueKind.Undefined } unknown)
+        if (row.EnumerateObject()
+            .FirstOrDefault(field => !wanted.Contains(field.Name)) is { Value.ValueKind: not JsonValueKind.Undefined } unknown)
             throw new LearningFailedException($"The model has no column '{unknown.Name}'. Its columns are {string.Join(", ", wanted)}.");
         foreach (var name in _options.Columns.Count > 0 ? wanted : [input])
-            Flatten(row.TryGetProperty(name, out var value) ? value : throw new LearningFailedException($"Row {number + 1} has no '{name}'."), values);
+            Flatten(
+                row.TryGetProperty(name, out var value) ? value : throw new LearningFailedException($"Row {number + 1} has no '{name}'."),
+                values);
         return values;
     }
 
@@ -169,7 +192,8 @@ internal sealed class ServedOnnxModel : ServedModel
             values.Add(value);
             return;
         }
-        foreach (var item in value.EnumerateArray()) Flatten(item, values);
+        foreach (var item in value.EnumerateArray())
+            Flatten(item, values);
     }
 
     private NamedOnnxValue Tensor(string name, NodeMetadata input, List<JsonElement>[] rows)
@@ -179,7 +203,11 @@ internal sealed class ServedOnnxModel : ServedModel
             throw new LearningFailedException($"Row {odd + 1} has {rows[odd].Count} values for '{name}'; the model takes {count}.");
         // One size that the model leaves open follows from the others.
         var known = input.Dimensions.Skip(_takesManyRows ? 1 : 0).Where(size => size >= 0).Aggregate(1, (product, size) => product * size);
-        int[] shape = [.. input.Dimensions.Select((size, place) => size >= 0 ? size : place == 0 && _takesManyRows ? rows.Length : count / Math.Max(1, known))];
+        int[] shape =
+        [
+            .. input.Dimensions.Select(
+                (size, place) => size >= 0 ? size : place == 0 && _takesManyRows ? rows.Length : count / Math.Max(1, known)),
+        ];
         return input.ElementDataType switch
         {
             TensorElementType.Float => Create(value => (float)Number(name, value)),
@@ -193,10 +221,12 @@ internal sealed class ServedOnnxModel : ServedModel
                 JsonValueKind.Null => "",
                 _ => value.GetRawText(),
             }),
-            _ => throw new LearningFailedException($"The model's input '{name}' has numbers of type {input.ElementDataType}, which rows cannot have."),
+            _ => throw new LearningFailedException(
+                $"The model's input '{name}' has numbers of type {input.ElementDataType}, which rows cannot have."),
         };
 
-        NamedOnnxValue Create<T>(Func<JsonElement, T> read) => NamedOnnxValue.CreateFromTensor(name, new DenseTensor<T>(rows.SelectMany(row => row).Select(read).ToArray(), shape));
+        NamedOnnxValue Create<T>(Func<JsonElement, T> read) =>
+            NamedOnnxValue.CreateFromTensor(name, new DenseTensor<T>(rows.SelectMany(row => row).Select(read).ToArray(), shape));
     }
 
     // Not through double, which has 53 bits: ids and hashes have 64.

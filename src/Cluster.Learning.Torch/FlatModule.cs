@@ -4,17 +4,22 @@ using static TorchSharp.torch;
 
 namespace Cluster.Learning.Torch;
 
-/// <summary>A module whose tensors are read and written as the two arrays of a <see cref="NetworkState"/>. One thread uses it at a time.</summary>
+/// <summary>
+/// A module whose tensors are read and written as the two arrays of a <see cref="NetworkState"/>. One thread uses it at a time.
+/// </summary>
 internal sealed class FlatModule : IDisposable
 {
     public FlatModule(nn.Module<Tensor, Tensor> module)
     {
         Module = module;
         // Layers may share a parameter.
-        var tensors = module.state_dict().OrderBy(entry => entry.Key, StringComparer.Ordinal).DistinctBy(entry => entry.Value.Handle).ToList();
+        var tensors = module.state_dict().OrderBy(entry => entry.Key, StringComparer.Ordinal).DistinctBy(entry => entry.Value.Handle)
+            .ToList();
         Weights = [.. tensors.Select(entry => entry.Value).Where(tensor => tensor.requires_grad)];
         Buffers = [.. tensors.Select(entry => entry.Value).Where(tensor => !tensor.requires_grad)];
-        Layout = string.Join(", ", tensors.Select(entry => $"{entry.Key} [{string.Join(" x ", entry.Value.shape)}]{(entry.Value.requires_grad ? "" : " fixed")}"));
+        Layout = string.Join(
+            ", ",
+            tensors.Select(entry => $"{entry.Key} [{string.Join(" x ", entry.Value.shape)}]{(entry.Value.requires_grad ? "" : " fixed")}"));
     }
 
     public nn.Module<Tensor, Tensor> Module { get; }
@@ -25,7 +30,10 @@ internal sealed class FlatModule : IDisposable
 
     public string Layout { get; }
 
-    /// <summary>A tensor in libtorch's own memory. Its kernels round differently where numbers are aligned differently, as those of .NET's arrays are.</summary>
+    /// <summary>
+    /// A tensor in libtorch's own memory. Its kernels round differently where numbers are aligned differently, as those of .NET's arrays
+    /// are.
+    /// </summary>
     public static Tensor ToTensor(ReadOnlySpan<float> values, params long[] shape)
     {
         var tensor = empty(shape, float32);

@@ -21,16 +21,19 @@ internal sealed class LayerGraph(OnnxGraph graph, FlatModule module, string stat
         var sample = zeros(1, features);
         foreach (var layer in Layers(module.Module))
         {
-            if (layer is not nn.Module<Tensor, Tensor> known || layer.GetType().Assembly != typeof(Sequential).Assembly) return (part, layer.GetType().Name);
+            if (layer is not nn.Module<Tensor, Tensor> known || layer.GetType().Assembly != typeof(Sequential).Assembly)
+                return (part, layer.GetType().Name);
             sample = known.call(sample);
-            if (Add(layer, part, sample.shape) is not { } output) return (part, layer.GetType().Name);
+            if (Add(layer, part, sample.shape) is not { } output)
+                return (part, layer.GetType().Name);
             part = output;
         }
         return (part, null);
     }
 
     // A class that derives from Sequential may compute anything.
-    private static IEnumerable<nn.Module> Layers(nn.Module layer) => layer.GetType() == typeof(Sequential) ? layer.children().SelectMany(Layers) : [layer];
+    private static IEnumerable<nn.Module> Layers(nn.Module layer) =>
+        layer.GetType() == typeof(Sequential) ? layer.children().SelectMany(Layers) : [layer];
 
     private static OnnxAttribute[] Window(long[] kernel, long[]? stride, long[]? padding, long[]? dilation) =>
     [
@@ -47,19 +50,26 @@ internal sealed class LayerGraph(OnnxGraph graph, FlatModule module, string stat
         Tanh => graph.Add("Tanh", [input]),
         Sigmoid => graph.Add("Sigmoid", [input]),
         Flatten or Unflatten when shape[0] == 1 => graph.Add("Reshape", [input, Numbers([-1, .. shape[1..]])]),
-        Linear linear when shape.Length == 2 => graph.Add("Gemm", [input, .. Slices(linear.weight, linear.bias)], OnnxAttribute.Of("transB", 1)),
+        Linear linear when shape.Length == 2 =>
+            graph.Add("Gemm", [input, .. Slices(linear.weight, linear.bias)], OnnxAttribute.Of("transB", 1)),
         Conv2d { padding_mode: PaddingModes.Zeros, padding_type: null } conv => graph.Add(
-            "Conv", [input, .. Slices(conv.weight, conv.bias)], [.. Window(conv.kernel_size, conv.stride, conv.padding, conv.dilation), OnnxAttribute.Of("group", conv.groups)]),
-        MaxPool2d { ceil_mode: false } pool => graph.Add("MaxPool", [input], Window(pool.kernel_size, pool.stride, pool.padding, pool.dilation)),
+            "Conv",
+            [input, .. Slices(conv.weight, conv.bias)],
+            [.. Window(conv.kernel_size, conv.stride, conv.padding, conv.dilation), OnnxAttribute.Of("group", conv.groups)]),
+        MaxPool2d { ceil_mode: false } pool =>
+            graph.Add("MaxPool", [input], Window(pool.kernel_size, pool.stride, pool.padding, pool.dilation)),
         BatchNorm { affine: true, track_running_stats: true } norm => graph.Add(
-            "BatchNormalization", [input, .. Slices(norm.weight, norm.bias, norm.running_mean, norm.running_var)], OnnxAttribute.OfSingle("epsilon", norm.eps)),
+            "BatchNormalization",
+            [input, .. Slices(norm.weight, norm.bias, norm.running_mean, norm.running_var)],
+            OnnxAttribute.OfSingle("epsilon", norm.eps)),
         _ => null,
     };
 
     private IEnumerable<string> Slices(params Tensor?[] tensors) => tensors.OfType<Tensor>().Select(tensor =>
     {
         var start = module.Weights.Concat(module.Buffers).TakeWhile(other => other.Handle != tensor.Handle).Sum(other => other.numel());
-        return graph.Add("Reshape", [graph.Add("Slice", [state, Numbers([start]), Numbers([start + tensor.numel()])]), Numbers(tensor.shape)]);
+        return graph.Add(
+            "Reshape", [graph.Add("Slice", [state, Numbers([start]), Numbers([start + tensor.numel()])]), Numbers(tensor.shape)]);
     });
 
     private string Numbers(long[] values) => graph.AddConstant(values, values.Length);

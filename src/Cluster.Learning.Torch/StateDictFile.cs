@@ -19,7 +19,8 @@ internal static class StateDictFile
     // It does parse the view's description, into a type that is not public.
     private static Tensor? ToTensor(object? entry)
     {
-        if (entry?.GetType() is not { Name: "TensorConstructorArgs" } description) return null;
+        if (entry?.GetType() is not { Name: "TensorConstructorArgs" } description)
+            return null;
         using var data = Get<Stream>("Data");
         using var bytes = new MemoryStream();
         data.CopyTo(bytes);

@@ -25,7 +25,8 @@ internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<
         TorchRuntime.Enter();
         using var module = Build(seed);
         using var scope = NewDisposeScope();
-        if (!stateDict.IsEmpty) Load(module, stateDict);
+        if (!stateDict.IsEmpty)
+            Load(module, stateDict);
         return module.Read();
     }
 
@@ -37,7 +38,11 @@ internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<
             : nn.functional.cross_entropy(outputs, wanted.to_type(int64), reduction: nn.Reduction.Sum);
         module.Module.zero_grad();
         loss.backward();
-        return new Gradient(targets.Length, loss.item<float>(), FlatModule.ToArray([.. module.Weights.Select(weight => weight.grad ?? zeros_like(weight))]), FlatModule.ToArray(module.Buffers));
+        return new Gradient(
+            targets.Length,
+            loss.item<float>(),
+            FlatModule.ToArray([.. module.Weights.Select(weight => weight.grad ?? zeros_like(weight))]),
+            FlatModule.ToArray(module.Buffers));
     });
 
     public float[] Predict(NetworkState state, float[] features) => Use(module =>
@@ -57,11 +62,13 @@ internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<
 
     public string? FindLayerWithoutOnnx() => Use(module => new LayerGraph(new OnnxGraph(), module, "").Add("", shape.Features).Unknown);
 
-    public string AddTo(OnnxGraph graph, string features, string state) => Use(module => new LayerGraph(graph, module, state).Add(features, shape.Features).Output);
+    public string AddTo(OnnxGraph graph, string features, string state) =>
+        Use(module => new LayerGraph(graph, module, state).Add(features, shape.Features).Output);
 
     public void Dispose()
     {
-        while (_idle.TryTake(out var module)) module.Dispose();
+        while (_idle.TryTake(out var module))
+            module.Dispose();
     }
 
     private FlatModule Build(uint seed) => new(TorchRuntime.WithSeed(seed, () => create(shape.Features, Outputs)));
@@ -97,7 +104,9 @@ internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<
         var outputs = draws ? TorchRuntime.WithSeed(seed, Call) : Call();
         return outputs.shape.SequenceEqual([rows, Outputs])
             ? outputs
-            : throw new TableException($"Network '{shape.Name}' gives a tensor of {string.Join(" x ", outputs.shape)} for {rows} rows. Let it give {Outputs} outputs for each row.");
+            : throw new TableException(
+                $"Network '{shape.Name}' gives a tensor of {string.Join(" x ", outputs.shape)} for {rows} rows. "
+                + $"Let it give {Outputs} outputs for each row.");
 
         Tensor Call() => module.Module.call(FlatModule.ToTensor(features, rows, shape.Features));
     }
@@ -105,7 +114,9 @@ internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<
     private void Write(FlatModule module, NetworkState state)
     {
         if (state.Layout != module.Layout)
-            throw new TableException($"Network '{shape.Name}' of a silo has the tensors {module.Layout}. The model has {state.Layout}. Give a changed network a new name.");
+            throw new TableException(
+                $"Network '{shape.Name}' of a silo has the tensors {module.Layout}. The model has {state.Layout}. "
+                + $"Give a changed network a new name.");
         module.Write(state);
     }
 
@@ -115,7 +126,8 @@ internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<
         {
             // Not load_py: it spreads a smaller tensor over a larger one without a word.
             var (given, own) = (StateDictFile.Read(stateDict), module.Module.state_dict());
-            if (given.Keys.Except(own.Keys).FirstOrDefault() is { } extra) throw new InvalidDataException($"The network has no '{extra}'.");
+            if (given.Keys.Except(own.Keys).FirstOrDefault() is { } extra)
+                throw new InvalidDataException($"The network has no '{extra}'.");
             using var untracked = no_grad();
             foreach (var (name, tensor) in own)
             {
@@ -128,7 +140,9 @@ internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<
         {
             // The readers of zip and pickle report a wrong file with many types of exception.
             throw new TableException(
-                $"StateDict does not fit network '{shape.Name}': {e.Message.Split('\n')[0]} Give a file of torch.save(model.state_dict(), path) with the tensors {module.Layout}.", e);
+                $"StateDict does not fit network '{shape.Name}': "
+                    + $"{e.Message.Split('\n')[0]} Give a file of torch.save(model.state_dict(), path) with the tensors {module.Layout}.",
+                e);
         }
     }
 }

@@ -13,12 +13,16 @@ internal static class TorchRuntime
     /// <summary>Why libtorch cannot be loaded, with the remedy; null if it can.</summary>
     public static string? Problem => Loading.Value;
 
-    /// <summary>Prepares the calling thread. A sum that several threads share depends on their number, so each computation gets one.</summary>
+    /// <summary>
+    /// Prepares the calling thread. A sum that several threads share depends on their number, so each computation gets one.
+    /// </summary>
     /// <exception cref="TableException">libtorch cannot be loaded.</exception>
     public static void Enter()
     {
-        if (Problem is { } problem) throw new TableException(problem);
-        if (get_num_threads() != 1) set_num_threads(1);
+        if (Problem is { } problem)
+            throw new TableException(problem);
+        if (get_num_threads() != 1)
+            set_num_threads(1);
     }
 
     /// <summary>Runs code that draws random numbers, alone and from a seed.</summary>
@@ -53,8 +57,10 @@ internal static class TorchRuntime
         }
         catch (Exception e) when (e is TypeInitializationException or NotSupportedException or DllNotFoundException)
         {
-            return "Torch's native library cannot be loaded. The silos' project needs the libtorch package of its platform, such as libtorch-cpu-linux-x64. "
-                + "On Linux it needs the libstdc++ of GCC 13 or later: Ubuntu 24.04 and Debian 13 have it; elsewhere name a folder with one in LD_LIBRARY_PATH. "
+            return "Torch's native library cannot be loaded. "
+                + "The silos' project needs the libtorch package of its platform, such as libtorch-cpu-linux-x64. "
+                + "On Linux it needs the libstdc++ of GCC 13 or later: Ubuntu 24.04 and Debian 13 have it; "
+                + "elsewhere name a folder with one in LD_LIBRARY_PATH. "
                 + $"TorchSharp reports: {e.GetBaseException().Message.Split('\n')[0]}";
         }
     }

@@ -12,7 +12,9 @@ internal static class EngineProgram
 {
     public static Task<int> Main(string[] args) => RunAsync(args, ClusterPrograms.In(AppContext.BaseDirectory));
 
-    /// <summary>Runs the cluster until Ctrl+C, a signal to end, or a request over the control API. When it completes, none of its processes lives.</summary>
+    /// <summary>
+    /// Runs the cluster until Ctrl+C, a signal to end, or a request over the control API. When it completes, none of its processes lives.
+    /// </summary>
     /// <returns>The exit code: 0 stopped as asked, 1 could not start, 2 wrong command line.</returns>
     public static async Task<int> RunAsync(string[] args, ClusterPrograms programs)
     {

@@ -3,8 +3,8 @@ using RabbitMQ.Client;
 namespace Cluster.Locks.RabbitMq;
 
 /// <summary>
-/// The connections of a process to the broker. Locks are held on connections that never publish: a broker that is short of memory or disk stops reading from connections that do, and the locks held
-/// there would be lost.
+/// The connections of a process to the broker. Locks are held on connections that never publish: a broker that is short of memory or disk
+/// stops reading from connections that do, and the locks held there would be lost.
 /// </summary>
 internal sealed class Broker : IAsyncDisposable
 {
@@ -24,7 +24,8 @@ internal sealed class Broker : IAsyncDisposable
             AutomaticRecoveryEnabled = false,
             TopologyRecoveryEnabled = false,
 
-            // After a request timed out, the client library takes its late answer for the answer to the next request. So no request may time out before missing heartbeats end the connection.
+            // After a request timed out, the client library takes its late answer for the answer to the next request. So no request may
+            // time out before missing heartbeats end the connection.
             ContinuationTimeout = TimeSpan.FromMinutes(1) + (heartbeat * 6),
         };
         Publisher = new Publisher(ConnectAsync);

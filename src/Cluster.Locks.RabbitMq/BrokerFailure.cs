@@ -12,12 +12,16 @@ internal static class BrokerFailure
     private const ushort NotAllowed = 530;
 
     public static bool Is(Exception failure) =>
-        failure is RabbitMQClientException or IOException or SocketException or TimeoutException or ChannelClosedException or ObjectDisposedException;
+        failure is RabbitMQClientException or IOException or SocketException or TimeoutException or ChannelClosedException
+            or ObjectDisposedException;
 
-    /// <summary>Trying again would not help. "Not found" is not among these failures: a broker also reports it for a queue whose node is down.</summary>
+    /// <summary>
+    /// Trying again would not help. "Not found" is not among these failures: a broker also reports it for a queue whose node is down.
+    /// </summary>
     public static bool IsForGood(Exception failure) =>
         failure is OperationInterruptedException { ShutdownReason.ReplyCode: AccessRefused or PreconditionFailed or NotAllowed }
-        || failure is BrokerUnreachableException { InnerException: AuthenticationFailureException or PossibleAuthenticationFailureException };
+        || failure
+            is BrokerUnreachableException { InnerException: AuthenticationFailureException or PossibleAuthenticationFailureException };
 
     /// <summary>The queue exists, and was declared with other arguments.</summary>
     public static bool IsOfAnotherKind(OperationInterruptedException failure) => failure.ShutdownReason?.ReplyCode == PreconditionFailed;

@@ -4,7 +4,10 @@ using RabbitMQ.Client.Events;
 
 namespace Cluster.Locks.RabbitMq;
 
-/// <summary>The channel of one attempt to take a lock, and later of the held lock. When the channel ends, for whatever reason, the broker serves the next consumer.</summary>
+/// <summary>
+/// The channel of one attempt to take a lock, and later of the held lock. When the channel ends, for whatever reason, the broker serves the
+/// next consumer.
+/// </summary>
 internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
 {
     private const int CountsOfAQuorum = 5;
@@ -17,7 +20,8 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
     private readonly OpenQueue _opened;
     private readonly string _queue;
     private readonly TokenTurn _turn = new(Guid.NewGuid());
-    private readonly Channel<(TurnMessage Message, ulong Tag, bool IsRedelivered)> _deliveries = Channel.CreateUnbounded<(TurnMessage, ulong, bool)>();
+    private readonly Channel<(TurnMessage Message, ulong Tag, bool IsRedelivered)> _deliveries =
+        Channel.CreateUnbounded<(TurnMessage, ulong, bool)>();
     private readonly Lock _gate = new();
 
     private LockChannel(Publisher publisher, OpenQueue opened)
@@ -37,7 +41,8 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
     /// <summary>The token, once the lock is held.</summary>
     public long Token => _turn.Token;
 
-    public static async Task<LockChannel> OpenAsync(Broker broker, LockQueues queues, string queue) => new(broker.Publisher, await queues.OpenAsync(broker.Holding, queue).ConfigureAwait(false));
+    public static async Task<LockChannel> OpenAsync(Broker broker, LockQueues queues, string queue) =>
+        new(broker.Publisher, await queues.OpenAsync(broker.Holding, queue).ConfigureAwait(false));
 
     /// <summary>Whether another client holds the lock or waits for it already.</summary>
     public async Task<bool> IsBusyAsync(TimeProvider time, CancellationToken cancellationToken)
@@ -54,17 +59,21 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
         return consumers > 0;
     }
 
-    /// <summary>Waits for the turn and takes the lock. Returns a moment, by <paramref name="time"/>, at which the broker still served this consumer.</summary>
+    /// <summary>
+    /// Waits for the turn and takes the lock. Returns a moment, by <paramref name="time"/>, at which the broker still served this consumer.
+    /// </summary>
     /// <param name="time">The clock.</param>
     /// <param name="onInLine">Called once the broker has registered the consumer behind the earlier ones.</param>
     /// <param name="cancellationToken">Ends the wait, even when the broker hangs. The caller then disposes the channel.</param>
     public async Task<long> TakeAsync(TimeProvider time, Action onInLine, CancellationToken cancellationToken)
     {
-        // A queue that has a message always has one from then on: whoever removes it has stored another one before. A queue with a delivery limit gets the knock all the same: when the
-        // broker takes no messages, the attempt fails here, and the token is not delivered and returned for nothing.
+        // A queue that has a message always has one from then on: whoever removes it has stored another one before. A queue with a delivery
+        // limit gets the knock all the same: when the broker takes no messages, the attempt fails here, and the token is not delivered and
+        // returned for nothing.
         if (_opened.Messages == 0 || _opened.Kind == QueueKind.LimitedQuorum)
             await _publisher.PublishAsync(_queue, _turn.Knock, cancellationToken).ConfigureAwait(false);
-        await _channel.BasicConsumeAsync(_queue, autoAck: false, this, CancellationToken.None).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _channel.BasicConsumeAsync(_queue, autoAck: false, this, CancellationToken.None).WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
         onInLine();
         for (long served = 0, sent = 0; ;)
         {
@@ -85,7 +94,9 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
     }
 
     /// <summary>Handles deliveries while the lock is held. Returns the reason once the lock is lost or released.</summary>
-    /// <param name="onServed">Called for each answer to <see cref="AskAsync"/>, with a moment at which the broker still served this consumer.</param>
+    /// <param name="onServed">
+    /// Called for each answer to <see cref="AskAsync"/>, with a moment at which the broker still served this consumer.
+    /// </param>
     public async Task<string> HoldAsync(Action<long> onServed)
     {
         try
@@ -109,10 +120,12 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
     }
 
     /// <inheritdoc cref="TokenTurn.Ask"/>
-    public Task AskAsync(TimeProvider time, CancellationToken cancellationToken) => DoAsync(turn => turn.Ask(time.GetTimestamp()), cancellationToken);
+    public Task AskAsync(TimeProvider time, CancellationToken cancellationToken) =>
+        DoAsync(turn => turn.Ask(time.GetTimestamp()), cancellationToken);
 
     /// <summary>How many consumers the queue has, this one included.</summary>
-    public Task<uint> CountConsumersAsync(CancellationToken cancellationToken) => _channel.ConsumerCountAsync(_queue, CancellationToken.None).WaitAsync(cancellationToken);
+    public Task<uint> CountConsumersAsync(CancellationToken cancellationToken) =>
+        _channel.ConsumerCountAsync(_queue, CancellationToken.None).WaitAsync(cancellationToken);
 
     /// <inheritdoc cref="TokenTurn.Refresh"/>
     public Task RefreshAsync(CancellationToken cancellationToken)
@@ -122,7 +135,8 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
     }
 
     /// <summary>
-    /// Closes the channel: the broker returns what was not acknowledged to the queue, and serves the next consumer. Does not wait for a broker that hangs; it closes the channel when it goes on.
+    /// Closes the channel: the broker returns what was not acknowledged to the queue, and serves the next consumer. Does not wait for a
+    /// broker that hangs; it closes the channel when it goes on.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -133,7 +147,8 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
     IChannel? IAsyncBasicConsumer.Channel => _channel;
 
     Task IAsyncBasicConsumer.HandleBasicDeliverAsync(
-        string consumerTag, ulong deliveryTag, bool redelivered, string exchange, string routingKey, IReadOnlyBasicProperties properties, ReadOnlyMemory<byte> body, CancellationToken cancellationToken)
+        string consumerTag, ulong deliveryTag, bool redelivered, string exchange, string routingKey, IReadOnlyBasicProperties properties,
+        ReadOnlyMemory<byte> body, CancellationToken cancellationToken)
     {
         try
         {
@@ -141,13 +156,15 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
         }
         catch (FormatException e)
         {
-            _deliveries.Writer.TryComplete(new ClusterException($"In the queue {_queue} there is a message that is not of a lock. Remove it.", e));
+            _deliveries.Writer.TryComplete(
+                new ClusterException($"In the queue {_queue} there is a message that is not of a lock. Remove it.", e));
         }
 
         return Task.CompletedTask;
     }
 
-    Task IAsyncBasicConsumer.HandleBasicCancelAsync(string consumerTag, CancellationToken cancellationToken) => EndAsync("the queue was deleted, or its node stopped");
+    Task IAsyncBasicConsumer.HandleBasicCancelAsync(string consumerTag, CancellationToken cancellationToken) =>
+        EndAsync("the queue was deleted, or its node stopped");
 
     Task IAsyncBasicConsumer.HandleBasicCancelOkAsync(string consumerTag, CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -165,7 +182,8 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
     {
         try
         {
-            // Waits until the broker has answered earlier requests. If it never does, missing heartbeats end the connection and with it the consumer.
+            // Waits until the broker has answered earlier requests. If it never does, missing heartbeats end the connection and with it the
+            // consumer.
             await _channel.CloseAsync().ConfigureAwait(false);
             await _channel.DisposeAsync().ConfigureAwait(false);
         }
@@ -177,7 +195,10 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
 
     /// <summary>The step for the next delivery, or for having waited too long for the message that was sent last to come back.</summary>
     /// <param name="time">The clock.</param>
-    /// <param name="sent">When that message was sent. Deliveries from others do not prolong the wait: another client that looks again and again would put it off for ever.</param>
+    /// <param name="sent">
+    /// When that message was sent. Deliveries from others do not prolong the wait: another client that looks again and again would put it
+    /// off for ever.
+    /// </param>
     /// <param name="cancellationToken">Ends the wait.</param>
     private async Task<TurnStep> NextAsync(TimeProvider time, long sent, CancellationToken cancellationToken)
     {

@@ -7,8 +7,8 @@ using RabbitMQ.Client.Exceptions;
 namespace Cluster.Locks.RabbitMq;
 
 /// <summary>
-/// Declares the queues of locks. An existing queue is used as it is, whatever its type; the options decide only about new ones. So a lock never has two queues, which two processes could hold at the
-/// same time.
+/// Declares the queues of locks. An existing queue is used as it is, whatever its type; the options decide only about new ones. So a lock
+/// never has two queues, which two processes could hold at the same time.
 /// </summary>
 /// <param name="isQuorum">Whether new locks get quorum queues; null to decide by the broker's version.</param>
 /// <param name="logger">Receives warnings about queues that an operator should change.</param>
@@ -50,7 +50,9 @@ internal sealed class LockQueues(bool? isQuorum, ILogger logger, bool? isVersion
         }
     }
 
-    /// <summary>The kinds to declare the queue as, in this order, until the broker accepts one. The first one creates a queue that does not exist.</summary>
+    /// <summary>
+    /// The kinds to declare the queue as, in this order, until the broker accepts one. The first one creates a queue that does not exist.
+    /// </summary>
     private List<QueueKind> Kinds(string queue, IConnection connection)
     {
         List<QueueKind> kinds = isQuorum ?? IsVersion4(connection)
@@ -65,10 +67,17 @@ internal sealed class LockQueues(bool? isQuorum, ILogger logger, bool? isVersion
         return kinds;
     }
 
-    /// <summary>The same arguments as in the first release: the broker refuses a declaration whose arguments differ from those of the existing queue.</summary>
+    /// <summary>
+    /// The same arguments as in the first release: the broker refuses a declaration whose arguments differ from those of the existing
+    /// queue.
+    /// </summary>
     private Dictionary<string, object?> Arguments(QueueKind kind, IConnection connection)
     {
-        var arguments = new Dictionary<string, object?> { ["x-single-active-consumer"] = true, ["x-queue-type"] = kind == QueueKind.Classic ? "classic" : "quorum" };
+        var arguments = new Dictionary<string, object?>
+        {
+            ["x-single-active-consumer"] = true,
+            ["x-queue-type"] = kind == QueueKind.Classic ? "classic" : "quorum",
+        };
 
         // RabbitMQ 4 drops a message of a quorum queue that was returned 20 times, unless told otherwise. A token must never be dropped.
         if (kind == QueueKind.Quorum && IsVersion4(connection))

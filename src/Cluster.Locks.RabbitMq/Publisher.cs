@@ -4,12 +4,13 @@ using RabbitMQ.Client;
 namespace Cluster.Locks.RabbitMq;
 
 /// <summary>
-/// Publishes messages for all locks of a process. Each channel carries one message at a time: while a quorum queue lacks its majority, the broker handles nothing else on a channel that has published
-/// to it, and other locks must not wait for that.
+/// Publishes messages for all locks of a process. Each channel carries one message at a time: while a quorum queue lacks its majority, the
+/// broker handles nothing else on a channel that has published to it, and other locks must not wait for that.
 /// </summary>
 internal sealed class Publisher : IAsyncDisposable
 {
-    private static readonly CreateChannelOptions Confirming = new(publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: true);
+    private static readonly CreateChannelOptions Confirming = new(
+        publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: true);
 
     private readonly Connections _connections;
     private readonly ConcurrentBag<IChannel> _idle = [];
@@ -27,7 +28,9 @@ internal sealed class Publisher : IAsyncDisposable
     /// <summary>Why the broker accepts no messages at the moment; null when it does, as far as is known.</summary>
     public string? BlockedBecause => _blockage?.Reason;
 
-    /// <summary>Publishes a message, and returns when the broker has stored it. After a cancellation the broker may still store it.</summary>
+    /// <summary>
+    /// Publishes a message, and returns when the broker has stored it. After a cancellation the broker may still store it.
+    /// </summary>
     public async Task PublishAsync(string queue, TurnMessage message, CancellationToken cancellationToken)
     {
         // A message sent now would reach the queue when the broker reads again, long after its sender has given up.
@@ -36,7 +39,9 @@ internal sealed class Publisher : IAsyncDisposable
         var channel = await TakeChannelAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            await channel.BasicPublishAsync(exchange: "", queue, mandatory: true, new BasicProperties { Persistent = message.Kind == TurnMessageKind.Token }, message.Write(), cancellationToken).ConfigureAwait(false);
+            await channel.BasicPublishAsync(
+                exchange: "", queue, mandatory: true, new BasicProperties { Persistent = message.Kind == TurnMessageKind.Token },
+                message.Write(), cancellationToken).ConfigureAwait(false);
         }
         catch
         {

@@ -9,6 +9,9 @@ internal enum QueueKind
     /// <summary>Kept by one node.</summary>
     Classic,
 
-    /// <summary>A quorum queue that was declared at RabbitMQ 3, where there was no limit to how often a message is returned. RabbitMQ 4 gives it one.</summary>
+    /// <summary>
+    /// A quorum queue that was declared at RabbitMQ 3, where there was no limit to how often a message is returned. RabbitMQ 4 gives it
+    /// one.
+    /// </summary>
     LimitedQuorum,
 }

@@ -34,7 +34,10 @@ internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns 
             {
                 // Null says that another client has the lock. That would be wrong when the broker is out of order.
                 var isSilent = Time.GetElapsedTime(began) >= locks.Options.AnswerTimeout;
-                return deadline.IsNow || (!isInLine && (isSilent || failure is not null || locks.Broker.Publisher.BlockedBecause is not null)) ? throw Unreachable(failure) : null;
+                return deadline.IsNow
+                    || (!isInLine && (isSilent || failure is not null || locks.Broker.Publisher.BlockedBecause is not null))
+                    ? throw Unreachable(failure)
+                    : null;
             }
             catch (ChannelClosedException e) when (e.InnerException is ClusterException wrong)
             {
@@ -128,8 +131,12 @@ internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns 
     {
         var reason = locks.Broker.Publisher.BlockedBecause is { } blocked ? $"It takes no messages at the moment: {blocked}."
             : why is null ? $"It hangs, or the nodes of the queue {Queue} are down."
-            : why is PublishException { IsReturn: false } ? $"The queue {Queue} takes no messages. A majority of its nodes must be up. If they are, the broker lost the queue in a crash: delete it, and the lock begins anew with token 1."
+            : why is PublishException { IsReturn: false } ? $"The queue {Queue} takes no messages. A majority of its nodes must be up. "
+                + $"If they are, the broker lost the queue in a crash: delete it, and the lock begins anew with token 1."
             : why.GetBaseException().Message;
-        return new($"The broker {locks.BrokerName} did not answer whether the lock {Name} is free. It is not held, and the request is withdrawn. {reason}", why);
+        return new(
+            $"The broker {locks.BrokerName} did not answer whether the lock {Name} is free. It is not held, and the request is withdrawn. "
+                + $"{reason}",
+            why);
     }
 }

@@ -2,7 +2,9 @@ using Cluster.Locks.Local;
 
 namespace Cluster.Locks.RabbitMq;
 
-/// <summary>A held lock. It is lost when its channel ends, or when the broker does not confirm within the lease that it still serves this process.</summary>
+/// <summary>
+/// A held lock. It is lost when its channel ends, or when the broker does not confirm within the lease that it still serves this process.
+/// </summary>
 internal sealed class RabbitMqLockHandle : FencedLockHandle
 {
     /// <summary>Well below the 30 minutes for which a broker lets a message stay unacknowledged by default.</summary>
@@ -15,7 +17,8 @@ internal sealed class RabbitMqLockHandle : FencedLockHandle
     private readonly ITimer _leaseEnd;
     private long _served;
 
-    public RabbitMqLockHandle(RabbitMqLocks locks, LockChannel channel, string name, LocalTurn turn, long served) : base(name, channel.Token, turn)
+    public RabbitMqLockHandle(RabbitMqLocks locks, LockChannel channel, string name, LocalTurn turn, long served)
+        : base(name, channel.Token, turn)
     {
         _locks = locks;
         _channel = channel;

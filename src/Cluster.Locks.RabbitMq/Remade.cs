@@ -1,7 +1,8 @@
 namespace Cluster.Locks.RabbitMq;
 
 /// <summary>
-/// A connection that is made when it is first needed, and again after it has ended. Callers share the attempt, so none of them can cancel it for the others.
+/// A connection that is made when it is first needed, and again after it has ended. Callers share the attempt, so none of them can cancel
+/// it for the others.
 /// </summary>
 internal sealed class Remade<T>(Func<Task<T>> make, Func<T, bool> isOpen) : IAsyncDisposable
     where T : class, IAsyncDisposable

@@ -1,15 +1,18 @@
 namespace Cluster.Locks.RabbitMq;
 
 /// <summary>
-/// One attempt to take a lock, as a state machine over deliveries and confirmations. It relies on three guarantees of the broker: a queue delivers to one consumer until its channel ends
-/// (single active consumer); what that consumer has not acknowledged returns to the queue before the next one is served; a confirmed message stays until it is acknowledged.
+/// One attempt to take a lock, as a state machine over deliveries and confirmations. It relies on three guarantees of the broker: a queue
+/// delivers to one consumer until its channel ends (single active consumer); what that consumer has not acknowledged returns to the queue
+/// before the next one is served; a confirmed message stays until it is acknowledged.
 /// </summary>
 /// <remarks>
-/// A returned token has the number that its holder used, so receiving a token does not grant the lock. The active consumer first publishes a probe. When the probe is delivered, so is everything that
-/// was in the queue before. Then it publishes a greater token, and holds the lock once the broker has confirmed this token <i>and</i> delivered it back. Both are needed: messages are published on
-/// another connection than they are received on, and can reach the queue after their sender has lost its turn. Only then it acknowledges the older messages. If it is killed at any point, the
-/// greatest token that anyone can have used is still in the queue.
-/// When the nodes of a broker lost each other for a moment, another consumer can have been served in between. The attempt notices that and looks through the queue again.
+/// A returned token has the number that its holder used, so receiving a token does not grant the lock. The active consumer first publishes
+/// a probe. When the probe is delivered, so is everything that was in the queue before. Then it publishes a greater token, and holds the
+/// lock once the broker has confirmed this token <i>and</i> delivered it back. Both are needed: messages are published on another
+/// connection than they are received on, and can reach the queue after their sender has lost its turn. Only then it acknowledges the older
+/// messages. If it is killed at any point, the greatest token that anyone can have used is still in the queue.
+/// When the nodes of a broker lost each other for a moment, another consumer can have been served in between. The attempt notices that and
+/// looks through the queue again.
 /// </remarks>
 internal sealed class TokenTurn(Guid me)
 {
@@ -52,7 +55,8 @@ internal sealed class TokenTurn(Guid me)
                     return Raise();
                 }
 
-                // Kept until the lock is held, whatever it is. The probe may have gone to a consumer that was served in between, and an empty queue would never wake the next one.
+                // Kept until the lock is held, whatever it is. The probe may have gone to a consumer that was served in between, and an
+                // empty queue would never wake the next one.
                 Collect(message, tag);
                 return TurnStep.None;
 
@@ -64,7 +68,10 @@ internal sealed class TokenTurn(Guid me)
         }
     }
 
-    /// <summary>Starts to look through the queue again. Called when the probe or the token is not delivered back: a consumer that was served in between has removed it.</summary>
+    /// <summary>
+    /// Starts to look through the queue again. Called when the probe or the token is not delivered back: a consumer that was served in
+    /// between has removed it.
+    /// </summary>
     public TurnStep LookAgain()
     {
         if (State is not (TurnState.Draining or TurnState.Raising))
@@ -92,11 +99,15 @@ internal sealed class TokenTurn(Guid me)
     }
 
     /// <summary>
-    /// Asks the broker whether it still serves this consumer: the probe returns to the queue, which delivers it to the active consumer. That also works while the broker is short of memory and accepts
-    /// no messages. A new probe is published only when the last one did not come back.
+    /// Asks the broker whether it still serves this consumer: the probe returns to the queue, which delivers it to the active consumer.
+    /// That also works while the broker is short of memory and accepts no messages. A new probe is published only when the last one did not
+    /// come back.
     /// </summary>
     /// <param name="now">The time of the question, which <see cref="TurnStep.AnswersAskOf"/> returns with the answer.</param>
-    /// <remarks>No other request would do. When the nodes of a broker lose each other for a moment, a quorum queue serves the next consumer without telling this one, whose other requests still succeed.</remarks>
+    /// <remarks>
+    /// No other request would do. When the nodes of a broker lose each other for a moment, a quorum queue serves the next consumer without
+    /// telling this one, whose other requests still succeed.
+    /// </remarks>
     public TurnStep Ask(long now)
     {
         if (State != TurnState.Held)
@@ -115,7 +126,10 @@ internal sealed class TokenTurn(Guid me)
     /// <summary>
     /// Has the token delivered anew: a broker closes the channel when a message stays unacknowledged for too long, 30 minutes by default.
     /// </summary>
-    /// <param name="canPublish">A new message replaces the old one. Otherwise the old one returns to the queue and is delivered again, which some queues allow only 20 times.</param>
+    /// <param name="canPublish">
+    /// A new message replaces the old one. Otherwise the old one returns to the queue and is delivered again, which some queues allow only
+    /// 20 times.
+    /// </param>
     public TurnStep Refresh(bool canPublish)
     {
         if (State != TurnState.Held)

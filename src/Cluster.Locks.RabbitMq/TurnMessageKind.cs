@@ -9,6 +9,8 @@ internal enum TurnMessageKind
     /// <summary>What is before it in the queue was there when its sender's turn came.</summary>
     Probe,
 
-    /// <summary>The newest fencing token. It is in the queue for ever, unacknowledged while the lock is held, and replaced when the lock is taken.</summary>
+    /// <summary>
+    /// The newest fencing token. It is in the queue for ever, unacknowledged while the lock is held, and replaced when the lock is taken.
+    /// </summary>
     Token,
 }

@@ -15,7 +15,8 @@ var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = ar
 builder.AddServiceDefaults();
 builder.UseOrleans(silo => silo.AddCluster().AddOnnxModels().AddDashboard());
 
-// Orleans' dashboard counts this cache every second by walking through all its buckets: with the default of a million, that takes 1% of a processor.
+// Orleans' dashboard counts this cache every second by walking through all its buckets: with the default of a million, that takes 1% of a
+// processor.
 builder.Services.Configure<GrainDirectoryOptions>(directory => directory.CacheSize = 100_000);
 
 // A stopping silo hands its grains over first; whoever stops it waits half a minute before it kills.
@@ -31,7 +32,8 @@ try
 {
     await app.StartAsync();
 }
-catch (Exception e) when (e is OperationCanceledException or OrleansLifecycleCanceledException && app.Lifetime.ApplicationStopping.IsCancellationRequested)
+catch (Exception e)
+    when (e is OperationCanceledException or OrleansLifecycleCanceledException && app.Lifetime.ApplicationStopping.IsCancellationRequested)
 {
     await Console.Out.WriteLineAsync("Asked to stop before this silo had joined the cluster; it ends without having joined.");
     await LeaveAsync();

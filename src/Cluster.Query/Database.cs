@@ -5,8 +5,8 @@ using DuckDB.NET.Data;
 namespace Cluster.Query;
 
 /// <summary>
-/// DuckDB with the limits of a query. Opening it takes longer than most queries over small files, so one that has done well is used again for queries with the
-/// same limits. Each query has a connection of its own, and nothing of it stays.
+/// DuckDB with the limits of a query. Opening it takes longer than most queries over small files, so one that has done well is used again
+/// for queries with the same limits. Each query has a connection of its own, and nothing of it stays.
 /// </summary>
 internal sealed class Database : IDisposable
 {
@@ -31,7 +31,9 @@ internal sealed class Database : IDisposable
         }
     }
 
-    /// <summary>A database in memory whose settings can no longer be changed. It is closed with this, unless <see cref="Keep"/> is called.</summary>
+    /// <summary>
+    /// A database in memory whose settings can no longer be changed. It is closed with this, unless <see cref="Keep"/> is called.
+    /// </summary>
     public static Database Open(WorkerRequest request, string folder)
     {
         var settings = string.Create(CultureInfo.InvariantCulture, $"""

@@ -32,13 +32,15 @@ internal static partial class FailureText
 
         if (message.StartsWith("Out of Memory Error", StringComparison.Ordinal))
         {
-            return $"The query needs more than it may use: {request.MemoryBytes / Mebibyte:N0} MiB of memory and {request.SpillBytes / Mebibyte:N0} MiB on disk. "
+            return $"The query needs more than it may use: "
+                + $"{request.MemoryBytes / Mebibyte:N0} MiB of memory and {request.SpillBytes / Mebibyte:N0} MiB on disk. "
                 + "Read fewer columns or rows, or raise Cluster:Sql:MemoryBytes or Cluster:Sql:SpillBytes of the silos.";
         }
 
         if (message.StartsWith("Missing Extension Error", StringComparison.Ordinal))
         {
-            return $"{message.Split('\n')[0]}, and silos download no extensions. Copy the data to files that the silos can read: CSV, JSON Lines or Parquet.";
+            return $"{message.Split('\n')[0]}, and silos download no extensions. Copy the data to files that the silos can read: "
+                + $"CSV, JSON Lines or Parquet.";
         }
 
         return message.Contains("No files found that match", StringComparison.Ordinal) && !Directory.Exists(request.Folder)
@@ -67,7 +69,9 @@ internal static partial class FailureText
         return $"line {line}";
     }
 
-    [GeneratedRegex(@"((?<malformed>Malformed JSON)|JSON transform error) in file ""(?<file>.+?)"",( at byte \d+)? in line (?<line>\d+): (?<reason>.*)", RegexOptions.Singleline)]
+    [GeneratedRegex(
+        @"((?<malformed>Malformed JSON)|JSON transform error) in file ""(?<file>.+?)"",( at byte \d+)? in line (?<line>\d+): (?<reason>.*)",
+        RegexOptions.Singleline)]
     private static partial Regex JsonLine();
 
     [GeneratedRegex(@"CSV Error on Line: (\d+)")]

@@ -9,7 +9,8 @@ namespace Cluster.Query;
 internal static class LargeQuery
 {
     /// <summary>
-    /// What the query reads; null when no table has <paramref name="fromBytes"/>, or when something is not as it should be: running the query then says what.
+    /// What the query reads; null when no table has <paramref name="fromBytes"/>, or when something is not as it should be: running the
+    /// query then says what.
     /// </summary>
     /// <param name="database">The query's.</param>
     /// <param name="text">What would run. The names of its columns can differ from those of a text that is made of its tree.</param>
@@ -53,7 +54,8 @@ internal static class LargeQuery
             return [];
         }
 
-        if (root["from_table"]![QueryAnalysis.Files].Deserialize<TableFiles>()?.Columns is { } known && root["from_table"]!["column_name_alias"] is JsonArray { Count: 0 })
+        if (root["from_table"]![QueryAnalysis.Files].Deserialize<TableFiles>()?.Columns is { } known
+            && root["from_table"]!["column_name_alias"] is JsonArray { Count: 0 })
         {
             return [.. known.Select(column => column.Name)];
         }

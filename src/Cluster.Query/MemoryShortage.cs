@@ -17,7 +17,9 @@ internal static partial class MemoryShortage
 
     private static readonly ManualResetEventSlim QueryRuns = new();
 
-    /// <summary>Lets Linux end this process before others, since the silo beside it holds locks and registers. Other systems have no such choice.</summary>
+    /// <summary>
+    /// Lets Linux end this process before others, since the silo beside it holds locks and registers. Other systems have no such choice.
+    /// </summary>
     public static void EndThisProcessFirst()
     {
         if (!File.Exists(Score))

@@ -23,6 +23,7 @@ internal static class QueryPlace
         // Of a long line, what is around the place.
         var from = column > MaxShown / 2 ? column - (MaxShown / 2) : 0;
         var prefix = $"LINE {line}: {(from > 0 ? "..." : "")}";
-        return $"{message}\n\n{prefix}{shown.Substring(from, Math.Min(MaxShown, shown.Length - from))}\n{new string(' ', prefix.Length + column - from)}^";
+        return $"{message}\n\n{prefix}{shown.Substring(from, Math.Min(MaxShown, shown.Length - from))}\n"
+            + $"{new string(' ', prefix.Length + column - from)}^";
     }
 }

@@ -17,7 +17,9 @@ internal static class QueryRun
         try
         {
             // Relative paths start where the caller stands, if this machine has that folder.
-            Environment.CurrentDirectory = Directory.Exists(request.Folder) ? request.Folder : Path.GetPathRoot(Environment.CurrentDirectory)!;
+            Environment.CurrentDirectory = Directory.Exists(request.Folder)
+                ? request.Folder
+                : Path.GetPathRoot(Environment.CurrentDirectory)!;
             while (true)
             {
                 try
@@ -59,7 +61,8 @@ internal static class QueryRun
     {
         var text = request.IsTree ? ParseTree.ToText(database, request.Text) : request.Text;
         var query = Statement.Check(database, text);
-        var parameters = Parameters(request.Parameters).Where(parameter => !request.IsTree || query.Parameters.Contains(parameter.ParameterName)).ToList();
+        var parameters = Parameters(request.Parameters)
+            .Where(parameter => !request.IsTree || query.Parameters.Contains(parameter.ParameterName)).ToList();
         query.CheckParameters([.. parameters.Select(parameter => parameter.ParameterName)]);
         if (request.ReportsNames && ViewTables.Candidates(query) is { Count: > 0 } names)
         {
@@ -128,7 +131,8 @@ internal static class QueryRun
             yield return new DuckDBParameter(reader.ReadString(), SqlValues.Read(reader) switch
             {
                 List<object?> list => ParameterList.Of(list),
-                Dictionary<string, object?> => throw new QueryException("A map cannot be a parameter. Give its values as parameters of their own, or as JSON text."),
+                Dictionary<string, object?> =>
+                    throw new QueryException("A map cannot be a parameter. Give its values as parameters of their own, or as JSON text."),
                 var value => value,
             });
         }

@@ -12,7 +12,9 @@ internal static partial class Statement
     private const int MostKnown = 128;
     private const int LongestKnown = 8 << 10;
 
-    /// <summary>Programs ask the same text again and again, with other parameters. Parsing it takes a fifth as long as a small query.</summary>
+    /// <summary>
+    /// Programs ask the same text again and again, with other parameters. Parsing it takes a fifth as long as a small query.
+    /// </summary>
     private static readonly Dictionary<string, CheckedQuery> Known = new(StringComparer.Ordinal);
 
     private static readonly JsonDocumentOptions Deep = new() { MaxDepth = QueryTree.MaxDepth };
@@ -52,7 +54,8 @@ internal static partial class Statement
         var root = parsed.RootElement;
         if (root.GetProperty("error").GetBoolean())
         {
-            throw new QueryException(root.GetProperty("error_type").GetString() == "parser" ? SyntaxError(root, text, skipped) : NoQuery(text));
+            throw new QueryException(
+                root.GetProperty("error_type").GetString() == "parser" ? SyntaxError(root, text, skipped) : NoQuery(text));
         }
 
         if (root.GetProperty("statements").GetArrayLength() != 1)
@@ -69,12 +72,14 @@ internal static partial class Statement
 
     private static string NoQuery(string text) => Pivot().IsMatch(text)
         ? "PIVOT needs the list of its values here: PIVOT ... ON column IN ('a', 'b') USING ..."
-        : "Only queries are answered: SELECT, FROM, WITH ... SELECT, VALUES, DESCRIBE and SUMMARIZE. Statements that write, load, attach or set something are not run.";
+        : "Only queries are answered: SELECT, FROM, WITH ... SELECT, VALUES, DESCRIBE and SUMMARIZE. "
+            + "Statements that write, load, attach or set something are not run.";
 
     private static string SyntaxError(JsonElement error, string text, int skipped)
     {
         var message = error.GetProperty("error_message").GetString();
-        return error.TryGetProperty("position", out var position) && int.TryParse(position.GetString(), CultureInfo.InvariantCulture, out var at)
+        return error.TryGetProperty("position", out var position)
+            && int.TryParse(position.GetString(), CultureInfo.InvariantCulture, out var at)
             ? QueryPlace.Describe(message!, text, at + skipped)
             : message!;
     }
@@ -154,7 +159,8 @@ internal static partial class Statement
 /// <param name="Tables">The names of the tables that it reads.</param>
 /// <param name="Parameters">The names of the values that it needs.</param>
 /// <param name="Defined">The names of the tables that it defines with WITH.</param>
-internal sealed record CheckedQuery(string? Tree, IReadOnlySet<string> Tables, IReadOnlySet<string> Parameters, IReadOnlyList<string> Defined)
+internal sealed record CheckedQuery(
+    string? Tree, IReadOnlySet<string> Tables, IReadOnlySet<string> Parameters, IReadOnlyList<string> Defined)
 {
     /// <exception cref="QueryException">The query needs other values than those that came with it.</exception>
     public void CheckParameters(IReadOnlyCollection<string> given)
@@ -166,7 +172,8 @@ internal sealed record CheckedQuery(string? Tree, IReadOnlySet<string> Tables, I
 
         if (given.FirstOrDefault(name => !Parameters.Contains(name)) is { } unused)
         {
-            throw new QueryException($"There is a value for ${unused}, which the query does not use. Within quotes ${unused} is text: leave the quotes out.");
+            throw new QueryException(
+                $"There is a value for ${unused}, which the query does not use. Within quotes ${unused} is text: leave the quotes out.");
         }
     }
 }

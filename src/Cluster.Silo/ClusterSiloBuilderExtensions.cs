@@ -30,7 +30,8 @@ namespace Orleans.Hosting;
 public static class ClusterSiloBuilderExtensions
 {
     private const string NoClustering =
-        "This silo is in no cluster and has no storage. For silos of this machine add one line: siloBuilder.AddCluster().UseSqlite(\"data\"), with a folder for the data. "
+        "This silo is in no cluster and has no storage. For silos of this machine add one line: "
+        + "siloBuilder.AddCluster().UseSqlite(\"data\"), with a folder for the data. "
         + "To join a cluster that runs, start the program with its configuration: eval \"$(cluster env)\". "
         + "For silos of several machines set Orleans:Clustering and Orleans:GrainStorage:Default, as docs/node.md describes.";
 
@@ -58,7 +59,8 @@ public static class ClusterSiloBuilderExtensions
             options.Configure(configure);
         }
 
-        // A silo says hundreds of things when it starts. First rules: those of the program for the same categories win. What Polly repeats in vain is thrown.
+        // A silo says hundreds of things when it starts. First rules: those of the program for the same categories win. What Polly repeats
+        // in vain is thrown.
         services.AddOptions<LoggerFilterOptions>().Configure(logging =>
         {
             logging.Rules.Insert(0, new LoggerFilterRule(null, "Orleans", LogLevel.Warning, null));
@@ -94,7 +96,10 @@ public static class ClusterSiloBuilderExtensions
         {
             var grains = provider.GetRequiredService<IGrainFactory>();
             return new ClusterClient(
-                grains, provider.GetRequiredService<LockSession>(), provider.GetRequiredService<ClusterRegisters>(), provider.GetRequiredService<TransactionRunner>());
+                grains,
+                provider.GetRequiredService<LockSession>(),
+                provider.GetRequiredService<ClusterRegisters>(),
+                provider.GetRequiredService<TransactionRunner>());
         });
 
         builder.AddActivityPropagation();
@@ -150,7 +155,8 @@ public static class ClusterSiloBuilderExtensions
         }
 
         builder.Services.AddOptions<SiloOptions>().Configure<IServiceProvider>(
-            (silo, services) => silo.SiloName ??= ServiceInstance.Name(builder.Configuration) ?? services.GetService<LocalIdentity>()?.Name ?? ContainerDefaults.Name!);
+            (silo, services) => silo.SiloName ??= ServiceInstance.Name(builder.Configuration) ?? services.GetService<LocalIdentity>()?.Name
+                ?? ContainerDefaults.Name!);
 
         builder.Services.AddSingleton<SiloWatch>();
         builder.Services.AddHostedService(provider => provider.GetRequiredService<SiloWatch>());

@@ -3,7 +3,8 @@ using Npgsql;
 namespace Cluster.Transactions.Postgres;
 
 /// <summary>One database's part in one attempt at a transaction.</summary>
-internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection connection, PreparedName name, TimeProvider time) : IAsyncDisposable
+internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection connection, PreparedName name, TimeProvider time)
+    : IAsyncDisposable
 {
     /// <summary>A setting that lasts just as long as the transaction on the server.</summary>
     private const string Marker = "cluster.transaction";
@@ -51,7 +52,8 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
     }
 
     /// <summary>
-    /// Prepares what was done, also when that seems to be nothing: writes to foreign tables and notifications get no transaction id, and would take effect before the decision if this were a commit.
+    /// Prepares what was done, also when that seems to be nothing: writes to foreign tables and notifications get no transaction id, and
+    /// would take effect before the decision if this were a commit.
     /// </summary>
     /// <exception cref="PostgresException">It can't be prepared; it is rolled back.</exception>
     /// <exception cref="NpgsqlException">It is not known whether it is prepared.</exception>
@@ -99,7 +101,8 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
                 if (await PreparedTransactions.FinishAsync(source, name, isCommitted, cancellationToken).ConfigureAwait(false))
                     _state = State.Over;
             }
-            catch (Exception failure) when (failure is NpgsqlException and not PostgresException || failure is PostgresException known && IsLost(known))
+            catch (Exception failure)
+                when (failure is NpgsqlException and not PostgresException || failure is PostgresException known && IsLost(known))
             {
                 // It is as it was when the server is back.
             }
@@ -118,8 +121,11 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
     /// <summary>Whether another attempt may succeed where this one failed.</summary>
     public static bool IsWorthAnotherAttempt(Exception failure) => failure switch
     {
-        PostgresException known => known.SqlState is PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected or PostgresErrorCodes.ConfigurationLimitExceeded
-            or PostgresErrorCodes.OutOfMemory or PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.TooManyConnections or PostgresErrorCodes.InFailedSqlTransaction || IsLost(known),
+        PostgresException known => known.SqlState is PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected
+            or PostgresErrorCodes.ConfigurationLimitExceeded
+            or PostgresErrorCodes.OutOfMemory or PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.TooManyConnections
+            or PostgresErrorCodes.InFailedSqlTransaction
+                || IsLost(known),
         NpgsqlException => true,
         _ => false,
     };
@@ -129,21 +135,27 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
         failure.SqlState is PostgresErrorCodes.AdminShutdown or PostgresErrorCodes.CrashShutdown or PostgresErrorCodes.CannotConnectNow
         || failure.SqlState.StartsWith("08", StringComparison.Ordinal);
 
-    /// <summary>Looks whether the transaction that was begun here is the one on the connection. It also fails where a command has failed, after which PostgreSQL would answer PREPARE with a silent rollback.</summary>
+    /// <summary>
+    /// Looks whether the transaction that was begun here is the one on the connection. It also fails where a command has failed, after
+    /// which PostgreSQL would answer PREPARE with a silent rollback.
+    /// </summary>
     private async Task CheckAsync(NpgsqlConnection on, CancellationToken cancellationToken)
     {
         using var command = new NpgsqlCommand($"SELECT current_setting('{Marker}', true)", on);
         if (await command.ExecuteScalarAsync(cancellationToken).ConfigureAwait(false) as string != name.ToString())
         {
             throw new InvalidOperationException(
-                $"The transaction on PostgreSQL was ended by the code that used its connection (a COMMIT or ROLLBACK of its own). Leave that to the transaction {name.Transaction}, which was aborted.");
+                $"The transaction on PostgreSQL was ended by the code that used its connection (a COMMIT or ROLLBACK of its own). "
+                + $"Leave that to the transaction {name.Transaction}, which was aborted.");
         }
     }
 
     /// <summary>PostgreSQL's word, with what it means to somebody who has never asked it to prepare anything.</summary>
     private PostgresException Explained(PostgresException failure) => new(
-        $"Transaction {name.Transaction} can't commit: PostgreSQL says \"{failure.MessageText}\". Nothing was changed. A transaction over several participants can't use temporary tables, foreign tables"
-        + " (postgres_fdw), LISTEN and NOTIFY, or cursors WITH HOLD: enlist the other database itself, send messages with tx.Send, and do the rest on a connection of its own.",
+        $"Transaction {name.Transaction} can't commit: PostgreSQL says \"{failure.MessageText}\". Nothing was changed. "
+        + $"A transaction over several participants can't use temporary tables, foreign tables"
+        + " (postgres_fdw), LISTEN and NOTIFY, or cursors WITH HOLD: "
+        + "enlist the other database itself, send messages with tx.Send, and do the rest on a connection of its own.",
         failure.Severity,
         failure.InvariantSeverity,
         failure.SqlState,

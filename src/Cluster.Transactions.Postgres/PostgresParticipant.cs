@@ -31,9 +31,11 @@ internal sealed class PostgresParticipant(PostgresBranch branch, int number) : I
         }
     }
 
-    public async ValueTask CommitAsync(string transaction, CancellationToken cancellationToken) => await branch.FinishAsync(true, cancellationToken).ConfigureAwait(false);
+    public async ValueTask CommitAsync(string transaction, CancellationToken cancellationToken) =>
+        await branch.FinishAsync(true, cancellationToken).ConfigureAwait(false);
 
-    public async ValueTask AbortAsync(string transaction, CancellationToken cancellationToken) => await branch.FinishAsync(false, cancellationToken).ConfigureAwait(false);
+    public async ValueTask AbortAsync(string transaction, CancellationToken cancellationToken) =>
+        await branch.FinishAsync(false, cancellationToken).ConfigureAwait(false);
 
     /// <summary>What the code read is as PostgreSQL's isolation makes it; nothing more can be asked.</summary>
     public ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken) => ValueTask.FromResult(true);

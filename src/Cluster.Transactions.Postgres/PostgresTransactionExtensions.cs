@@ -38,16 +38,21 @@ public static class PostgresTransactionExtensions
     /// <exception cref="QuorumUnreachableException">The cluster's identity cannot be read.</exception>
     /// <exception cref="InvalidOperationException">The transaction is read-only, is committing, or was begun elsewhere.</exception>
     public static async Task<EnlistedDatabase> EnlistAsync(
-        this ClusterTransaction transaction, NpgsqlDataSource dataSource, PostgresIsolation isolation = PostgresIsolation.Serializable, CancellationToken cancellationToken = default)
+        this ClusterTransaction transaction,
+        NpgsqlDataSource dataSource,
+        PostgresIsolation isolation = PostgresIsolation.Serializable,
+        CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);
         ArgumentNullException.ThrowIfNull(dataSource);
         if (transaction.IsReadOnly)
-            throw new InvalidOperationException($"Transaction {transaction.Name} was begun by ReadAsync and can't lock in a database: use RunAsync.");
+            throw new InvalidOperationException(
+                $"Transaction {transaction.Name} was begun by ReadAsync and can't lock in a database: use RunAsync.");
         if (new NpgsqlConnectionStringBuilder(dataSource.ConnectionString).Multiplexing)
         {
             throw new ArgumentException(
-                "A data source with Multiplexing=true can't take part in transactions: it may run each command on another connection. Set Multiplexing=false in its connection string, or use another data source here.",
+                "A data source with Multiplexing=true can't take part in transactions: it may run each command on another connection. "
+                    + "Set Multiplexing=false in its connection string, or use another data source here.",
                 nameof(dataSource));
         }
 
@@ -58,7 +63,8 @@ public static class PostgresTransactionExtensions
         var cluster = await transaction.Outer.GetIdentityAsync(cancellationToken).ConfigureAwait(false);
         var number = transaction.Outer.NextNumber();
         var name = new PreparedName(cluster, transaction.Promise, number);
-        var branch = await PostgresBranch.BeginAsync(dataSource, name, isolation, transaction.Outer.Time, cancellationToken).ConfigureAwait(false);
+        var branch = await PostgresBranch.BeginAsync(dataSource, name, isolation, transaction.Outer.Time, cancellationToken)
+            .ConfigureAwait(false);
         var participant = new PostgresParticipant(branch, number);
         try
         {

@@ -8,11 +8,12 @@ using Npgsql;
 namespace Cluster.Transactions.Postgres;
 
 /// <summary>
-/// Finishes prepared transactions of one database whose coordinators are gone: looks for those of this cluster, asks for their decisions, makes one where there is none, and commits or rolls back. Any
-/// number may run beside each other and beside the coordinators.
+/// Finishes prepared transactions of one database whose coordinators are gone: looks for those of this cluster, asks for their decisions,
+/// makes one where there is none, and commits or rolls back. Any number may run beside each other and beside the coordinators.
 /// </summary>
 internal sealed class PostgresTransactionRecovery(
-    NpgsqlDataSource source, ClusterRegisters registers, IOptions<PostgresRecoveryOptions> options, TimeProvider time, ILogger<PostgresTransactionRecovery> logger) : BackgroundService
+    NpgsqlDataSource source, ClusterRegisters registers, IOptions<PostgresRecoveryOptions> options, TimeProvider time,
+    ILogger<PostgresTransactionRecovery> logger) : BackgroundService
 {
     private readonly RegisterDecisions _decisions = new(registers);
     private readonly ClusterIdentity _identity = new(registers);
@@ -29,11 +30,14 @@ internal sealed class PostgresTransactionRecovery(
                 await LookAsync(stoppingToken).ConfigureAwait(false);
                 isWell = true;
             }
-            catch (Exception failure) when (failure is NpgsqlException or ClusterException or TimeoutException && !stoppingToken.IsCancellationRequested)
+            catch (Exception failure)
+                when (failure is NpgsqlException or ClusterException or TimeoutException && !stoppingToken.IsCancellationRequested)
             {
                 // The database or the cluster is away; both may come back. Told once.
                 if (isWell)
-                    logger.RecoveryInterrupted(failure, source.ConnectionString is { Length: > 0 } ? new NpgsqlConnectionStringBuilder(source.ConnectionString).Database ?? "" : "");
+                    logger.RecoveryInterrupted(failure, source.ConnectionString is { Length: > 0 }
+                        ? new NpgsqlConnectionStringBuilder(source.ConnectionString).Database ?? ""
+                        : "");
                 isWell = false;
             }
         }

@@ -4,7 +4,8 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Transactions.Postgres;
 
 /// <summary>
-/// The name of a prepared transaction in PostgreSQL: <c>cluster/IDENTITY/TRANSACTION/NUMBER</c>. Whoever finds it can tell which cluster decides it, and by which entry of which decision register.
+/// The name of a prepared transaction in PostgreSQL: <c>cluster/IDENTITY/TRANSACTION/NUMBER</c>. Whoever finds it can tell which cluster
+/// decides it, and by which entry of which decision register.
 /// </summary>
 /// <param name="Cluster">The identity of the cluster.</param>
 /// <param name="Transaction">The transaction.</param>
@@ -30,6 +31,8 @@ internal sealed record PreparedName(Guid Cluster, RegisterPromise Transaction, i
     public override string ToString()
     {
         var text = string.Create(CultureInfo.InvariantCulture, $"{Prefix(Cluster)}{Transaction}/{Number}");
-        return text.Length <= MaxLength ? text : throw new InvalidOperationException($"The name of a prepared transaction has at most {MaxLength} characters: {text}.");
+        return text.Length <= MaxLength
+            ? text
+            : throw new InvalidOperationException($"The name of a prepared transaction has at most {MaxLength} characters: {text}.");
     }
 }

@@ -13,15 +13,18 @@ internal static class PreparedTransactions
         if (await command.ExecuteScalarAsync(cancellationToken).ConfigureAwait(false) is 0)
         {
             throw new ClusterException(
-                $"The PostgreSQL server at {connection.Host}:{connection.Port} can't take part in transactions: its max_prepared_transactions is 0. Set it in postgresql.conf to at least"
+                $"The PostgreSQL server at {connection.Host}:{connection.Port} can't take part in transactions: "
+                + $"its max_prepared_transactions is 0. Set it in postgresql.conf to at least"
                 + " the number of transactions that may commit there at once (such as max_connections), and restart the server.");
         }
     }
 
     /// <summary>Those of this database whose names begin so.</summary>
-    public static async Task<IReadOnlyList<PreparedName>> ListAsync(NpgsqlDataSource source, string prefix, CancellationToken cancellationToken)
+    public static async Task<IReadOnlyList<PreparedName>> ListAsync(
+        NpgsqlDataSource source, string prefix, CancellationToken cancellationToken)
     {
-        using var command = source.CreateCommand("SELECT gid FROM pg_prepared_xacts WHERE database = current_database() AND starts_with(gid, $1)");
+        using var command = source.CreateCommand(
+            "SELECT gid FROM pg_prepared_xacts WHERE database = current_database() AND starts_with(gid, $1)");
         command.Parameters.Add(new NpgsqlParameter { Value = prefix });
         var names = new List<PreparedName>();
         var reader = await command.ExecuteReaderAsync(cancellationToken).ConfigureAwait(false);
@@ -35,8 +38,11 @@ internal static class PreparedTransactions
         return names;
     }
 
-    /// <summary>Commits or rolls back one; does nothing if it was finished already, or was never prepared. False when somebody else is at it.</summary>
-    public static async Task<bool> FinishAsync(NpgsqlDataSource source, PreparedName name, bool isCommitted, CancellationToken cancellationToken)
+    /// <summary>
+    /// Commits or rolls back one; does nothing if it was finished already, or was never prepared. False when somebody else is at it.
+    /// </summary>
+    public static async Task<bool> FinishAsync(
+        NpgsqlDataSource source, PreparedName name, bool isCommitted, CancellationToken cancellationToken)
     {
         using var command = source.CreateCommand($"{(isCommitted ? "COMMIT" : "ROLLBACK")} PREPARED '{name}'");
         try

@@ -13,6 +13,7 @@ internal sealed class AnnotationValidator<TOptions> : IValidateOptions<TOptions>
         var faults = new List<ValidationResult>();
         return Validator.TryValidateObject(options, new ValidationContext(options), faults, validateAllProperties: true)
             ? ValidateOptionsResult.Success
-            : ValidateOptionsResult.Fail(faults.Select(fault => fault.ErrorMessage ?? $"{string.Join(", ", fault.MemberNames)} is not valid."));
+            : ValidateOptionsResult.Fail(
+                faults.Select(fault => fault.ErrorMessage ?? $"{string.Join(", ", fault.MemberNames)} is not valid."));
     }
 }

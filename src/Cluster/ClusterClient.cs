@@ -39,7 +39,8 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
     /// <exception cref="ClusterUnreachableException">
     /// No silo responded within <see cref="ClusterClientOptions.ConnectTimeout"/>.
     /// </exception>
-    public static async Task<ClusterClient> ConnectAsync(Action<ClusterClientOptions>? configure = null, CancellationToken cancellationToken = default)
+    public static async Task<ClusterClient> ConnectAsync(
+        Action<ClusterClientOptions>? configure = null, CancellationToken cancellationToken = default)
     {
         var host = ClientHost.Build(configure);
         try
@@ -65,7 +66,8 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
     internal ClusterClient(IGrainFactory grains, LockSession locks) : this(
         grains,
         locks,
-        new ClusterRegisters(grains, TimeProvider.System, new RegistersClientOptions(), (grains as IClusterClient)?.ServiceProvider.GetService<Serializer>()))
+        new ClusterRegisters(grains, TimeProvider.System, new RegistersClientOptions(), (grains as IClusterClient)?.ServiceProvider
+            .GetService<Serializer>()))
     {
     }
 
@@ -83,7 +85,8 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
         Silos = new ClusterSilos(grains);
         Sql = new ClusterSql(grains);
         Streams = new ClusterStreams(grains);
-        Transactions = new ClusterTransactions(transactions ?? new TransactionRunner(grains, registers, null, TimeProvider.System, NullLogger.Instance, locks.Id));
+        Transactions = new ClusterTransactions(
+            transactions ?? new TransactionRunner(grains, registers, null, TimeProvider.System, NullLogger.Instance, locks.Id));
     }
 
     /// <summary>Gets the API for backing up, restoring and recovering the cluster's state.</summary>

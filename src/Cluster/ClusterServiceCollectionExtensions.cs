@@ -62,7 +62,8 @@ public static class ClusterServiceCollectionExtensions
         var cluster = new ClientClustering(services, configuration, Environment.CurrentDirectory);
 
         // A program's console is for what the program says. The first rule: one of the program's own for the same category wins.
-        services.AddOptions<LoggerFilterOptions>().Configure(logging => logging.Rules.Insert(0, new LoggerFilterRule(null, "Orleans", LogLevel.Warning, null)));
+        services.AddOptions<LoggerFilterOptions>()
+            .Configure(logging => logging.Rules.Insert(0, new LoggerFilterRule(null, "Orleans", LogLevel.Warning, null)));
 
         services.TryAddSingleton(TimeProvider.System);
         services.AddRedisConnections(cluster.Settings);
@@ -78,7 +79,8 @@ public static class ClusterServiceCollectionExtensions
             AddOrleansDefaults(services);
             if (client.Services.AddTls(cluster.Settings, isSilo: false))
             {
-                client.Services.AddOptions<ClientConnectionOptions>().Configure<TlsConnections>((connections, tls) => connections.ConfigureConnection(tls.Open));
+                client.Services.AddOptions<ClientConnectionOptions>()
+                    .Configure<TlsConnections>((connections, tls) => connections.ConfigureConnection(tls.Open));
                 client.AddOutgoingGrainCallFilter<TicketFilter>();
             }
 
@@ -86,7 +88,10 @@ public static class ClusterServiceCollectionExtensions
             client.Services.AddSingleton<IClusterConnectionStatusObserver>(provider => provider.GetRequiredService<GatewayConnections>());
         });
         services.AddSingleton(provider => new Links(
-            provider.GetRequiredService<Serializer>(), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<Links>>(), provider.GetService<TlsConnections>())
+            provider.GetRequiredService<Serializer>(),
+            provider.GetRequiredService<TimeProvider>(),
+            provider.GetRequiredService<ILogger<Links>>(),
+            provider.GetService<TlsConnections>())
         {
             IsEnabled = provider.GetRequiredService<IOptions<ClusterClientOptions>>().Value.Links,
         });

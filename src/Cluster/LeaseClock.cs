@@ -3,8 +3,9 @@ using System.Runtime.InteropServices;
 namespace Cluster;
 
 /// <summary>
-/// The system's clock for whoever judges a lease. Its timestamps count the time for which the machine was suspended: a holder that wakes up must find that its lease
-/// has ended, since others have counted on that. <see cref="TimeProvider.System"/> leaves that time out on Linux and macOS.
+/// The system's clock for whoever judges a lease. Its timestamps count the time for which the machine was suspended: a holder that wakes up
+/// must find that its lease has ended, since others have counted on that. <see cref="TimeProvider.System"/> leaves that time out on Linux
+/// and macOS.
 /// </summary>
 internal sealed partial class LeaseClock : TimeProvider
 {
@@ -24,19 +25,25 @@ internal sealed partial class LeaseClock : TimeProvider
 
     public override long TimestampFrequency => NanosecondsPerSecond;
 
-    /// <summary>The clock to judge leases by, given the one that a program was set up with: another one than the system's stays as it is.</summary>
+    /// <summary>
+    /// The clock to judge leases by, given the one that a program was set up with: another one than the system's stays as it is.
+    /// </summary>
     public static TimeProvider For(TimeProvider time) =>
-        time == System && (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()) ? Instance : time; // the system's counts suspended time on Windows
+        // the system's counts suspended time on Windows
+        time == System && (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()) ? Instance : time;
 
     /// <summary>
-    /// How long a timer is to run that tells of a lease's end, given what is left of the lease. Timers stand still while the machine is suspended, so the clock is looked at again after a second at most.
+    /// How long a timer is to run that tells of a lease's end, given what is left of the lease. Timers stand still while the machine is
+    /// suspended, so the clock is looked at again after a second at most.
     /// </summary>
     public static TimeSpan NextLook(TimeSpan left) => left <= TimeSpan.Zero ? TimeSpan.Zero : left < LookEvery ? left : LookEvery;
 
     public override long GetTimestamp()
     {
         if (GetTime(Clock, out var time) != 0)
-            throw new PlatformNotSupportedException("Locks with leases need a clock that counts the time for which the machine was suspended; this system refuses clock_gettime with CLOCK_BOOTTIME.");
+            throw new PlatformNotSupportedException(
+                "Locks with leases need a clock that counts the time for which the machine was suspended; "
+                + "this system refuses clock_gettime with CLOCK_BOOTTIME.");
         return (time.Seconds * NanosecondsPerSecond) + time.Nanoseconds;
     }
 

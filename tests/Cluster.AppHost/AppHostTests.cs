@@ -35,7 +35,9 @@ public sealed class AppHostTests(RunningApplication running) : IClassFixture<Run
             process.Kill();
         }
 
-        var after = (await running.UntilAsync(all => all.Any(r => r is { Name: "silo-2", State: ResourceState.Running } && r.Restarts > before.Restarts))).Single(r => r.Name == "silo-2");
+        var after = (await running.UntilAsync(
+            all => all.Any(r => r is { Name: "silo-2", State: ResourceState.Running } && r.Restarts > before.Restarts)))
+            .Single(r => r.Name == "silo-2");
 
         Assert.NotEqual(before.ProcessId, after.ProcessId);
         Assert.Equal(before.Endpoints, after.Endpoints);

@@ -23,15 +23,22 @@ public sealed class ProgramTests : IDisposable
         var resources = manifest.RootElement.GetProperty("resources");
         Assert.Equal(
             ["dashboard", "pg", "redis", "silo-1", "silo-2", "silo-3"],
-            resources.EnumerateObject().Where(resource => resource.Value.GetProperty("type").GetString() is "project.v0" or "container.v0").Select(resource => resource.Name).Order(StringComparer.Ordinal));
+            resources.EnumerateObject().Where(resource => resource.Value.GetProperty("type").GetString() is "project.v0" or "container.v0")
+                .Select(resource => resource.Name).Order(StringComparer.Ordinal));
         var silo = resources.GetProperty("silo-2").GetProperty("env");
         Assert.Equal(
             ("silo-2", "Redis", "PostgresDatabase", "{grains.connectionString}"),
-            (Of(silo, "Orleans__Name"), Of(silo, "Orleans__Clustering__ProviderType"), Of(silo, "Orleans__GrainStorage__Default__ProviderType"), Of(silo, "ConnectionStrings__grains")));
+            (
+                Of(silo, "Orleans__Name"), Of(silo, "Orleans__Clustering__ProviderType"),
+                Of(silo, "Orleans__GrainStorage__Default__ProviderType"), Of(silo, "ConnectionStrings__grains")));
         var dashboard = resources.GetProperty("dashboard");
-        Assert.Equal(("{redis.connectionString}", null), (Of(dashboard.GetProperty("env"), "ConnectionStrings__redis"), Of(dashboard.GetProperty("env"), "ConnectionStrings__grains")));
+        Assert.Equal(
+            ("{redis.connectionString}", null),
+            (Of(dashboard.GetProperty("env"), "ConnectionStrings__redis"), Of(dashboard.GetProperty("env"), "ConnectionStrings__grains")));
         Assert.True(dashboard.GetProperty("bindings").GetProperty("http").GetProperty("external").GetBoolean());
-        Assert.Contains("max_prepared_transactions=300", resources.GetProperty("pg").GetProperty("args").EnumerateArray().Select(argument => argument.GetString()));
+        Assert.Contains(
+            "max_prepared_transactions=300",
+            resources.GetProperty("pg").GetProperty("args").EnumerateArray().Select(argument => argument.GetString()));
 
         static string? Of(JsonElement settings, string name) => settings.TryGetProperty(name, out var value) ? value.GetString() : null;
     }
@@ -57,7 +64,8 @@ public sealed class ProgramTests : IDisposable
     {
         // The tests lie in bin/CONFIGURATION/FRAMEWORK, as the AppHost does.
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-        using var process = Process.Start(new ProcessStartInfo("dotnet", ["run", "--no-build", "-c", configuration, "--project", Projects.AppHost.ProjectPath, "--", .. arguments])
+        using var process = Process.Start(new ProcessStartInfo(
+            "dotnet", ["run", "--no-build", "-c", configuration, "--project", Projects.AppHost.ProjectPath, "--", .. arguments])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -21,7 +21,8 @@ public sealed class RunningApplication : IAsyncLifetime
         // Aspire asks for a container engine at each start; the tests need none and leave that of the machine alone.
         Environment.SetEnvironmentVariable("DOCKER_HOST", $"unix://{_folder}/none.sock");
         var data = Folder;
-        var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>([$"--data={data}", "--plain=true", "--silos=3"]);
+        var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(
+            [$"--data={data}", "--plain=true", "--silos=3"]);
         Application = await builder.BuildAsync();
         await Application.StartAsync();
         Control = new ControlClient(ControlClient.FindIn(data)!);

@@ -4,7 +4,8 @@ using Orleans.Concurrency;
 namespace Cluster.Bank;
 
 [Reentrant]
-internal sealed class BankAccount([TransactionalState("balance")] ITransactionalState<long> balance, [TransactionalState("list")] ITransactionalState<int[]> list)
+internal sealed class BankAccount(
+    [TransactionalState("balance")] ITransactionalState<long> balance, [TransactionalState("list")] ITransactionalState<int[]> list)
     : Grain, IBankAccount
 {
     public Task<long> BalanceAsync() => balance.ReadAsync();

@@ -7,5 +7,9 @@ internal sealed class NoticeBoard(ClusterClient cluster) : IOutboxHandler<Notice
 {
     public async Task HandleAsync(Notice message, string key, CancellationToken cancellationToken) =>
         await cluster.Registers.Get<SortedDictionary<string, int>>(Notice.NameOf(message.Board)).UpdateAsync(
-            pinned => new SortedDictionary<string, int>(pinned.Value ?? [], StringComparer.Ordinal) { [key] = (pinned.Value ?? []).GetValueOrDefault(key) + 1 }, cancellationToken);
+            pinned => new SortedDictionary<string, int>(pinned.Value ?? [], StringComparer.Ordinal)
+            {
+                [key] = (pinned.Value ?? []).GetValueOrDefault(key) + 1,
+            },
+            cancellationToken);
 }

@@ -55,6 +55,7 @@ internal static class ApiNames
     }
 
     private static IEnumerable<JsonElement> Schemas(JsonElement message) => message.TryGetProperty("content", out var content)
-        ? content.EnumerateObject().Where(type => type.Value.TryGetProperty("schema", out _)).Select(type => type.Value.GetProperty("schema"))
+        ? content.EnumerateObject().Where(type => type.Value.TryGetProperty("schema", out _))
+            .Select(type => type.Value.GetProperty("schema"))
         : [];
 }

@@ -54,7 +54,8 @@ public sealed class ApiTests(RunningCluster cluster)
         var text = Path.Combine(cluster.Folder, "legacy text.txt");
         await File.WriteAllBytesAsync(text, [0x63, 0x61, 0x66, 0xE9, 0x0A], Cancel);
 
-        var started = await cluster.Http.PostAsJsonAsync("api/jobs/wordcount", new { paths = new[] { text }, words = "ascii", encoding }, Cancel);
+        var started = await cluster.Http.PostAsJsonAsync(
+            "api/jobs/wordcount", new { paths = new[] { text }, words = "ascii", encoding }, Cancel);
         await cluster.Http.GetStringAsync($"{started.Headers.Location}/watch", Cancel);
         var result = await cluster.Http.GetFromJsonAsync<JsonElement>($"{started.Headers.Location}/result", Cancel);
 
@@ -101,14 +102,20 @@ public sealed class ApiTests(RunningCluster cluster)
         await cluster.Http.GetStringAsync($"{second.Headers.Location}/watch", Cancel);
         var result = await cluster.Http.GetFromJsonAsync<JsonElement>($"{second.Headers.Location}/result", Cancel);
         Assert.Equal("b", Assert.Single(result.GetProperty("top").EnumerateArray()).GetProperty("key").GetString());
-        var found = await cluster.Http.GetFromJsonAsync<JsonElement>("api/jobs?search=API%20AGAIN&state=Succeeded&kind=WordCount&from=2020-01-01T00:00:00Z", Cancel);
+        var found = await cluster.Http.GetFromJsonAsync<JsonElement>(
+            "api/jobs?search=API%20AGAIN&state=Succeeded&kind=WordCount&from=2020-01-01T00:00:00Z", Cancel);
         Assert.Equal(2, found.GetArrayLength());
 
         File.Delete(text);
-        Assert.Contains($"The input file {text} does not exist", await DetailAsync(await cluster.Http.PostAsync($"{first.Headers.Location}/rerun", null, Cancel), HttpStatusCode.Conflict), StringComparison.Ordinal);
         Assert.Contains(
             $"The input file {text} does not exist",
-            await DetailAsync(await cluster.Http.PostAsJsonAsync("api/jobs/wordcount", new { paths = new[] { text } }, Cancel), HttpStatusCode.BadRequest),
+            await DetailAsync(await cluster.Http.PostAsync($"{first.Headers.Location}/rerun", null, Cancel), HttpStatusCode.Conflict),
+            StringComparison.Ordinal);
+        Assert.Contains(
+            $"The input file {text} does not exist",
+            await DetailAsync(
+                await cluster.Http.PostAsJsonAsync("api/jobs/wordcount", new { paths = new[] { text } }, Cancel),
+                HttpStatusCode.BadRequest),
             StringComparison.Ordinal);
     }
 
@@ -118,7 +125,8 @@ public sealed class ApiTests(RunningCluster cluster)
     [InlineData("api/locks?limit=many", "limit is 'many'; it must be a whole number")]
     [InlineData("api/locks?contended=maybe", "contended is 'maybe'; it must be true or false")]
     public async Task List_WithABadFilter_IsRefusedWithWhatWouldBeRight(string url, string says) =>
-        Assert.Contains(says, await DetailAsync(await cluster.Http.GetAsync(url, Cancel), HttpStatusCode.BadRequest), StringComparison.Ordinal);
+        Assert.Contains(
+            says, await DetailAsync(await cluster.Http.GetAsync(url, Cancel), HttpStatusCode.BadRequest), StringComparison.Ordinal);
 
     [Fact]
     public async Task WordCount_CancelledAtOnce_HasNoResult()
@@ -130,13 +138,17 @@ public sealed class ApiTests(RunningCluster cluster)
 
         var status = await cluster.Http.GetFromJsonAsync<JsonElement>(job, Cancel);
         Assert.Equal("Cancelled", status.GetProperty("state").GetString());
-        Assert.Contains("cancelled", await DetailAsync(await cluster.Http.GetAsync($"{job}/result", Cancel), HttpStatusCode.Conflict), StringComparison.Ordinal);
+        Assert.Contains(
+            "cancelled",
+            await DetailAsync(await cluster.Http.GetAsync($"{job}/result", Cancel), HttpStatusCode.Conflict),
+            StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Logs_OfASilo_ComeAsOneObjectALine()
     {
-        var lines = (await cluster.Http.GetStringAsync("api/resources/silo-1/logs?tail=5", Cancel)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var lines = (await cluster.Http.GetStringAsync("api/resources/silo-1/logs?tail=5", Cancel))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
         Assert.InRange(lines.Length, 1, 5);
         Assert.All(lines, line => Assert.Equal("silo-1", JsonDocument.Parse(line).RootElement.GetProperty("resource").GetString()));
@@ -159,8 +171,14 @@ public sealed class ApiTests(RunningCluster cluster)
     [Fact]
     public async Task WhatIsNotThere_Asked_IsNotFound()
     {
-        Assert.Contains("no-such-job", await DetailAsync(await cluster.Http.GetAsync("api/jobs/no-such-job", Cancel), HttpStatusCode.NotFound), StringComparison.Ordinal);
-        Assert.Contains("no-such-silo", await DetailAsync(await cluster.Http.PostAsync("api/resources/no-such-silo/stop", null, Cancel), HttpStatusCode.NotFound), StringComparison.Ordinal);
+        Assert.Contains(
+            "no-such-job",
+            await DetailAsync(await cluster.Http.GetAsync("api/jobs/no-such-job", Cancel), HttpStatusCode.NotFound),
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "no-such-silo",
+            await DetailAsync(await cluster.Http.PostAsync("api/resources/no-such-silo/stop", null, Cancel), HttpStatusCode.NotFound),
+            StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.NotFound, (await cluster.Http.GetAsync("api/no-such-call", Cancel)).StatusCode);
         Assert.Equal(HttpStatusCode.MethodNotAllowed, (await cluster.Http.DeleteAsync("api/silos", Cancel)).StatusCode);
     }
@@ -189,7 +207,10 @@ public sealed class ApiTests(RunningCluster cluster)
         using var request = new HttpRequestMessage(HttpMethod.Post, "api/resources/silo-1/stop");
         request.Headers.Add(header, value);
 
-        Assert.Contains("another origin", await DetailAsync(await cluster.Http.SendAsync(request, Cancel), HttpStatusCode.Forbidden), StringComparison.Ordinal);
+        Assert.Contains(
+            "another origin",
+            await DetailAsync(await cluster.Http.SendAsync(request, Cancel), HttpStatusCode.Forbidden),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -198,7 +219,10 @@ public sealed class ApiTests(RunningCluster cluster)
         using var request = new HttpRequestMessage(HttpMethod.Get, "api/silos");
         request.Headers.Host = "rebound.example";
 
-        Assert.Contains("Cluster:Dashboard:Token", await DetailAsync(await cluster.Http.SendAsync(request, Cancel), HttpStatusCode.Forbidden), StringComparison.Ordinal);
+        Assert.Contains(
+            "Cluster:Dashboard:Token",
+            await DetailAsync(await cluster.Http.SendAsync(request, Cancel), HttpStatusCode.Forbidden),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -218,7 +242,8 @@ public sealed class ApiTests(RunningCluster cluster)
     {
         var released = ReleasedNames.Read("http-api.txt");
         await cluster.Http.PutAsJsonAsync("api/registers/shape", new { value = "a text" }, Cancel);
-        var job = await cluster.Http.PostAsJsonAsync("api/jobs/wordcount", new { paths = new[] { Repository.Text("austen-emma.txt") } }, Cancel);
+        var job = await cluster.Http.PostAsJsonAsync(
+            "api/jobs/wordcount", new { paths = new[] { Repository.Text("austen-emma.txt") } }, Cancel);
         await cluster.Http.GetStringAsync($"{job.Headers.Location}/watch", Cancel);
 
         foreach (var (call, url) in new[]
@@ -240,11 +265,13 @@ public sealed class ApiTests(RunningCluster cluster)
         })
         {
             Assert.Contains("200", released.Of(call));
-            Assert.Empty(ApiNames.Missing(released, call, await cluster.Http.GetFromJsonAsync<JsonElement>(url, Cancel)).Select(name => $"{call}: {name}"));
+            Assert.Empty(ApiNames.Missing(released, call, await cluster.Http.GetFromJsonAsync<JsonElement>(url, Cancel))
+                .Select(name => $"{call}: {name}"));
         }
     }
 
-    private static bool Describes(JsonElement schema) => schema.TryGetProperty("description", out var text) && text.GetString() is { Length: > 10 };
+    private static bool Describes(JsonElement schema) =>
+        schema.TryGetProperty("description", out var text) && text.GetString() is { Length: > 10 };
 
     private static async Task<string> DetailAsync(HttpResponseMessage response, HttpStatusCode status)
     {

@@ -35,7 +35,8 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.Locator(".stages li.good")).ToHaveCountAsync(4);
         Assert.True(await tab.Page.Locator(".lane .cell.map.done").CountAsync() >= 14);
         Assert.True(File.Exists(output));
-        await chromium.ShootAllAsync(cluster.Url, new Uri(tab.Page.Url).AbsolutePath, "job", other => Expect(other.Page.Locator(".bars li")).ToHaveCountAsync(25));
+        await chromium.ShootAllAsync(
+            cluster.Url, new Uri(tab.Page.Url).AbsolutePath, "job", other => Expect(other.Page.Locator(".bars li")).ToHaveCountAsync(25));
 
         await tab.GoAsync("/jobs");
         await Expect(tab.Page.Locator(".job-row").First).ToContainTextAsync("austen-emma.txt");
@@ -50,7 +51,8 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await using var tab = await chromium.OpenAsync(cluster.Url);
 
         await StartAsync(encoding: null);
-        await Expect(tab.Page.Locator(".notice.warn")).ToContainTextAsync($"{text} is not valid UTF-8", new() { Timeout = Patience.Milliseconds });
+        await Expect(tab.Page.Locator(".notice.warn"))
+            .ToContainTextAsync($"{text} is not valid UTF-8", new() { Timeout = Patience.Milliseconds });
         await tab.ShootAsync("job-warning");
 
         await StartAsync("windows-1252");
@@ -177,13 +179,15 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
 
         await again.ClickAsync();
         await Expect(tab.Page).ToHaveURLAsync(new Regex($"/jobs/(?!{id})[^/]+$"));
-        await Expect(tab.Page.Locator(".page-header")).Not.ToContainTextAsync(id); // The address changes while the first job is still shown.
+        // The address changes while the first job is still shown.
+        await Expect(tab.Page.Locator(".page-header")).Not.ToContainTextAsync(id);
         await Expect(tab.Page.Locator(".bars li")).ToHaveCountAsync(2);
         await Expect(tab.Page.Locator(".bars li").First).ToContainTextAsync("more");
 
         File.Delete(text);
         await again.ClickAsync();
-        await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync($"It cannot run again now. The input file {text} does not exist.");
+        await Expect(tab.Page.GetByRole(AriaRole.Alert))
+            .ToContainTextAsync($"It cannot run again now. The input file {text} does not exist.");
         await tab.ShootAsync("job-not-again");
     }
 
@@ -201,17 +205,19 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await tab.Page.GetByLabel("Name, id, file or error").FillAsync("FILTERED");
         await Expect(rows).ToHaveCountAsync(1);
         await tab.Page.GetByLabel("State").SelectOptionAsync("Succeeded");
-        await Expect(tab.Page.GetByLabel("State")).ToHaveClassAsync("chosen"); // The next filter is added to the address that the server knows.
+        // The next filter is added to the address that the server knows.
+        await Expect(tab.Page.GetByLabel("State")).ToHaveClassAsync("chosen");
         await tab.Page.GetByLabel("Kind").SelectOptionAsync("WordCount");
         await Expect(tab.Page.GetByLabel("Kind")).ToHaveClassAsync("chosen");
         await tab.Page.GetByLabel("Time").SelectOptionAsync("1h");
         await Expect(rows).ToContainTextAsync("filtered.txt");
         await Expect(tab.Page).ToHaveURLAsync(new Regex(@"/jobs\?search=FILTERED&state=Succeeded&kind=WordCount&since=1h$"));
-        await chromium.ShootAllAsync(cluster.Url, "/jobs?search=FILTERED&state=Succeeded&kind=WordCount&since=1h", "jobs-filtered", async other =>
-        {
-            await Expect(other.Page.Locator(".job-row")).ToHaveCountAsync(1);
-            await Expect(other.Page.GetByLabel("Kind")).ToHaveValueAsync("WordCount");
-        });
+        await chromium.ShootAllAsync(
+            cluster.Url, "/jobs?search=FILTERED&state=Succeeded&kind=WordCount&since=1h", "jobs-filtered", async other =>
+            {
+                await Expect(other.Page.Locator(".job-row")).ToHaveCountAsync(1);
+                await Expect(other.Page.GetByLabel("Kind")).ToHaveValueAsync("WordCount");
+            });
 
         await tab.Page.GetByLabel("State").SelectOptionAsync("Failed");
         await Expect(tab.Page.GetByText("Nothing matches")).ToBeVisibleAsync();
@@ -229,7 +235,8 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/jobs/no-such-job");
 
-        await Expect(tab.Page.GetByText("The cluster knows no job no-such-job")).ToBeVisibleAsync(new() { Timeout = Patience.Milliseconds });
+        await Expect(tab.Page.GetByText("The cluster knows no job no-such-job"))
+            .ToBeVisibleAsync(new() { Timeout = Patience.Milliseconds });
     }
 
     /// <summary>Counts words to the end; gives the job's id.</summary>

@@ -36,7 +36,8 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
             await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Trainings" })).ToContainTextAsync("RandomForestClassifier");
         });
 
-        using var answer = await cluster.Http.PostAsJsonAsync("api/models/penguins/predict", new[] { new { island = "Torgersen", bill_length_mm = 39.1 } }, Cancel);
+        using var answer = await cluster.Http.PostAsJsonAsync(
+            "api/models/penguins/predict", new[] { new { island = "Torgersen", bill_length_mm = 39.1 } }, Cancel);
         Assert.Equal("Adelie", (await answer.Content.ReadFromJsonAsync<JsonElement>(Cancel))[0].GetProperty("label").GetString());
     }
 
@@ -44,9 +45,11 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
     public async Task OnnxFile_IsPublishedOverHttp_AndWhatIsWrongIsSaid()
     {
         var file = await File.ReadAllBytesAsync(Repository.Table("onnx/torch_mlp_iris.onnx"), Cancel);
-        using (var published = await cluster.Http.PutAsync("api/models/iris?class=setosa&class=versicolor&class=virginica", new ByteArrayContent(file), Cancel))
+        using (var published = await cluster.Http.PutAsync(
+            "api/models/iris?class=setosa&class=versicolor&class=virginica", new ByteArrayContent(file), Cancel))
         {
-            Assert.Equal("pytorch", (await published.Content.ReadFromJsonAsync<JsonElement>(Cancel)).GetProperty("versions")[0].GetProperty("kind").GetString());
+            Assert.Equal("pytorch", (await published.Content.ReadFromJsonAsync<JsonElement>(Cancel)).GetProperty("versions")[0]
+                .GetProperty("kind").GetString());
         }
 
         using var answer = await cluster.Http.PostAsJsonAsync("api/models/iris/predict", new[] { new[] { 5.1, 3.5, 1.4, 0.2 } }, Cancel);

@@ -139,8 +139,13 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         var request = new { reason = "says a test", by = "me" };
 
         Assert.Equal(HttpStatusCode.OK, (await viewer.GetAsync("api/locks/roles", Cancel)).StatusCode);
-        Assert.Contains("takes the role operator, which vera does not have", await DetailAsync(await viewer.PostAsJsonAsync("api/locks/roles/break", request, Cancel), HttpStatusCode.Forbidden), StringComparison.Ordinal);
-        Assert.Equal(HttpStatusCode.Forbidden, (await @operator.PostAsJsonAsync("api/jobs/wordcount", new { paths = new[] { "/none" } }, Cancel)).StatusCode);
+        Assert.Contains(
+            "takes the role operator, which vera does not have",
+            await DetailAsync(await viewer.PostAsJsonAsync("api/locks/roles/break", request, Cancel), HttpStatusCode.Forbidden),
+            StringComparison.Ordinal);
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            (await @operator.PostAsJsonAsync("api/jobs/wordcount", new { paths = new[] { "/none" } }, Cancel)).StatusCode);
         Assert.Equal(HttpStatusCode.NotFound, (await @operator.PostAsync("api/streams/none/skip", null, Cancel)).StatusCode);
         Assert.Equal(HttpStatusCode.NotFound, (await @operator.PostAsync("api/streams/none/rewind", null, Cancel)).StatusCode);
 
@@ -157,19 +162,30 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Models" })).ToBeVisibleAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Train a model" })).ToHaveCountAsync(0);
 
-        var broken = await (await @operator.PostAsJsonAsync("api/locks/roles/break", request, Cancel)).Content.ReadFromJsonAsync<JsonElement>(Cancel);
+        var broken = await (await @operator.PostAsJsonAsync("api/locks/roles/break", request, Cancel)).Content
+            .ReadFromJsonAsync<JsonElement>(Cancel);
         Assert.Equal("otto, for me", broken.GetProperty("by").GetString());
     }
 
     [Fact]
     public async Task Api_AskedForWhatIsWrong_SaysWhatWouldBeRight()
     {
-        Assert.Contains("Nobody holds free", await DetailAsync(await cluster.Http.GetAsync("api/locks/free", Cancel), HttpStatusCode.NotFound), StringComparison.Ordinal);
-        Assert.Contains("from 1 to 10000", await DetailAsync(await cluster.Http.GetAsync("api/locks?limit=0", Cancel), HttpStatusCode.BadRequest), StringComparison.Ordinal);
-        Assert.Contains("512", await DetailAsync(await cluster.Http.GetAsync($"api/locks/{new string('x', 600)}", Cancel), HttpStatusCode.BadRequest), StringComparison.Ordinal);
+        Assert.Contains(
+            "Nobody holds free",
+            await DetailAsync(await cluster.Http.GetAsync("api/locks/free", Cancel), HttpStatusCode.NotFound),
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "from 1 to 10000",
+            await DetailAsync(await cluster.Http.GetAsync("api/locks?limit=0", Cancel), HttpStatusCode.BadRequest),
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "512",
+            await DetailAsync(await cluster.Http.GetAsync($"api/locks/{new string('x', 600)}", Cancel), HttpStatusCode.BadRequest),
+            StringComparison.Ordinal);
         var free = await cluster.Http.PostAsJsonAsync("api/locks/free/break", new { reason = "a test" }, Cancel);
         Assert.Contains("Nobody holds free", await DetailAsync(free, HttpStatusCode.Conflict), StringComparison.Ordinal);
-        Assert.NotEmpty(await DetailAsync(await cluster.Http.PostAsJsonAsync("api/locks/free/break", new { why = "a test" }, Cancel), HttpStatusCode.BadRequest));
+        Assert.NotEmpty(await DetailAsync(
+            await cluster.Http.PostAsJsonAsync("api/locks/free/break", new { why = "a test" }, Cancel), HttpStatusCode.BadRequest));
     }
 
     /// <summary>Narrows the list down until nothing is left, finds the filters in the address, and clears them.</summary>

@@ -38,7 +38,8 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
     public async Task EveryLink_OfEveryPage_LeadsSomewhere()
     {
         await cluster.HealthyAsync();
-        using (var job = await cluster.Http.PostAsJsonAsync("api/jobs/wordcount", new { paths = new[] { Repository.Text("austen-emma.txt") } }, Cancel))
+        using (var job = await cluster.Http.PostAsJsonAsync(
+            "api/jobs/wordcount", new { paths = new[] { Repository.Text("austen-emma.txt") } }, Cancel))
         using (var register = await cluster.Http.PutAsJsonAsync("api/registers/linked", new { value = "x" }, Cancel))
         {
             Assert.True(job.IsSuccessStatusCode && register.IsSuccessStatusCode);
@@ -52,10 +53,14 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         {
             await tab.GoAsync(at);
             await Expect(tab.Page.GetByText(new Regex("^(Asking|Looking) "))).ToHaveCountAsync(0);
-            foreach (var link in await tab.Page.Locator("a[href]").EvaluateAllAsync<string[]>("links => links.map(link => link.href.split('#')[0])"))
+            foreach (var link in await tab.Page.Locator("a[href]")
+                .EvaluateAllAsync<string[]>("links => links.map(link => link.href.split('#')[0])"))
             {
                 // One job, register and so on stands for all of its kind. Only what this machine serves is asked for.
-                var kind = Regex.Replace(link.Split('?')[0], "(?<=/(jobs|sagas)/)(?!new)[^/]+$", "*") + Regex.Replace(link.Contains('?', StringComparison.Ordinal) ? link[link.IndexOf('?', StringComparison.Ordinal)..] : "", "=[^&]*", "=*");
+                var kind = Regex.Replace(link.Split('?')[0], "(?<=/(jobs|sagas)/)(?!new)[^/]+$", "*")
+                    + Regex.Replace(
+                        link.Contains('?', StringComparison.Ordinal) ? link[link.IndexOf('?', StringComparison.Ordinal)..] : "", "=[^&]*",
+                        "=*");
                 if (!seen.Add(kind) || !new Uri(link).IsLoopback)
                 {
                     continue;
@@ -66,7 +71,8 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
                 {
                     dead.Add($"{at} links to {link}: {(int)answer.StatusCode}");
                 }
-                else if (new Uri(link) is { AbsolutePath: not ("/orleans" or "/scalar") } url && url.Authority == cluster.Http.BaseAddress!.Authority)
+                else if (new Uri(link) is { AbsolutePath: not ("/orleans" or "/scalar") } url
+                    && url.Authority == cluster.Http.BaseAddress!.Authority)
                 {
                     left.Enqueue(url.PathAndQuery);
                 }
@@ -196,7 +202,8 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
     private static async Task<bool> IsDarkAsync(Tab tab)
     {
         var ground = await tab.Page.EvaluateAsync<string>("getComputedStyle(document.body).backgroundColor");
-        var channels = Regex.Matches(ground, "[0-9]+").Take(3).Select(channel => int.Parse(channel.Value, System.Globalization.CultureInfo.InvariantCulture));
+        var channels = Regex.Matches(ground, "[0-9]+").Take(3)
+            .Select(channel => int.Parse(channel.Value, System.Globalization.CultureInfo.InvariantCulture));
         return channels.Sum() < 3 * 128;
     }
 }

@@ -39,7 +39,8 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         Assert.Contains("has version", await DetailAsync(again, HttpStatusCode.PreconditionFailed), StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.OK, swapped.StatusCode);
         Assert.Equal(swapped.Headers.ETag, late.Headers.ETag);
-        Assert.Contains(swapped.Headers.ETag!.Tag.Trim('"'), await DetailAsync(late, HttpStatusCode.PreconditionFailed), StringComparison.Ordinal);
+        Assert.Contains(
+            swapped.Headers.ETag!.Tag.Trim('"'), await DetailAsync(late, HttpStatusCode.PreconditionFailed), StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.NotModified, notModified.StatusCode);
         Assert.Equal(("three", "BoundedStaleness"), (eventual.GetProperty("value").GetString(), eventual.GetProperty("level").GetString()));
         Assert.Equal(HttpStatusCode.OK, deleted.StatusCode);
@@ -174,13 +175,15 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         using var request = new HttpRequestMessage(new HttpMethod(method), url);
         request.Content = method == "PUT" ? JsonContent.Create(new { value = "x" }) : null;
 
-        Assert.Contains(says, await DetailAsync(await cluster.Http.SendAsync(request, Cancel), HttpStatusCode.BadRequest), StringComparison.Ordinal);
+        Assert.Contains(
+            says, await DetailAsync(await cluster.Http.SendAsync(request, Cancel), HttpStatusCode.BadRequest), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Api_OfPreconditionsThatCannotBe_SaysSo()
     {
-        var weak = await WriteAsync("api/registers/wrong?level=weak", "x", request => request.Headers.IfNoneMatch.Add(EntityTagHeaderValue.Any));
+        var weak = await WriteAsync(
+            "api/registers/wrong?level=weak", "x", request => request.Headers.IfNoneMatch.Add(EntityTagHeaderValue.Any));
         var noVersion = await WriteAsync("api/registers/wrong", "x", request => request.Headers.TryAddWithoutValidation("If-Match", "7"));
         var noTime = await cluster.Http.PutAsJsonAsync("api/registers/wrong", new { value = "x", timeToLiveSeconds = -1 }, Cancel);
         var noDrill = await cluster.Http.PostAsJsonAsync("api/register-drill", new { cutOff = new[] { "silo-9" } }, Cancel);
@@ -208,7 +211,8 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.GetByRole(AriaRole.Img, new() { NameRegex = new("Latency of reads: strong .* weak .*") })).ToBeVisibleAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Img, new() { NameRegex = new("Staleness of reads: .*eventual now") })).ToBeVisibleAsync();
         await Expect(tab.Page.Locator("[data-level='Session']")).ToContainTextAsync("µs");
-        await chromium.ShootAllAsync(cluster.Url, "/registers", "registers-used", tab => Expect(tab.Page.Locator(".log-chart path").First).ToBeAttachedAsync());
+        await chromium.ShootAllAsync(
+            cluster.Url, "/registers", "registers-used", tab => Expect(tab.Page.Locator(".log-chart path").First).ToBeAttachedAsync());
 
         await tab.Page.GetByLabel("Names that begin with").FillAsync("orders/l");
         await Expect(tab.Page.Locator("[data-register='orders/open']")).ToHaveCountAsync(0);
@@ -219,7 +223,8 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "orders/limit", Level = 1 })).ToBeVisibleAsync();
         await Expect(tab.Page.Locator("[data-replica]").Filter(new() { HasText = "agrees" })).ToHaveCountAsync(3);
         await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Value" })).ToContainTextAsync("100");
-        await chromium.ShootAllAsync(cluster.Url, "/registers?name=orders%2Flimit", "register", tab => Expect(tab.Page.Locator("[data-replica='silo-3']")).ToBeVisibleAsync());
+        await chromium.ShootAllAsync(cluster.Url, "/registers?name=orders%2Flimit", "register", tab =>
+            Expect(tab.Page.Locator("[data-replica='silo-3']")).ToBeVisibleAsync());
     }
 
     [LongFact]
@@ -230,7 +235,8 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         var registers = host.Services.GetRequiredService<ClusterClient>().Registers;
 
         // Their names come last, so that the registers of other tests stay on the page.
-        await Task.WhenAll(Enumerable.Range(0, 600).Select(i => registers.Get<int>($"zz-many/{i:000}").WriteAsync(i, ConsistencyLevel.Eventual, TimeSpan.FromMinutes(5), Cancel).AsTask()));
+        await Task.WhenAll(Enumerable.Range(0, 600).Select(i =>
+            registers.Get<int>($"zz-many/{i:000}").WriteAsync(i, ConsistencyLevel.Eventual, TimeSpan.FromMinutes(5), Cancel).AsTask()));
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/registers");
 

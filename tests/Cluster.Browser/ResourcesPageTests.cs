@@ -96,7 +96,8 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
 
         string[] silos = ["silo-1", "silo-2", "silo-3"];
         await Task.WhenAll(silos.Select(silo => cluster.Control.StopAsync(silo, TestContext.Current.CancellationToken)));
-        await Expect(tab.Page.Locator(".banner")).ToContainTextAsync("The cluster cannot be reached", new() { Timeout = Patience.Milliseconds });
+        await Expect(tab.Page.Locator(".banner"))
+            .ToContainTextAsync("The cluster cannot be reached", new() { Timeout = Patience.Milliseconds });
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Jobs" }).First.ClickAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Jobs", Level = 1 })).ToBeVisibleAsync();
         await tab.ShootAsync("no-silo");
@@ -122,10 +123,12 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         await Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = "Aspire's dashboard" })).ToHaveAttributeAsync("href", Aspire);
         await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "One silo more" })).ToBeEnabledAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Log" })).ToHaveCountAsync(0);
-        await chromium.ShootAllAsync(dashboard.Url, "/resources", "resources-aspire", other => Expect(Row(other, "silo-1")).ToContainTextAsync("Running"));
+        await chromium.ShootAllAsync(
+            dashboard.Url, "/resources", "resources-aspire", other => Expect(Row(other, "silo-1")).ToContainTextAsync("Running"));
         var told = await cluster.Http.GetStringAsync("api/resources", TestContext.Current.CancellationToken);
         using var http = new HttpClient();
-        Assert.Equal(Fields(told), Fields(await http.GetStringAsync($"{dashboard.Url}/api/resources", TestContext.Current.CancellationToken)));
+        Assert.Equal(
+            Fields(told), Fields(await http.GetStringAsync($"{dashboard.Url}/api/resources", TestContext.Current.CancellationToken)));
     }
 
     [Fact]
@@ -138,7 +141,8 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
     }
 
     private static IEnumerable<string> Fields(string resources) =>
-        System.Text.Json.JsonDocument.Parse(resources).RootElement.EnumerateArray().Select(resource => string.Join(' ', resource.EnumerateObject().Select(field => field.Name)));
+        System.Text.Json.JsonDocument.Parse(resources).RootElement.EnumerateArray()
+            .Select(resource => string.Join(' ', resource.EnumerateObject().Select(field => field.Name)));
 
     private static ILocator Row(Tab tab, string resource) => tab.Page.Locator($"[data-resource={resource}]");
 

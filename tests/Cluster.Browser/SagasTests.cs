@@ -8,7 +8,9 @@ using Microsoft.Playwright;
 
 namespace Cluster.Browser;
 
-/// <summary>Sagas as their pages show them: the list and its filters, the history, the form, and what an operator does about one that is stuck.</summary>
+/// <summary>
+/// Sagas as their pages show them: the list and its filters, the history, the form, and what an operator does about one that is stuck.
+/// </summary>
 [Collection(ClusterCollection.Name)]
 public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
 {
@@ -25,7 +27,8 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
 
         await tab.GoOfflineAsync();
         await Patience.UntilAsync(RecentSearchesAsync, searches => searches == 0, "the page to stop looking");
-        using (var started = await cluster.Http.PostAsJsonAsync("api/sagas", new { kind = "TripSaga", id, state = new { traveller = "Ada", destination = "Rome", budget = 1000 } }, Cancel))
+        using (var started = await cluster.Http.PostAsJsonAsync(
+            "api/sagas", new { kind = "TripSaga", id, state = new { traveller = "Ada", destination = "Rome", budget = 1000 } }, Cancel))
         {
             started.EnsureSuccessStatusCode();
         }
@@ -38,7 +41,9 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         {
             const string Grain = "Cluster.Silo.Sagas.Hosting.SagaShardGrain";
             var methods = await cluster.Http.GetFromJsonAsync<JsonElement>($"orleans/GrainStats/{Grain}", Cancel);
-            return methods.TryGetProperty($"{Grain}.FindAsync", out var seconds) ? seconds.EnumerateObject().TakeLast(6).Sum(second => second.Value.GetProperty("count").GetInt32()) : 0;
+            return methods.TryGetProperty($"{Grain}.FindAsync", out var seconds)
+                ? seconds.EnumerateObject().TakeLast(6).Sum(second => second.Value.GetProperty("count").GetInt32())
+                : 0;
         }
     }
 
@@ -52,7 +57,9 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         await WriteAsync($"trips/{place}/flight");
         await WriteAsync($"trips/{place}/income");
         using (var started = await cluster.Http.PostAsJsonAsync(
-            "api/sagas", new { kind = "TripSaga", id = place, state = new { traveller = "Ada", destination = place, budget = 1000 } }, Cancel))
+            "api/sagas",
+            new { kind = "TripSaga", id = place, state = new { traveller = "Ada", destination = place, budget = 1000 } },
+            Cancel))
         {
             started.EnsureSuccessStatusCode();
         }
@@ -94,8 +101,10 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.GetByText("Nothing matches")).ToBeVisibleAsync();
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Clear the filters" }).ClickAsync();
         await Expect(tab.Page).ToHaveURLAsync($"{cluster.Url}/sagas");
-        await chromium.ShootAllAsync(cluster.Url, $"/sagas?search={place}&since=1h", "sagas", tab => Expect(tab.Page.Locator(".saga-row")).ToHaveCountAsync(2));
-        await chromium.ShootAllAsync(cluster.Url, "/sagas?search=nowhere", "sagas-nothing", tab => Expect(tab.Page.GetByText("Nothing matches")).ToBeVisibleAsync());
+        await chromium.ShootAllAsync(
+            cluster.Url, $"/sagas?search={place}&since=1h", "sagas", tab => Expect(tab.Page.Locator(".saga-row")).ToHaveCountAsync(2));
+        await chromium.ShootAllAsync(
+            cluster.Url, "/sagas?search=nowhere", "sagas-nothing", tab => Expect(tab.Page.GetByText("Nothing matches")).ToBeVisibleAsync());
 
         using var answer = await cluster.Http.GetAsync($"api/sagas?search={place}&kind=TripSaga&limit=1", Cancel);
         Assert.Equal(["2"], answer.Headers.GetValues("Total-Count"));
@@ -145,10 +154,12 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/sagas/new");
         var state = tab.Page.GetByLabel("First state");
-        await Expect(state).ToHaveValueAsync(new System.Text.RegularExpressions.Regex("\"traveller\": \"\",\\s+\"destination\": \"\",\\s+\"budget\": 1000"));
+        await Expect(state).ToHaveValueAsync(
+            new System.Text.RegularExpressions.Regex("\"traveller\": \"\",\\s+\"destination\": \"\",\\s+\"budget\": 1000"));
         await tab.Page.GetByText("What each field takes").ClickAsync();
         await Expect(tab.Page.Locator(".state-fields dl")).ToContainTextAsync("whole number");
-        await chromium.ShootAllAsync(cluster.Url, "/sagas/new", "saga-new", tab => Expect(tab.Page.GetByText("What each field takes")).ToBeVisibleAsync());
+        await chromium.ShootAllAsync(
+            cluster.Url, "/sagas/new", "saga-new", tab => Expect(tab.Page.GetByText("What each field takes")).ToBeVisibleAsync());
 
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start" }).ClickAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "History" })).ToBeVisibleAsync();
@@ -207,10 +218,25 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         var client = host.Services.GetRequiredService<ClusterClient>();
         foreach (var what in new[] { "flight", "hotel", "car" })
         {
-            await client.Registers.Get<Guarded<int>>($"trips/{place}/{what}").WriteAsync(new Guarded<int> { Value = stock }, cancellationToken: Cancel);
+            await client.Registers.Get<Guarded<int>>($"trips/{place}/{what}")
+                .WriteAsync(new Guarded<int> { Value = stock }, cancellationToken: Cancel);
         }
 
-        using var started = await cluster.Http.PostAsJsonAsync("api/sagas", new { kind = "TripSaga", id, state = new { traveller = "Ada", destination = place, budget, booked = Enumerable.Range(1, earlier).Select(number => $"earlier {number}") } }, Cancel);
+        using var started = await cluster.Http.PostAsJsonAsync(
+            "api/sagas",
+            new
+            {
+                kind = "TripSaga",
+                id,
+                state = new
+                {
+                    traveller = "Ada",
+                    destination = place,
+                    budget,
+                    booked = Enumerable.Range(1, earlier).Select(number => $"earlier {number}"),
+                },
+            },
+            Cancel);
         started.EnsureSuccessStatusCode();
         await client.Sagas.Get(id).WaitAsync(Cancel);
         await host.StopAsync(Cancel);
@@ -227,7 +253,8 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
 
     private async Task WriteAsync(string register)
     {
-        using var written = await cluster.Http.PutAsJsonAsync($"api/registers/{Uri.EscapeDataString(register)}", new { value = "no number" }, Cancel);
+        using var written = await cluster.Http.PutAsJsonAsync(
+            $"api/registers/{Uri.EscapeDataString(register)}", new { value = "no number" }, Cancel);
         written.EnsureSuccessStatusCode();
     }
 

@@ -15,15 +15,24 @@ public sealed class SqlApiTests(RunningCluster cluster)
     public async Task Query_WithParameters_GivesARowALine_AsJsonOrAsCsv()
     {
         await File.WriteAllTextAsync(Path.Combine(cluster.Folder, "cities.csv"), "city,price\nOslo,3\nBonn,5\nRome,8\n", Cancel);
-        var request = new { query = "SELECT city, price, $note AS note FROM 'cities.csv' WHERE price > $least AND city IN $cities", parameters = new { note = "'; \"x\"", least = 2.5, cities = new[] { "Oslo", "Rome" } }, maxRows = 5 };
+        var request = new
+        {
+            query = "SELECT city, price, $note AS note FROM 'cities.csv' WHERE price > $least AND city IN $cities",
+            parameters = new { note = "'; \"x\"", least = 2.5, cities = new[] { "Oslo", "Rome" } },
+            maxRows = 5,
+        };
 
         var rows = await RunAsync(request);
         Assert.Equal("application/x-ndjson", rows.Content.Headers.ContentType?.MediaType);
         Assert.Equal("false", Assert.Single(rows.Headers.GetValues("Sql-More-Rows")));
         var plan = JsonDocument.Parse(Assert.Single(rows.Headers.GetValues("Sql-Plan"))).RootElement;
-        Assert.Equal(("One silo ran the query: none of its tables has 64 MiB that can be divided.", 1), (plan.GetProperty("reason").GetString(), plan.GetProperty("silos").GetArrayLength()));
-        var lines = (await rows.Content.ReadAsStringAsync(Cancel)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonDocument.Parse(line).RootElement).ToList();
-        Assert.Equal([("Oslo", 3, "'; \"x\""), ("Rome", 8, "'; \"x\"")], lines.Select(row => (row.GetProperty("city").GetString(), row.GetProperty("price").GetInt32(), row.GetProperty("note").GetString())));
+        Assert.Equal(
+            ("One silo ran the query: none of its tables has 64 MiB that can be divided.", 1),
+            (plan.GetProperty("reason").GetString(), plan.GetProperty("silos").GetArrayLength()));
+        var lines = (await rows.Content.ReadAsStringAsync(Cancel)).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(line => JsonDocument.Parse(line).RootElement).ToList();
+        Assert.Equal([("Oslo", 3, "'; \"x\""), ("Rome", 8, "'; \"x\"")], lines.Select(
+            row => (row.GetProperty("city").GetString(), row.GetProperty("price").GetInt32(), row.GetProperty("note").GetString())));
 
         const string Csv = "city,price,note\nOslo,3,\"'; \"\"x\"\"\"\nRome,8,\"'; \"\"x\"\"\"\n";
         Assert.Equal(Csv, await (await RunAsync(request, "?format=csv")).Content.ReadAsStringAsync(Cancel));
@@ -88,7 +97,10 @@ public sealed class SqlApiTests(RunningCluster cluster)
 
     [Fact]
     public async Task Format_ThatThereIsNot_IsRefused() =>
-        Assert.Contains("format is 'xml'; it must be json, csv or arrow", (await ProblemAsync("""{"query":"SELECT 1"}""", "?format=xml")).GetProperty("detail").GetString(), StringComparison.Ordinal);
+        Assert.Contains(
+            "format is 'xml'; it must be json, csv or arrow",
+            (await ProblemAsync("""{"query":"SELECT 1"}""", "?format=xml")).GetProperty("detail").GetString(),
+            StringComparison.Ordinal);
 
     [Fact]
     public async Task Caller_WhoLeaves_EndsTheQuery()

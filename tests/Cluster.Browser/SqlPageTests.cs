@@ -7,7 +7,8 @@ namespace Cluster.Browser;
 public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
 {
     private const string Sales =
-        "SELECT city, sum(price) AS revenue, count(*) AS sales, any_value(note) AS note\nFROM 'sales.csv'\nGROUP BY city ORDER BY revenue DESC";
+        "SELECT city, sum(price) AS revenue, count(*) AS sales, any_value(note) AS note\nFROM 'sales.csv'\n"
+        + "GROUP BY city ORDER BY revenue DESC";
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -63,7 +64,8 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         await WriteSalesAsync("a note");
         await chromium.ShootAllAsync(cluster.Url, "/sql", "sql-result", tab => RunAsync(tab, Sales));
         await chromium.ShootAllAsync(
-            cluster.Url, "/sql", "sql-time", tab => RunAsync(tab, "SELECT DATE '2026-01-01' + range::INT AS day, 50 + 40 * sin(range / 9) AS load FROM range(60)"));
+            cluster.Url, "/sql", "sql-time", tab =>
+                RunAsync(tab, "SELECT DATE '2026-01-01' + range::INT AS day, 50 + 40 * sin(range / 9) AS load FROM range(60)"));
     }
 
     [LongFact]
@@ -71,7 +73,8 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
     {
         // A little more than what one silo reads alone.
         var file = Path.Combine(cluster.Folder, "large.csv");
-        await File.WriteAllLinesAsync(file, Enumerable.Repeat($"Oslo,{new string('x', 500)},7", 135_000).Prepend("city,note,price"), Cancel);
+        await File.WriteAllLinesAsync(
+            file, Enumerable.Repeat($"Oslo,{new string('x', 500)},7", 135_000).Prepend("city,note,price"), Cancel);
         try
         {
             await chromium.ShootAllAsync(cluster.Url, "/sql", "sql-plan", async tab =>
@@ -99,7 +102,8 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Run" }).ClickAsync();
 
         await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("LINE 2:");
-        await tab.Page.WaitForFunctionAsync("() => { const at = document.activeElement; return at.value?.slice(at.selectionStart, at.selectionEnd) === 'missing'; }");
+        await tab.Page.WaitForFunctionAsync(
+            "() => { const at = document.activeElement; return at.value?.slice(at.selectionStart, at.selectionEnd) === 'missing'; }");
         await tab.ShootAsync("sql-fault");
     }
 
@@ -128,5 +132,7 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
     }
 
     private Task WriteSalesAsync(string note) => File.WriteAllTextAsync(
-        Path.Combine(cluster.Folder, "sales.csv"), $"city,price,note\n<b>Rome</b>,9,{note}\nOslo,5,{note}\nOslo,2,{note}\nBonn,1,{note}\n", Cancel);
+        Path.Combine(cluster.Folder, "sales.csv"),
+        $"city,price,note\n<b>Rome</b>,9,{note}\nOslo,5,{note}\nOslo,2,{note}\nBonn,1,{note}\n",
+        Cancel);
 }

@@ -23,13 +23,15 @@ public sealed class StreamsPageTests(RunningCluster cluster, Chromium chromium)
         {
             await File.WriteAllTextAsync(Path.Combine(folder.FullName, "app.log"), "one\ntwo\none\n", Cancel);
             var streams = host.Services.GetRequiredService<ClusterClient>().Streams;
-            var stream = await streams.From(new TextFiles(Path.Combine(folder.FullName, "*.log"))).Concat(streams.From(new PushedEvents<string>()))
+            var stream = await streams.From(new TextFiles(Path.Combine(folder.FullName, "*.log")))
+                .Concat(streams.From(new PushedEvents<string>()))
                 .CountByKey().ToView("lines").StartAsync("page-lines", Cancel);
             using var pushed = await cluster.Http.PostAsJsonAsync<string[]>("api/streams/page-lines/events", ["one", "<b>three"], Cancel);
             using var refused = await cluster.Http.PostAsJsonAsync("api/streams/page-lines/events", 4, Cancel);
             Assert.Equal((HttpStatusCode.NoContent, HttpStatusCode.BadRequest), (pushed.StatusCode, refused.StatusCode));
 
-            await chromium.ShootAllAsync(cluster.Url, "/streams", "streams-running", tab => Expect(Card(tab).Locator("[data-view=lines] .word")).ToHaveTextAsync(["one", "<b>three", "two"]));
+            await chromium.ShootAllAsync(cluster.Url, "/streams", "streams-running", tab =>
+                Expect(Card(tab).Locator("[data-view=lines] .word")).ToHaveTextAsync(["one", "<b>three", "two"]));
             await using var tab = await chromium.OpenAsync(cluster.Url);
             await tab.GoAsync("/streams");
             await Card(tab).GetByRole(AriaRole.Button, new() { Name = "Stop" }).ClickAsync();

@@ -18,13 +18,17 @@ public sealed class UploadTests(LoneDashboard dashboard) : IClassFixture<LoneDas
         using var answer = await http.SendAsync(request, TestContext.Current.CancellationToken);
 
         Assert.Equal(HttpStatusCode.RequestEntityTooLarge, answer.StatusCode);
-        Assert.Contains("Set Cluster:Dashboard:MaxUploadBytes", await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.Contains(
+            "Set Cluster:Dashboard:MaxUploadBytes",
+            await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken),
+            StringComparison.Ordinal);
     }
 
     /// <summary>Tells its length, and must not be asked for more.</summary>
     private sealed class UnsentFile : HttpContent
     {
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => throw new InvalidOperationException("The dashboard asked for the file.");
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+            throw new InvalidOperationException("The dashboard asked for the file.");
 
         protected override bool TryComputeLength(out long length)
         {

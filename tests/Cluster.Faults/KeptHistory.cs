@@ -2,7 +2,9 @@ using Cluster.TestKit.Histories;
 
 namespace Cluster.Faults;
 
-/// <summary>Histories that are kept when <c>CLUSTER_HISTORY</c> names a file: each test's beside it, with the test's word before the extension.</summary>
+/// <summary>
+/// Histories that are kept when <c>CLUSTER_HISTORY</c> names a file: each test's beside it, with the test's word before the extension.
+/// </summary>
 internal static class KeptHistory
 {
     public static void Save(History history, string word)

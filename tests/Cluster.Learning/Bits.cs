@@ -9,7 +9,9 @@ internal static class Bits
     public static string Hash(params IEnumerable<double>[] numbers) =>
         Convert.ToHexString(SHA256.HashData(MemoryMarshal.AsBytes(numbers.SelectMany(part => part).ToArray().AsSpan())));
 
-    /// <summary>Trains with 1, 2, 3, 7 and 64 uneven blocks, merged forwards, backwards and on two threads, and returns the one hash of all models.</summary>
+    /// <summary>
+    /// Trains with 1, 2, 3, 7 and 64 uneven blocks, merged forwards, backwards and on two threads, and returns the one hash of all models.
+    /// </summary>
     public static string HashOfAll<TModel>(FeatureBlock table, Func<TrainingStep<TModel>> start, Func<TModel, string> hash)
     {
         var hashes = new List<string>();

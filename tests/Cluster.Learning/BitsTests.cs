@@ -4,7 +4,8 @@ public sealed class BitsTests
 {
     [Fact]
     public void HashOfAll_TrainingThatAddsDoubles_IsFoundOut() =>
-        Assert.ThrowsAny<Xunit.Sdk.XunitException>(() => Bits.HashOfAll(Tables.Read("diabetes"), () => new SumPass(), sum => Bits.Hash([sum])));
+        Assert.ThrowsAny<Xunit.Sdk.XunitException>(
+            () => Bits.HashOfAll(Tables.Read("diabetes"), () => new SumPass(), sum => Bits.Hash([sum])));
 
     private sealed record SumPass : Pass<double, Sum>
     {

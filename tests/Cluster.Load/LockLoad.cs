@@ -16,7 +16,8 @@ internal sealed class LockLoad(IFencedLockProvider locks, LockLoadOptions option
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var history = new HistoryWriter(options.History);
-        await Task.WhenAll(Enumerable.Range(0, options.Workers).Select(_ => Task.Run(() => WorkAsync(history, stoppingToken), stoppingToken)));
+        await Task.WhenAll(
+            Enumerable.Range(0, options.Workers).Select(_ => Task.Run(() => WorkAsync(history, stoppingToken), stoppingToken)));
     }
 
     private static long Now() => (long)(Stopwatch.GetTimestamp() * (1e9 / Stopwatch.Frequency));
@@ -38,7 +39,16 @@ internal sealed class LockLoad(IFencedLockProvider locks, LockLoadOptions option
         var name = $"{options.Prefix}{Random.Shared.Next(options.Names)}";
         var asked = Now();
         await using var held = await TryAcquireAsync(name, stopping);
-        var entry = new HistoryEntry { Client = options.Client, Key = name, Op = "acquire", Mode = "x", StartNs = asked, EndNs = Now(), Ok = Outcome.Failed };
+        var entry = new HistoryEntry
+        {
+            Client = options.Client,
+            Key = name,
+            Op = "acquire",
+            Mode = "x",
+            StartNs = asked,
+            EndNs = Now(),
+            Ok = Outcome.Failed,
+        };
         history.Add(held is null ? entry : entry with { Token = held.FencingToken, Ok = Outcome.Ok });
         if (held is null)
             return;

@@ -23,7 +23,8 @@ internal static class LockProviderRegistration
                 services.AddSingleton<IFencedLockProvider>(_ => new SharedMemoryLocks(options.At));
                 break;
             case "file-system":
-                services.AddSingleton<IFencedLockProvider>(_ => new FileSystemLocks(options.At, new FileSystemLocksOptions { Lease = options.Lease }));
+                services.AddSingleton<IFencedLockProvider>(
+                    _ => new FileSystemLocks(options.At, new FileSystemLocksOptions { Lease = options.Lease }));
                 break;
             case "rabbitmq":
                 var settings = new RabbitMqLocksOptions { Lease = options.Lease };
@@ -32,7 +33,8 @@ internal static class LockProviderRegistration
                 services.AddSingleton<IFencedLockProvider>(_ => new RabbitMqLocks(new Uri(options.At), settings));
                 break;
             default:
-                throw new ArgumentException($"There is no lock provider {options.Provider}; there are cluster, shared-memory, file-system and rabbitmq.");
+                throw new ArgumentException(
+                    $"There is no lock provider {options.Provider}; there are cluster, shared-memory, file-system and rabbitmq.");
         }
     }
 }

@@ -5,7 +5,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-// A client process for the tests that kill and pause. What to do comes from its arguments, the cluster's configuration from its environment:
+// A client process for the tests that kill and pause. What to do comes from its arguments, the cluster's configuration from its
+// environment:
 //   locks --client N --names N --workers N --resource PORT --history FILE
 //   hold  --name NAME
 // and for both, unless the locks are the cluster's: --provider NAME --at WHERE --lease TIME

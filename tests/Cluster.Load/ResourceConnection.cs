@@ -4,7 +4,9 @@ using System.Net.Sockets;
 
 namespace Cluster.Load;
 
-/// <summary>A way to what the locks guard: a line with name and token goes there, a line that says whether it was accepted comes back.</summary>
+/// <summary>
+/// A way to what the locks guard: a line with name and token goes there, a line that says whether it was accepted comes back.
+/// </summary>
 internal sealed class ResourceConnection : IDisposable
 {
     private readonly TcpClient _connection;

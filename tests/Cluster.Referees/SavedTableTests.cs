@@ -125,7 +125,8 @@ public sealed class SavedTableTests(RefereedCluster cluster, SavedTableTests.Fil
 
         public async ValueTask InitializeAsync()
         {
-            if (!Python.IsInstalled) return;
+            if (!Python.IsInstalled)
+                return;
             var script = Path.Combine(Repository.Root, "tests", "Cluster.Referees", "saved_tables.py");
             await Python.RunAsync(await File.ReadAllTextAsync(script, Token), _folder.Path);
         }

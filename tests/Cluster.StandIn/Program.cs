@@ -2,7 +2,8 @@ using Cluster.LocalHosting;
 using Cluster.LocalHosting.Engine;
 using Cluster.StandIn;
 
-// One executable in all roles, so that the engine's tests need no real silo: the engine gives each program a name, and is none of them itself.
+// One executable in all roles, so that the engine's tests need no real silo: the engine gives each program a name, and is none of them
+// itself.
 switch (Environment.GetEnvironmentVariable("OTEL_SERVICE_NAME"))
 {
     case "silo" or "dashboard":

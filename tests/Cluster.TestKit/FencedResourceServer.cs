@@ -4,7 +4,9 @@ using System.Net.Sockets;
 
 namespace Cluster.TestKit;
 
-/// <summary>What locks guard, in a process of its own as seen by their holders: accepts a token that is not older than the newest it has seen.</summary>
+/// <summary>
+/// What locks guard, in a process of its own as seen by their holders: accepts a token that is not older than the newest it has seen.
+/// </summary>
 internal sealed class FencedResourceServer : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

@@ -10,8 +10,8 @@ public static class FreePorts
     private static readonly HashSet<int> Given = [];
 
     /// <summary>
-    /// Never the same port twice in one process: whoever was given it may not listen yet. And none of those that systems give to outgoing connections, one of which
-    /// could be made in between.
+    /// Never the same port twice in one process: whoever was given it may not listen yet. And none of those that systems give to outgoing
+    /// connections, one of which could be made in between.
     /// </summary>
     public static int[] Take(int count)
     {

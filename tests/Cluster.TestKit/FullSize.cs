@@ -1,8 +1,9 @@
 namespace Cluster.TestKit;
 
 /// <summary>
-/// How much the fault tests do. A plain test run strikes once where it could strike three times, and tries one of two stores; <c>CLUSTER_FAULTS=full</c>, as <c>.ci/full</c> has it, kills every silo in
-/// turn and tries both. What lasts for a time has a variable of its own beside.
+/// How much the fault tests do. A plain test run strikes once where it could strike three times, and tries one of two stores;
+/// <c>CLUSTER_FAULTS=full</c>, as <c>.ci/full</c> has it, kills every silo in turn and tries both. What lasts for a time has a variable of
+/// its own beside.
 /// </summary>
 internal static class FullSize
 {

@@ -3,11 +3,16 @@ using System.Text.RegularExpressions;
 
 namespace Cluster.TestKit;
 
-/// <summary>The fields of a JSON document with their types, as lines such as <c>.holders[].token string</c>, from its schema; and whether a document has them.</summary>
+/// <summary>
+/// The fields of a JSON document with their types, as lines such as <c>.holders[].token string</c>, from its schema; and whether a document
+/// has them.
+/// </summary>
 internal static partial class JsonNames
 {
     /// <summary>The fields that a schema describes. References are JSON pointers into <paramref name="document"/>.</summary>
-    /// <param name="input">Whether callers send it: then <c>!</c> marks what they must send, and the values of enumerations are names too.</param>
+    /// <param name="input">
+    /// Whether callers send it: then <c>!</c> marks what they must send, and the values of enumerations are names too.
+    /// </param>
     public static IEnumerable<string> Of(JsonElement document, JsonElement schema, bool input) => Walk(document, schema, "", input, "", []);
 
     /// <summary>The lines that a document contradicts. An empty list contradicts nothing.</summary>
@@ -18,7 +23,8 @@ internal static partial class JsonNames
         return Select(document, [.. Step().Matches(path).Select(step => step.Value)]).Any(value => !Fits(value, type));
     });
 
-    private static IEnumerable<string> Walk(JsonElement document, JsonElement schema, string path, bool input, string mark, IReadOnlyList<string> references)
+    private static IEnumerable<string> Walk(
+        JsonElement document, JsonElement schema, string path, bool input, string mark, IReadOnlyList<string> references)
     {
         var nullable = false;
         while (true)
@@ -57,7 +63,8 @@ internal static partial class JsonNames
             yield return $"{path} = {value.GetString()}";
         }
 
-        foreach (var line in Children(schema, type).SelectMany(child => Walk(document, child.Schema, path + child.Name, input, child.IsRequired ? "!" : "", references)))
+        foreach (var line in Children(schema, type)
+            .SelectMany(child => Walk(document, child.Schema, path + child.Name, input, child.IsRequired ? "!" : "", references)))
         {
             yield return line;
         }
@@ -82,7 +89,9 @@ internal static partial class JsonNames
 
         if (schema.TryGetProperty("properties", out var properties))
         {
-            var required = schema.TryGetProperty("required", out var names) ? names.EnumerateArray().Select(name => name.GetString()).ToList() : [];
+            var required = schema.TryGetProperty("required", out var names)
+                ? names.EnumerateArray().Select(name => name.GetString()).ToList()
+                : [];
             foreach (var property in properties.EnumerateObject())
             {
                 yield return ($".{property.Name}", property.Value, required.Contains(property.Name));
@@ -91,7 +100,9 @@ internal static partial class JsonNames
     }
 
     private static IReadOnlyList<JsonElement>? Alternatives(JsonElement schema) =>
-        schema.ValueKind == JsonValueKind.Object && (schema.TryGetProperty("oneOf", out var any) || schema.TryGetProperty("anyOf", out any)) ? [.. any.EnumerateArray()] : null;
+        schema.ValueKind == JsonValueKind.Object && (schema.TryGetProperty("oneOf", out var any) || schema.TryGetProperty("anyOf", out any))
+            ? [.. any.EnumerateArray()]
+            : null;
 
     /// <summary>The values of an enumeration.</summary>
     private static IEnumerable<JsonElement> Values(JsonElement schema) =>
@@ -99,9 +110,10 @@ internal static partial class JsonNames
 
     private static bool IsNull(JsonElement schema) => Types(schema) is ["null"];
 
-    private static IReadOnlyList<string> Types(JsonElement schema) => schema.ValueKind == JsonValueKind.Object && schema.TryGetProperty("type", out var type)
-        ? type.ValueKind == JsonValueKind.Array ? [.. type.EnumerateArray().Select(one => one.GetString()!)] : [type.GetString()!]
-        : [];
+    private static IReadOnlyList<string> Types(JsonElement schema) =>
+        schema.ValueKind == JsonValueKind.Object && schema.TryGetProperty("type", out var type)
+            ? type.ValueKind == JsonValueKind.Array ? [.. type.EnumerateArray().Select(one => one.GetString()!)] : [type.GetString()!]
+            : [];
 
     /// <summary>Numbers may be sent as strings, too; they are numbers.</summary>
     private static string TypeOf(JsonElement schema, IReadOnlyList<string> types) =>
@@ -112,7 +124,8 @@ internal static partial class JsonNames
 
     private static JsonElement Resolve(JsonElement document, string reference)
     {
-        foreach (var part in reference.TrimStart('#').Split('/', StringSplitOptions.RemoveEmptyEntries).Select(part => Uri.UnescapeDataString(part).Replace("~1", "/").Replace("~0", "~")))
+        foreach (var part in reference.TrimStart('#').Split('/', StringSplitOptions.RemoveEmptyEntries)
+            .Select(part => Uri.UnescapeDataString(part).Replace("~1", "/").Replace("~0", "~")))
         {
             document = document.ValueKind == JsonValueKind.Array ? document[int.Parse(part)] : document.GetProperty(part);
         }
@@ -149,7 +162,8 @@ internal static partial class JsonNames
     {
         JsonValueKind.Null or JsonValueKind.Undefined => type[^1] == '?' || type == "any",
         JsonValueKind.True or JsonValueKind.False => type.TrimEnd('?') is "boolean" or "any",
-        _ => type.TrimEnd('?') is var plain && (plain == "any" || plain.Equals(value.ValueKind.ToString(), StringComparison.OrdinalIgnoreCase)),
+        _ => type.TrimEnd('?') is var plain
+            && (plain == "any" || plain.Equals(value.ValueKind.ToString(), StringComparison.OrdinalIgnoreCase)),
     };
 
     [GeneratedRegex(@"\[\]|\.[^.\[]+")]

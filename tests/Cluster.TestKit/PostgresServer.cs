@@ -6,7 +6,8 @@ namespace Cluster.TestKit;
 /// <summary>A PostgreSQL server of the tests' own, on a free port of loopback, with its data in a temporary folder.</summary>
 internal sealed class PostgresServer : IAsyncDisposable
 {
-    public const string WhyNot = "PostgreSQL's initdb and postgres are not installed here; install the package postgresql to run this test.";
+    public const string WhyNot =
+        "PostgreSQL's initdb and postgres are not installed here; install the package postgresql to run this test.";
 
     /// <summary>What initdb makes, made once for all servers of the process: they start from copies of it.</summary>
     private static readonly Lazy<Task<string>> Template = new(InitializeAsync);
@@ -97,7 +98,9 @@ internal sealed class PostgresServer : IAsyncDisposable
     }
 
     private static string? FindBinaries() =>
-        (Directory.Exists("/usr/lib/postgresql") ? Directory.GetDirectories("/usr/lib/postgresql").Order().Select(version => Path.Combine(version, "bin")) : [])
+        (Directory.Exists("/usr/lib/postgresql")
+            ? Directory.GetDirectories("/usr/lib/postgresql").Order().Select(version => Path.Combine(version, "bin"))
+            : [])
         .Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator))
         .LastOrDefault(folder => File.Exists(Path.Combine(folder, "initdb")) && File.Exists(Path.Combine(folder, "postgres")));
 
@@ -114,7 +117,8 @@ internal sealed class PostgresServer : IAsyncDisposable
     }
 
     /// <summary>The server refuses to run as root; its package brings a user along.</summary>
-    private static Task OwnAsync(TemporaryFolder folder) => Environment.UserName == "root" ? RunAsync("chown", "postgres", folder.Path) : Task.CompletedTask;
+    private static Task OwnAsync(TemporaryFolder folder) =>
+        Environment.UserName == "root" ? RunAsync("chown", "postgres", folder.Path) : Task.CompletedTask;
 
     private async Task<bool> AnswersAsync()
     {
@@ -156,6 +160,7 @@ internal sealed class PostgresServer : IAsyncDisposable
     private static async Task WaitAsync(Process process)
     {
         await process.WaitForExitAsync();
-        Assert.True(process.ExitCode == 0, $"{process.StartInfo.FileName} {string.Join(' ', process.StartInfo.ArgumentList)} ended with {process.ExitCode}.");
+        Assert.True(process.ExitCode == 0,
+            $"{process.StartInfo.FileName} {string.Join(' ', process.StartInfo.ArgumentList)} ended with {process.ExitCode}.");
     }
 }

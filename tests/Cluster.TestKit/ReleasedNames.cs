@@ -1,10 +1,14 @@
 namespace Cluster.TestKit;
 
 /// <summary>
-/// The names that users' scripts and programs rely on: options, routes and JSON fields, one a line in a file of <c>tests/data/released</c>. A line reads <c>PLACE: NAME TYPE</c>.
-/// A line that ends in <c>?</c> is a result that may be null or left out; one that ends in <c>!</c> is an input that must be given.
+/// The names that users' scripts and programs rely on: options, routes and JSON fields, one a line in a file of <c>tests/data/released</c>.
+/// A line reads <c>PLACE: NAME TYPE</c>. A line that ends in <c>?</c> is a result that may be null or left out; one that ends in <c>!</c>
+/// is an input that must be given.
 /// </summary>
-/// <remarks>Names that the file does not have are allowed. Run the test with CLUSTER_ADD_RELEASED_NAMES=1 to add them to the file, which is when they are promised.</remarks>
+/// <remarks>
+/// Names that the file does not have are allowed. Run the test with CLUSTER_ADD_RELEASED_NAMES=1 to add them to the file, which is when
+/// they are promised.
+/// </remarks>
 internal sealed class ReleasedNames
 {
     private const string Separator = ": ";
@@ -21,7 +25,8 @@ internal sealed class ReleasedNames
 
     /// <summary>The names of one place.</summary>
     public IEnumerable<string> Of(string place) =>
-        _lines.Where(line => line.StartsWith(place + Separator, StringComparison.Ordinal)).Select(line => line[(place.Length + Separator.Length)..]);
+        _lines.Where(line => line.StartsWith(place + Separator, StringComparison.Ordinal))
+            .Select(line => line[(place.Length + Separator.Length)..]);
 
     /// <summary>Fails when a name has gone, has another type, or when something must be given that could be left out.</summary>
     public void AssertKept(IEnumerable<string> today)
@@ -39,8 +44,10 @@ internal sealed class ReleasedNames
     {
         var places = _lines.Select(Place).ToHashSet(StringComparer.Ordinal);
         var known = _lines.ToHashSet(StringComparer.Ordinal);
-        return _lines.Where(line => !now.Contains(line) && !(line[^1] is '?' or '!' && now.Contains(line[..^1]))).Select(line => $"gone or changed: {line}")
-            .Concat(now.Where(line => line[^1] == '!' && !known.Contains(line) && places.Contains(Place(line))).Select(line => $"now has to be given: {line}"));
+        return _lines.Where(line => !now.Contains(line) && !(line[^1] is '?' or '!' && now.Contains(line[..^1])))
+            .Select(line => $"gone or changed: {line}")
+            .Concat(now.Where(line => line[^1] == '!' && !known.Contains(line) && places.Contains(Place(line)))
+                .Select(line => $"now has to be given: {line}"));
     }
 
     public static string Line(string place, string name) => place + Separator + name;
@@ -52,7 +59,9 @@ internal sealed class ReleasedNames
         var at = new DirectoryInfo(AppContext.BaseDirectory);
         while (!File.Exists(Path.Combine(at.FullName, "Cluster.sln")))
         {
-            at = at.Parent ?? throw new InvalidOperationException($"No Cluster.sln above {AppContext.BaseDirectory}: the tests must run from a build in the source tree.");
+            at = at.Parent
+                ?? throw new InvalidOperationException(
+                    $"No Cluster.sln above {AppContext.BaseDirectory}: the tests must run from a build in the source tree.");
         }
 
         return at.FullName;

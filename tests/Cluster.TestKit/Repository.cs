@@ -15,6 +15,7 @@ internal static class Repository
             }
         }
 
-        throw new InvalidOperationException($"No Cluster.sln above {AppContext.BaseDirectory}: the tests must run from a build in the source tree.");
+        throw new InvalidOperationException(
+            $"No Cluster.sln above {AppContext.BaseDirectory}: the tests must run from a build in the source tree.");
     }
 }

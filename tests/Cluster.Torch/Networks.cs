@@ -8,7 +8,8 @@ namespace Cluster.Torch;
 /// <summary>The networks of the tests, and silos that have them.</summary>
 internal static class Networks
 {
-    public static Module<Tensor, Tensor> Perceptron(int features, int outputs) => Sequential(Linear(features, 16), ReLU(), Linear(16, outputs));
+    public static Module<Tensor, Tensor> Perceptron(int features, int outputs) =>
+        Sequential(Linear(features, 16), ReLU(), Linear(16, outputs));
 
     /// <summary>Starts silos, or skips the test where Torch cannot be loaded.</summary>
     public static Task<LearningCluster> StartAsync(short silos, bool losesASilo = false)
@@ -17,7 +18,8 @@ internal static class Networks
         return LearningCluster.StartAsync(silos, silo => silo
             .AddTorchNetwork("perceptron", Perceptron)
             .AddTorchNetwork("images", (_, outputs) => Sequential(
-                Unflatten(1, [1, 8, 8]), Sequential(Conv2d(1, 8, 3, padding: 1), BatchNorm2d(8), ReLU(), MaxPool2d(2)), Flatten(), Dropout(0.1), Linear(128, 32), Tanh(), Linear(32, outputs)))
+                Unflatten(1, [1, 8, 8]), Sequential(Conv2d(1, 8, 3, padding: 1), BatchNorm2d(8), ReLU(), MaxPool2d(2)), Flatten(),
+                Dropout(0.1), Linear(128, 32), Tanh(), Linear(32, outputs)))
             .AddTorchNetwork("normalized", (features, outputs) => Sequential(
                 Linear(features, 16), BatchNorm1d(16), ReLU(), Dropout(0.1), Linear(16, outputs)))
             .AddTorchNetwork("pixel", (features, outputs) => Sequential(

@@ -27,7 +27,8 @@ public sealed class NeuralNetTests : IDisposable
     {
         await using var cluster = await Networks.StartAsync(2);
         using var expected = Networks.Perceptron(4, 3);
-        foreach (var parameter in expected.load_py(OfPyTorch).parameters()) parameter.requires_grad = true;
+        foreach (var parameter in expected.load_py(OfPyTorch).parameters())
+            parameter.requires_grad = true;
         var options = new NeuralNetClassifier("perceptron")
         {
             Optimizer = kind,
@@ -41,7 +42,9 @@ public sealed class NeuralNetTests : IDisposable
         await model.SaveStateDictAsync(_folder.File("trained.pt"), Token);
 
         var table = tensor(Rows("iris").SelectMany(row => row.Values).ToArray(), [150, 5]).to_type(float32);
-        optim.Optimizer optimizer = kind == NeuralNetOptimizer.Adam ? optim.Adam(expected.parameters(), weight_decay: 0.1) : optim.SGD(expected.parameters(), 0.001, momentum, weight_decay: 0.1);
+        optim.Optimizer optimizer = kind == NeuralNetOptimizer.Adam
+            ? optim.Adam(expected.parameters(), weight_decay: 0.1)
+            : optim.SGD(expected.parameters(), 0.001, momentum, weight_decay: 0.1);
         for (var epoch = 0; epoch < options.MaxEpochs; epoch++)
         {
             optimizer.zero_grad();
@@ -52,7 +55,9 @@ public sealed class NeuralNetTests : IDisposable
         }
 
         using var trained = Networks.Perceptron(4, 3).load_py(_folder.File("trained.pt"));
-        Assert.All(expected.parameters().Zip(trained.parameters()), pair => Assert.InRange((pair.First - pair.Second).abs().max().item<float>(), 0, 1e-5));
+        Assert.All(
+            expected.parameters().Zip(trained.parameters()),
+            pair => Assert.InRange((pair.First - pair.Second).abs().max().item<float>(), 0, 1e-5));
     }
 
     [Fact]
@@ -63,9 +68,18 @@ public sealed class NeuralNetTests : IDisposable
         var model = await options.FitAsync(await ReadAsync(cluster, "iris"), "target", null, Token);
         using var golden = JsonDocument.Parse(await File.ReadAllTextAsync(Path.ChangeExtension(OfPyTorch, "json"), Token));
 
-        var answers = await ServeAsync(cluster, model, [.. golden.RootElement.GetProperty("rows").Deserialize<double[][]>()!.Select(row => model.Report.Features.Zip(row).ToDictionary())]);
+        var answers = await ServeAsync(
+            cluster,
+            model,
+            [
+                .. golden.RootElement.GetProperty("rows").Deserialize<double[][]>()!
+                    .Select(row => model.Report.Features.Zip(row).ToDictionary()),
+            ]);
 
-        Assert.Equal(golden.RootElement.GetProperty("scores").Deserialize<double[][]>()!.SelectMany(row => row), answers.SelectMany(answer => answer.Scores), IsNear);
+        Assert.Equal(
+            golden.RootElement.GetProperty("scores").Deserialize<double[][]>()!.SelectMany(row => row),
+            answers.SelectMany(answer => answer.Scores),
+            IsNear);
     }
 
     [LongTheory]
@@ -100,8 +114,10 @@ public sealed class NeuralNetTests : IDisposable
 
         var model = await options.FitAsync(table, "target", new Told(now =>
         {
-            if (rounds.Count == 0 && now.Round < 20) return;
-            if (rounds.Count == 0) killing = cluster.Silos.KillSiloAsync(cluster.Silos.Silos.First(silo => silo == cluster.Driver == isDriver), Token);
+            if (rounds.Count == 0 && now.Round < 20)
+                return;
+            if (rounds.Count == 0)
+                killing = cluster.Silos.KillSiloAsync(cluster.Silos.Silos.First(silo => silo == cluster.Driver == isDriver), Token);
             rounds.Add(now.Round);
         }), Token);
         await killing;
@@ -118,7 +134,9 @@ public sealed class NeuralNetTests : IDisposable
     {
         await using var cluster = await Networks.StartAsync(1);
         await using var plain = await LearningCluster.StartAsync(1);
-        Estimator network = name == "digits" ? Images : new NeuralNetRegressor("perceptron") { LearningRate = 0.1, MaxEpochs = 30, RandomState = 1 };
+        Estimator network = name == "digits"
+            ? Images
+            : new NeuralNetRegressor("perceptron") { LearningRate = 0.1, MaxEpochs = 30, RandomState = 1 };
         var table = await ReadAsync(cluster, name);
         var model = await new Pipeline(new StandardScaler(), network).FitAsync(table, "target", null, Token);
         var rows = Rows(name).Take(300).Select(row => row.SkipLast(1).ToDictionary()).ToList();
@@ -127,7 +145,10 @@ public sealed class NeuralNetTests : IDisposable
 
         Assert.InRange((await model.ScoreAsync(table, Token)).Score, 0.45, 1);
         Assert.Equal(byTorch.Select(answer => answer.Label), byOnnx.Select(answer => answer.Label));
-        Assert.Equal(byTorch.SelectMany(answer => answer.Scores.Append(answer.Number ?? 0)), byOnnx.SelectMany(answer => answer.Scores.Append(answer.Number ?? 0)), IsNear);
+        Assert.Equal(
+            byTorch.SelectMany(answer => answer.Scores.Append(answer.Number ?? 0)),
+            byOnnx.SelectMany(answer => answer.Scores.Append(answer.Number ?? 0)),
+            IsNear);
     }
 
     [Fact]
@@ -136,7 +157,8 @@ public sealed class NeuralNetTests : IDisposable
         await using var cluster = await Networks.StartAsync(1);
         await using var plain = await LearningCluster.StartAsync(1);
         await using var changed = await LearningCluster.StartAsync(1, silo => silo.AddTorchNetwork("residual", Networks.Perceptron));
-        var model = await (Images with { Network = "residual", MaxEpochs = 30 }).FitAsync(await ReadAsync(cluster, "iris"), "target", null, Token);
+        var model = await (Images with { Network = "residual", MaxEpochs = 30 })
+            .FitAsync(await ReadAsync(cluster, "iris"), "target", null, Token);
         var rows = Rows("iris").Take(1).ToList();
 
         Assert.Equal("Residual", model.Report.LayerWithoutOnnx);
@@ -158,11 +180,13 @@ public sealed class NeuralNetTests : IDisposable
         Assert.Contains("Lower LearningRate", await FitAsync(options with { Optimizer = NeuralNetOptimizer.Sgd, LearningRate = 1e6 }));
         Assert.Contains("StateDict does not fit", await FitAsync(options with { StateDict = "text"u8.ToArray() }));
         Assert.Contains("2.weight [1 x 16]", await FitAsync(options with { StateDict = await File.ReadAllBytesAsync(OfPyTorch, Token) }));
-        Assert.Contains("has no value in line 5", await FailureAsync(options.FitAsync((await ReadAsync(cluster, "penguins")).Drop("species", "island", "sex"), "year", null, Token)));
+        Assert.Contains("has no value in line 5", await FailureAsync(
+            options.FitAsync((await ReadAsync(cluster, "penguins")).Drop("species", "island", "sex"), "year", null, Token)));
 
         // Torch would copy the one output to all three.
         await (await options.FitAsync(table, "target", null, Token)).SaveStateDictAsync(_folder.File("one.pt"), Token);
-        Assert.Contains("StateDict does not fit", await FitAsync(Images with { Network = "perceptron", StateDict = await File.ReadAllBytesAsync(_folder.File("one.pt"), Token) }));
+        Assert.Contains("StateDict does not fit", await FitAsync(
+            Images with { Network = "perceptron", StateDict = await File.ReadAllBytesAsync(_folder.File("one.pt"), Token) }));
 
         Task<string> FitAsync(Estimator estimator) => FailureAsync(estimator.FitAsync(table, "target", null, Token));
     }
@@ -267,15 +291,18 @@ public sealed class NeuralNetTests : IDisposable
 
     private static async Task<string> FailureAsync(Task work) => (await Assert.ThrowsAsync<LearningFailedException>(() => work)).Message;
 
-    private static Task<LearningTable> ReadAsync(LearningCluster cluster, string name) => cluster.Client.Learning.ReadAsync(LearningCluster.File(name + ".csv"), null, Token);
+    private static Task<LearningTable> ReadAsync(LearningCluster cluster, string name) =>
+        cluster.Client.Learning.ReadAsync(LearningCluster.File(name + ".csv"), null, Token);
 
     private static IEnumerable<Dictionary<string, double>> Rows(string name)
     {
         var lines = File.ReadAllLines(LearningCluster.File(name + ".csv"));
-        return lines.Skip(1).Select(line => lines[0].Split(',').Zip(line.Split(',').Select(field => double.Parse(field, CultureInfo.InvariantCulture))).ToDictionary());
+        return lines.Skip(1).Select(line =>
+            lines[0].Split(',').Zip(line.Split(',').Select(field => double.Parse(field, CultureInfo.InvariantCulture))).ToDictionary());
     }
 
-    private static async Task<IReadOnlyList<ModelPrediction>> ServeAsync(LearningCluster cluster, TrainedModel model, List<Dictionary<string, double>> rows)
+    private static async Task<IReadOnlyList<ModelPrediction>> ServeAsync(
+        LearningCluster cluster, TrainedModel model, List<Dictionary<string, double>> rows)
     {
         await cluster.Client.Models.PublishAsync("network", model, Token);
         return await cluster.Client.Models.PredictManyAsync("network", rows, Token);

@@ -24,7 +24,8 @@ internal sealed class LearningCluster : IAsyncDisposable
     public ClusterClient Client { get; }
 
     /// <summary>The silo that drives a task now.</summary>
-    public InProcessSiloHandle? Driver => Silos.Silos.FirstOrDefault(silo => silo.ServiceProvider.GetRequiredService<LearningServices>().Driven > 0);
+    public InProcessSiloHandle? Driver =>
+        Silos.Silos.FirstOrDefault(silo => silo.ServiceProvider.GetRequiredService<LearningServices>().Driven > 0);
 
     public static async Task<LearningCluster> StartAsync(
         short silos, Action<ISiloBuilder>? configure = null, bool losesASilo = false, Action<IClientBuilder>? configureClient = null)
@@ -41,7 +42,8 @@ internal sealed class LearningCluster : IAsyncDisposable
         if (losesASilo)
         {
             // A call to a killed silo ends only by its time-out. Elsewhere a stall would fail the calls that nobody repeats.
-            builder.ConfigureClient(client => client.Services.Configure<ClientMessagingOptions>(messaging => messaging.ResponseTimeout = TimeSpan.FromSeconds(5)));
+            builder.ConfigureClient(client =>
+                client.Services.Configure<ClientMessagingOptions>(messaging => messaging.ResponseTimeout = TimeSpan.FromSeconds(5)));
         }
 
         var cluster = builder.Build();

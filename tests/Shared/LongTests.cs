@@ -3,15 +3,18 @@ using Xunit.v3;
 
 namespace Cluster;
 
-/// <summary>A test that a plain <c>dotnet test</c> skips, to end within four minutes on two cores. Continuous integration runs it.</summary>
+/// <summary>
+/// A test that a plain <c>dotnet test</c> skips, to end within four minutes on two cores. Continuous integration runs it.
+/// </summary>
 internal sealed class LongFactAttribute : FactAttribute
 {
     public LongFactAttribute([CallerFilePath] string? sourceFilePath = null, [CallerLineNumber] int sourceLineNumber = -1)
         : base(sourceFilePath, sourceLineNumber) => Skip = WhySkipped;
 
-    public static string? WhySkipped => Environment.GetEnvironmentVariable("CLUSTER_TESTS") == "long" || LongestFactAttribute.WhySkipped is null
-        ? null
-        : "It takes long. CLUSTER_TESTS=long runs it, as .ci/run does.";
+    public static string? WhySkipped =>
+        Environment.GetEnvironmentVariable("CLUSTER_TESTS") == "long" || LongestFactAttribute.WhySkipped is null
+            ? null
+            : "It takes long. CLUSTER_TESTS=long runs it, as .ci/run does.";
 }
 
 /// <inheritdoc cref="LongFactAttribute"/>
@@ -27,9 +30,10 @@ internal sealed class LongestFactAttribute : FactAttribute, ITraitAttribute
     public LongestFactAttribute([CallerFilePath] string? sourceFilePath = null, [CallerLineNumber] int sourceLineNumber = -1)
         : base(sourceFilePath, sourceLineNumber) => Skip = WhySkipped;
 
-    public static string? WhySkipped => Environment.GetEnvironmentVariable("CLUSTER_TESTS") == "all" || Environment.GetEnvironmentVariable("CLUSTER_FAULTS") == "full"
-        ? null
-        : "It takes very long. CLUSTER_TESTS=all runs it, as .ci/full does.";
+    public static string? WhySkipped =>
+        Environment.GetEnvironmentVariable("CLUSTER_TESTS") == "all" || Environment.GetEnvironmentVariable("CLUSTER_FAULTS") == "full"
+            ? null
+            : "It takes very long. CLUSTER_TESTS=all runs it, as .ci/full does.";
 
     public static IReadOnlyCollection<KeyValuePair<string, string>> Traits { get; } = [new("length", "longest")];
 

@@ -6,12 +6,16 @@ using Xunit.v3;
 
 namespace Cluster;
 
-/// <summary>Runs tests in the same order in every checkout. In xUnit's own order, a failure among tests that share a cluster cannot be repeated elsewhere.</summary>
+/// <summary>
+/// Runs tests in the same order in every checkout. In xUnit's own order, a failure among tests that share a cluster cannot be repeated
+/// elsewhere.
+/// </summary>
 internal sealed class OrderByName : ITestCaseOrderer, ITestCollectionOrderer
 {
     public IReadOnlyCollection<TTestCase> OrderTestCases<TTestCase>(IReadOnlyCollection<TTestCase> testCases)
         where TTestCase : notnull, ITestCase => [.. testCases.OrderBy(test => test.TestCaseDisplayName, StringComparer.Ordinal)];
 
     public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)
-        where TTestCollection : ITestCollection => [.. testCollections.OrderBy(collection => collection.TestCollectionDisplayName, StringComparer.Ordinal)];
+        where TTestCollection : ITestCollection =>
+            [.. testCollections.OrderBy(collection => collection.TestCollectionDisplayName, StringComparer.Ordinal)];
 }

@@ -3,8 +3,9 @@ using System.Runtime.CompilerServices;
 namespace Cluster.TestKit;
 
 /// <summary>
-/// What the programs that tests start find in their environment. Silos and clients live for some seconds here, and without this the runtime spends a good part of their processor time on counting calls and on
-/// compiling a second time what is called often: nothing is, except at full size, where loads last for a minute and only what is called 512 times is. Nor are pages of code mapped twice.
+/// What the programs that tests start find in their environment. Silos and clients live for some seconds here, and without this the runtime
+/// spends a good part of their processor time on counting calls and on compiling a second time what is called often: nothing is, except at
+/// full size, where loads last for a minute and only what is called 512 times is. Nor are pages of code mapped twice.
 /// </summary>
 internal static class StartedPrograms
 {

@@ -5,7 +5,9 @@ using AkkaCluster = Akka.Cluster.Cluster;
 
 namespace Cluster.Benchmarks.Registers.Akka;
 
-/// <summary>A node of Akka.NET's distributed data, with its default settings but for addresses: last-writer-wins registers, in memory.</summary>
+/// <summary>
+/// A node of Akka.NET's distributed data, with its default settings but for addresses: last-writer-wins registers, in memory.
+/// </summary>
 internal sealed class AkkaNode : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
@@ -44,7 +46,10 @@ internal sealed class AkkaNode : IAsyncDisposable
     public async Task WriteAsync(string name, string value, bool ofMajority)
     {
         var answer = await _replicator.Ask<IUpdateResponse>(Dsl.Update(
-            new LWWRegisterKey<string>(name), new LWWRegister<string>(_self, value), ofMajority ? MajorityWrite : WriteLocal.Instance, known => known.WithValue(_self, value)));
+            new LWWRegisterKey<string>(name),
+            new LWWRegister<string>(_self, value),
+            ofMajority ? MajorityWrite : WriteLocal.Instance,
+            known => known.WithValue(_self, value)));
         answer.ThrowOnFailure();
     }
 

@@ -17,7 +17,8 @@ internal sealed class AkkaNodes : IAsyncDisposable
         var nodes = new AkkaNodes(AkkaNode.Start(ports[0], ports[0]));
         foreach (var port in ports.Skip(1))
         {
-            nodes._others.Add(ServerProcess.Start("dotnet", ["exec", typeof(AkkaNodes).Assembly.Location, AkkaNodeCommand.Name, $"{port}", $"{ports[0]}"]));
+            nodes._others.Add(ServerProcess.Start(
+                "dotnet", ["exec", typeof(AkkaNodes).Assembly.Location, AkkaNodeCommand.Name, $"{port}", $"{ports[0]}"]));
         }
 
         await nodes.Here.JoinedAsync(3, cancellationToken);

@@ -18,7 +18,10 @@ internal static class OrleansSiloCommand
         var primary = new Argument<int>("PRIMARY");
         var storage = new Argument<string>("STORAGE");
         var connection = new Argument<string>("CONNECTION");
-        var command = new Command(Name, "Runs a silo with Orleans.Transactions for the benchmark of transactions.") { port, gateway, primary, storage, connection };
+        var command = new Command(Name, "Runs a silo with Orleans.Transactions for the benchmark of transactions.")
+        {
+            port, gateway, primary, storage, connection,
+        };
         command.Hidden = true;
         command.SetAction(async (arguments, cancellationToken) =>
         {
@@ -26,7 +29,8 @@ internal static class OrleansSiloCommand
             builder.UseOrleans(silo =>
             {
                 silo.UseLocalhostClustering(
-                    arguments.GetValue(port), arguments.GetValue(gateway), new IPEndPoint(IPAddress.Loopback, arguments.GetValue(primary)), OrleansSilos.Id, OrleansSilos.Id);
+                    arguments.GetValue(port), arguments.GetValue(gateway), new IPEndPoint(IPAddress.Loopback, arguments.GetValue(primary)),
+                    OrleansSilos.Id, OrleansSilos.Id);
                 silo.UseTransactions();
                 Store(silo, arguments.GetRequiredValue(storage), arguments.GetRequiredValue(connection));
             });
@@ -41,7 +45,8 @@ internal static class OrleansSiloCommand
         {
             "memory" => silo.AddMemoryGrainStorage(Storage),
             "redis" => silo.AddRedisGrainStorage(Storage, options => options.ConfigurationOptions = ConfigurationOptions.Parse(connection)),
-            "postgres" => silo.AddAdoNetGrainStorage(Storage, options => (options.Invariant, options.ConnectionString) = ("Npgsql", connection)),
+            "postgres" =>
+                silo.AddAdoNetGrainStorage(Storage, options => (options.Invariant, options.ConnectionString) = ("Npgsql", connection)),
             _ => throw new ArgumentException($"There is no storage '{storage}'."),
         };
     }

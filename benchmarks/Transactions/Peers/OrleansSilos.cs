@@ -23,7 +23,11 @@ internal sealed class OrleansSilos : IAsyncDisposable
         for (var silo = 0; silo < 2; silo++)
         {
             silos._silos.Add(ServerProcess.Start(
-                "dotnet", ["exec", typeof(OrleansSilos).Assembly.Location, OrleansSiloCommand.Name, $"{ports[silo]}", $"{ports[silo + 2]}", $"{ports[0]}", storage, connection]));
+                "dotnet",
+                [
+                    "exec", typeof(OrleansSilos).Assembly.Location, OrleansSiloCommand.Name, $"{ports[silo]}", $"{ports[silo + 2]}",
+                    $"{ports[0]}", storage, connection,
+                ]));
             await silos._silos[silo].ListensAsync(ports[silo + 2], cancellationToken);
         }
 
@@ -47,7 +51,8 @@ internal sealed class OrleansSilos : IAsyncDisposable
             accounts => Parallel.ForEachAsync(
                 Enumerable.Range(0, accounts),
                 new ParallelOptions { MaxDegreeOfParallelism = 64 },
-                async (account, _) => await UntilCommittedAsync(() => grains.GetGrain<IPeerAccount>(account).AddAsync(ClusterTransfers.Opening))),
+                async (account, _) =>
+                    await UntilCommittedAsync(() => grains.GetGrain<IPeerAccount>(account).AddAsync(ClusterTransfers.Opening))),
             async (from, to) =>
             {
                 // In order: calls in any order stall for seconds in deadlocks.
@@ -60,7 +65,9 @@ internal sealed class OrleansSilos : IAsyncDisposable
                         await grains.GetGrain<IPeerAccount>(second).AddAsync(-amount);
                     }));
             },
-            async accounts => (await Task.WhenAll(Enumerable.Range(0, accounts).Select(account => grains.GetGrain<IPeerAccount>(account).BalanceAsync()))).Sum())
+            async accounts =>
+                (await Task.WhenAll(Enumerable.Range(0, accounts).Select(account => grains.GetGrain<IPeerAccount>(account).BalanceAsync())))
+                    .Sum())
         {
             // The timers of a transaction still fire after it has ended. The ping timer fires last.
             LateWork = new TransactionalStateOptions().RemoteTransactionPingFrequency + TimeSpan.FromSeconds(1),

@@ -5,7 +5,8 @@ namespace Cluster.Benchmarks.Transactions.Peers;
 
 /// <inheritdoc cref="IPeerAccount"/>
 [Reentrant]
-public sealed class PeerAccount([TransactionalState("balance", OrleansSiloCommand.Storage)] ITransactionalState<PeerBalance> balance) : Grain, IPeerAccount
+public sealed class PeerAccount([TransactionalState("balance", OrleansSiloCommand.Storage)] ITransactionalState<PeerBalance> balance)
+    : Grain, IPeerAccount
 {
     /// <inheritdoc/>
     public Task AddAsync(long amount) => balance.PerformUpdate(state =>

@@ -33,11 +33,15 @@ internal sealed class PostgresServers(DirectoryInfo folder, string name) : IAsyn
         }
 
         var data = Path.Combine(place.FullName, "data");
-        await ServerProcess.RunAsync(ServerProcess.Find("initdb")!, ["-D", data, "-U", "postgres", "-A", "trust", "-E", "UTF8"], user, cancellationToken);
+        await ServerProcess.RunAsync(
+            ServerProcess.Find("initdb")!, ["-D", data, "-U", "postgres", "-A", "trust", "-E", "UTF8"], user, cancellationToken);
         var port = FreePorts.Take(1)[0];
         var server = ServerProcess.Start(
             ServerProcess.Find("postgres")!,
-            ["-D", data, "-p", $"{port}", "-h", "127.0.0.1", "-k", place.FullName, "-c", "max_connections=200", "-c", "max_prepared_transactions=200"],
+            [
+                "-D", data, "-p", $"{port}", "-h", "127.0.0.1", "-k", place.FullName, "-c", "max_connections=200", "-c",
+                "max_prepared_transactions=200",
+            ],
             user);
         _servers.Add(server);
         await server.ListensAsync(port, cancellationToken);

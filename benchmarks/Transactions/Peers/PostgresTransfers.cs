@@ -3,8 +3,9 @@ using Npgsql;
 namespace Cluster.Benchmarks.Transactions.Peers;
 
 /// <summary>
-/// Two-phase commit by hand over two PostgreSQL servers: money goes from an account on one to an account on the other, with PREPARE TRANSACTION on both at once and then COMMIT PREPARED on both at once. The first
-/// server's row is always locked first, so that there are no deadlocks. There is no coordinator that would survive this process.
+/// Two-phase commit by hand over two PostgreSQL servers: money goes from an account on one to an account on the other, with PREPARE
+/// TRANSACTION on both at once and then COMMIT PREPARED on both at once. The first server's row is always locked first, so that there are
+/// no deadlocks. There is no coordinator that would survive this process.
 /// </summary>
 internal sealed class PostgresTransfers : IAsyncDisposable
 {
@@ -12,7 +13,8 @@ internal sealed class PostgresTransfers : IAsyncDisposable
     private long _numbers;
 
     public PostgresTransfers(string one, string other) =>
-        _servers = [.. new[] { one, other }.Select(server => NpgsqlDataSource.Create($"{server};Max Auto Prepare=20;Auto Prepare Min Usages=2"))];
+        _servers =
+            [.. new[] { one, other }.Select(server => NpgsqlDataSource.Create($"{server};Max Auto Prepare=20;Auto Prepare Min Usages=2"))];
 
     public TransferContender Contender(string name) => new(name, OpenAsync, TransferAsync, TotalAsync);
 
@@ -30,7 +32,8 @@ internal sealed class PostgresTransfers : IAsyncDisposable
         {
             await using var command = server.CreateCommand(
                 "DROP TABLE IF EXISTS account; CREATE TABLE account (id int PRIMARY KEY, balance bigint NOT NULL CHECK (balance >= 0)); "
-                + $"INSERT INTO account SELECT id, {ClusterTransfers.Opening} FROM generate_series(0, {accounts - 1}) AS id; ANALYZE account");
+                + $"INSERT INTO account SELECT id, {ClusterTransfers.Opening} FROM generate_series(0, {accounts - 1}) AS id; "
+                + $"ANALYZE account");
             await command.ExecuteNonQueryAsync();
         }
     }
@@ -47,7 +50,9 @@ internal sealed class PostgresTransfers : IAsyncDisposable
         return 1;
     }
 
-    /// <summary>Both servers have as many accounts, of which the one's go down and the other's up: half of their sum stays what it was.</summary>
+    /// <summary>
+    /// Both servers have as many accounts, of which the one's go down and the other's up: half of their sum stays what it was.
+    /// </summary>
     private async Task<long> TotalAsync(int accounts)
     {
         var total = 0L;
@@ -67,7 +72,10 @@ internal sealed class PostgresTransfers : IAsyncDisposable
             BatchCommands =
             {
                 new NpgsqlBatchCommand("BEGIN"),
-                new NpgsqlBatchCommand("UPDATE account SET balance = balance + $1 WHERE id = $2") { Parameters = { new() { Value = amount }, new() { Value = account } } },
+                new NpgsqlBatchCommand("UPDATE account SET balance = balance + $1 WHERE id = $2")
+                {
+                    Parameters = { new() { Value = amount }, new() { Value = account } },
+                },
             },
         };
         await batch.ExecuteNonQueryAsync();

@@ -3,7 +3,9 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Cluster.Cli.Certificates;
 
-/// <summary>A folder with an issuer and the certificates that it has issued: for a first try, for tests, and for a cluster that has no other issuer.</summary>
+/// <summary>
+/// A folder with an issuer and the certificates that it has issued: for a first try, for tests, and for a cluster that has no other issuer.
+/// </summary>
 internal sealed class CertificateFolder(string path, TimeProvider time)
 {
     /// <summary>The name that an issuer's files have, and no certificate's can.</summary>
@@ -22,7 +24,9 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
 
     public string FileOf(string name) => Path.Combine(path, name + ".pem");
 
-    /// <summary>Writes NAME.pem, the certificate with its key, for each name. It replaces earlier ones, and makes the issuer where there is none.</summary>
+    /// <summary>
+    /// Writes NAME.pem, the certificate with its key, for each name. It replaces earlier ones, and makes the issuer where there is none.
+    /// </summary>
     /// <returns>Until when the certificates are valid.</returns>
     public DateTimeOffset Issue(IEnumerable<string> names, TimeSpan validity)
     {
@@ -47,10 +51,12 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
             alternative.AddDnsName(name);
             request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
             request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, true));
-            request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(ServerAuthentication), new Oid(ClientAuthentication)], false));
+            request.CertificateExtensions.Add(
+                new X509EnhancedKeyUsageExtension([new Oid(ServerAuthentication), new Oid(ClientAuthentication)], false));
             request.CertificateExtensions.Add(alternative.Build());
             request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
-            request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(issuer, includeKeyIdentifier: true, includeIssuerAndSerial: false));
+            request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
+                issuer, includeKeyIdentifier: true, includeIssuerAndSerial: false));
             using var certificate = request.Create(issuer, now - Leeway, end, SerialNumber());
             Write(FileOf(name), $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}\n", isSecret: true);
         }
@@ -72,7 +78,8 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
             using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
             // A name of its own tells the old issuer from the new one in messages, and while a cluster trusts both.
-            var request = new CertificateRequest($"CN=Cluster issuer {Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4))}", key, HashAlgorithmName.SHA256);
+            var request = new CertificateRequest(
+                $"CN=Cluster issuer {Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4))}", key, HashAlgorithmName.SHA256);
             request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
             request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true));
             request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
@@ -121,7 +128,8 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows())
         {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | (isSecret ? 0 : UnixFileMode.GroupRead | UnixFileMode.OtherRead);
+            options.UnixCreateMode =
+                UnixFileMode.UserRead | UnixFileMode.UserWrite | (isSecret ? 0 : UnixFileMode.GroupRead | UnixFileMode.OtherRead);
         }
 
         using (var writer = new StreamWriter(written, options))

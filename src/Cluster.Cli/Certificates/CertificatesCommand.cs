@@ -63,7 +63,8 @@ internal sealed class CertificatesCommand : CliCommand
 
         var folder = new CertificateFolder(path, context.Terminal.Time);
         var validUntil = folder.Issue(names, TimeSpan.FromDays(context.Arguments.GetValue(_days)));
-        var document = new CertificatesDocument(folder.IssuerFile, validUntil, [.. names.Select(name => new CertificateDocument(name, folder.FileOf(name)))]);
+        var document = new CertificatesDocument(
+            folder.IssuerFile, validUntil, [.. names.Select(name => new CertificateDocument(name, folder.FileOf(name)))]);
         if (context.Json)
         {
             context.WriteDocument(document, CliJson.Documents.CertificatesDocument);
@@ -86,7 +87,9 @@ internal sealed class CertificatesCommand : CliCommand
         }
 
         context.WriteLine();
-        context.WriteLine($"The certificates are valid until {document.ValidUntil:yyyy-MM-dd}. Run the command again to renew them: running programs take the new ones without a restart.");
+        context.WriteLine(
+            $"The certificates are valid until {document.ValidUntil:yyyy-MM-dd}. Run the command again to renew them: "
+            + $"running programs take the new ones without a restart.");
         context.WriteLine("Keep issuer.key where no silo and no client can read it: whoever has it can make certificates for silos.");
         context.WriteLine("To move a running cluster to TLS without an interruption, follow docs/security.md.");
     }

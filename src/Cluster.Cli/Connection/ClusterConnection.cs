@@ -71,7 +71,9 @@ internal sealed class ClusterConnection : IAsyncDisposable
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
             throw new CommandFailedException(
-                ExitCode.NoCluster, $"No silo answered within {ConnectTimeout.TotalSeconds:0} s. See 'cluster status' and 'cluster logs silo'.", e);
+                ExitCode.NoCluster,
+                $"No silo answered within {ConnectTimeout.TotalSeconds:0} s. See 'cluster status' and 'cluster logs silo'.",
+                e);
         }
     }
 

@@ -77,7 +77,8 @@ internal sealed class ClusterLocation
         // The AppHost's processes have these from its environment, and no file repeats them.
         var tls = new ConfigurationBuilder().AddEnvironmentVariables().Build().GetSection("Cluster:Tls").AsEnumerable();
         return File.Exists(ClientFilePath)
-            ? new ConfigurationBuilder().AddJsonFile(ClientFilePath, optional: false, reloadOnChange: false).AddInMemoryCollection(tls).Build()
+            ? new ConfigurationBuilder().AddJsonFile(ClientFilePath, optional: false, reloadOnChange: false).AddInMemoryCollection(tls)
+                .Build()
             : throw new CommandFailedException(
                 ExitCode.NoCluster, $"{ClientFilePath} does not exist yet: the cluster is still starting. See 'cluster status'.");
     }
@@ -97,7 +98,8 @@ internal sealed class ClusterLocation
 
     private static ClusterLocation InDataFolder(string data)
     {
-        var folder = new[] { data, Path.Combine(data, DefaultFolder.Name) }.FirstOrDefault(f => File.Exists(Path.Combine(f, ControlClient.FileName)))
+        var folder = new[] { data, Path.Combine(data, DefaultFolder.Name) }.FirstOrDefault(
+            f => File.Exists(Path.Combine(f, ControlClient.FileName)))
             ?? throw NotRunning(Directory.Exists(Path.Combine(data, DefaultFolder.Name)) ? Path.Combine(data, DefaultFolder.Name) : data);
         return ControlClient.FindIn(folder) is { } info
             ? new ClusterLocation(info, Path.Combine(folder, ClientFile), "")

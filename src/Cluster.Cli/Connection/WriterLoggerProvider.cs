@@ -23,7 +23,8 @@ internal sealed class WriterLoggerProvider(TextWriter writer) : ILoggerProvider
         {
             if (IsEnabled(logLevel))
             {
-                writer.WriteLine($"{logLevel} {category}: {formatter(state, exception)}{(exception is null ? "" : Environment.NewLine + exception)}");
+                writer.WriteLine(
+                    $"{logLevel} {category}: {formatter(state, exception)}{(exception is null ? "" : Environment.NewLine + exception)}");
             }
         }
     }

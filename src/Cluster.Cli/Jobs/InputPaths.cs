@@ -1,6 +1,8 @@
 namespace Cluster.Cli.Jobs;
 
-/// <summary>The paths of a job's text, as the silos need them: absolute, and refused before anything starts when nothing can be there.</summary>
+/// <summary>
+/// The paths of a job's text, as the silos need them: absolute, and refused before anything starts when nothing can be there.
+/// </summary>
 internal static class InputPaths
 {
     private static readonly char[] GlobCharacters = ['*', '?'];

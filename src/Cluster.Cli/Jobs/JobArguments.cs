@@ -60,7 +60,8 @@ internal sealed class JobArguments
         _format.AcceptOnlyFromAmong("tsv", "json");
         _split.Validators.Add(result =>
         {
-            if (result.GetValueOrDefault<string?>() is { } text && (!ByteSize.TryParse(text, out var bytes) || bytes is < SmallestSplit or > LargestSplit))
+            if (result.GetValueOrDefault<string?>() is { } text
+                && (!ByteSize.TryParse(text, out var bytes) || bytes is < SmallestSplit or > LargestSplit))
             {
                 result.AddError($"--split-size {text} is not a size from 64KiB to 1GiB. Use a value such as 16MiB, 64k or 1048576.");
             }
@@ -119,7 +120,9 @@ internal sealed class JobArguments
     {
         "json" => OutputFormat.Json,
         "tsv" => OutputFormat.Tsv,
-        _ => context.Arguments.GetValue(_out)?.EndsWith(".json", StringComparison.OrdinalIgnoreCase) == true ? OutputFormat.Json : OutputFormat.Tsv,
+        _ => context.Arguments.GetValue(_out)?.EndsWith(".json", StringComparison.OrdinalIgnoreCase) == true
+            ? OutputFormat.Json
+            : OutputFormat.Tsv,
     };
 
     private long? SplitBytes(CommandContext context) =>

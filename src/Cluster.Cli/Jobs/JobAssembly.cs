@@ -75,8 +75,10 @@ internal static class JobAssembly
     /// <summary>The assembly and its own dependencies; those of the cluster are in the silos already.</summary>
     private static List<string> WithDependencies(string assembly)
     {
-        var silo = Directory.EnumerateFiles(AppContext.BaseDirectory, "*.dll").Select(Path.GetFileName).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        var beside = Directory.EnumerateFiles(Path.GetDirectoryName(assembly)!, "*.dll").Where(file => file != assembly && !silo.Contains(Path.GetFileName(file)));
+        var silo = Directory.EnumerateFiles(AppContext.BaseDirectory, "*.dll").Select(Path.GetFileName)
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var beside = Directory.EnumerateFiles(Path.GetDirectoryName(assembly)!, "*.dll")
+            .Where(file => file != assembly && !silo.Contains(Path.GetFileName(file)));
         var description = Path.ChangeExtension(assembly, ".deps.json");
         return [assembly, .. beside.Order(StringComparer.Ordinal), .. File.Exists(description) ? [description] : Array.Empty<string>()];
     }

@@ -25,7 +25,8 @@ internal sealed class JobCancelCommand : CliCommand
         }
         else
         {
-            context.WriteLine(status.IsFinal ? $"Job {status.Id}: {status.State}" : $"Job {status.Id} was asked to stop; it is {status.State}.");
+            context.WriteLine(
+                status.IsFinal ? $"Job {status.Id}: {status.State}" : $"Job {status.Id} was asked to stop; it is {status.State}.");
         }
 
         return ExitCode.Ok;

@@ -38,7 +38,11 @@ internal sealed class JobProgressLines(TimeProvider time)
 
     private static string Describe(StageStatus stage, DateTimeOffset now)
     {
-        var parts = new[] { $"{StageProgress.Fraction(stage) * 100:0} %", $"{stage.Done}/{stage.Total} tasks", StageProgress.Size(stage), StageProgress.Rate(stage, now) };
+        var parts = new[]
+        {
+            $"{StageProgress.Fraction(stage) * 100:0} %", $"{stage.Done}/{stage.Total} tasks", StageProgress.Size(stage),
+            StageProgress.Rate(stage, now),
+        };
         return $"{stage.Name,-8} {string.Join(", ", parts.Where(part => !string.IsNullOrEmpty(part)))}";
     }
 }

@@ -70,7 +70,8 @@ internal static class JobReport
         yield return isPipeline ? $"{Number(result.Total)} {(result.Total == 1 ? "item" : "items")}"
             : IsWordCount(status.Kind) ? $"{Number(result.Total)} words, {Number(result.Distinct)} different{empty}"
             : $"{Number(result.Distinct)} keys, whose values sum to {Number(result.Total)}{empty}";
-        yield return $"{Number(result.Files)} {(result.Files == 1 ? "file" : "files")}, {ByteSize.Format(result.Bytes)} in {Duration.Format(result.Elapsed)}"
+        yield return $"{Number(result.Files)} {(result.Files == 1 ? "file" : "files")}, {ByteSize.Format(result.Bytes)} in "
+            + $"{Duration.Format(result.Elapsed)}"
             + $" ({ByteSize.FormatRate(result.Bytes, result.Elapsed)}) on {string.Join(", ", JobDocument.SilosOf(status))}";
         yield return $"sha256 {result.Sha256} over the {(isPipeline ? "items" : "sorted counts")}";
         if (status.Output is { } output)

@@ -25,7 +25,8 @@ internal sealed class JobsCommand : CliCommand
         Add(new JobRerunCommand());
     }
 
-    public override IReadOnlyList<string> Examples => ["cluster jobs", "cluster jobs show ID", "cluster jobs cancel ID", "cluster jobs rerun ID"];
+    public override IReadOnlyList<string> Examples =>
+        ["cluster jobs", "cluster jobs show ID", "cluster jobs cancel ID", "cluster jobs rerun ID"];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {

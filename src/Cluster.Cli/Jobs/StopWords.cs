@@ -40,7 +40,8 @@ internal static class StopWords
         if (!File.Exists(path))
         {
             throw new CommandFailedException(
-                ExitCode.Usage, $"--stop-words {name} is neither a file nor a known language. Languages: {string.Join(' ', LanguageNames())}.");
+                ExitCode.Usage,
+                $"--stop-words {name} is neither a file nor a known language. Languages: {string.Join(' ', LanguageNames())}.");
         }
 
         try

@@ -6,8 +6,10 @@ namespace Cluster.Cli.Json;
 /// <param name="ElapsedSeconds">From acceptance to the end.</param>
 /// <param name="Warnings">What may be wrong with the result although the job succeeded.</param>
 internal sealed record JobResultDocument(
-    long Total, long Distinct, long Empty, IReadOnlyList<JobEntry> Top, string Sha256, int Files, long Bytes, double ElapsedSeconds, IReadOnlyList<string> Warnings)
+    long Total, long Distinct, long Empty, IReadOnlyList<JobEntry> Top, string Sha256, int Files, long Bytes, double ElapsedSeconds,
+    IReadOnlyList<string> Warnings)
 {
     public static JobResultDocument From(JobResult result) => new(
-        result.Total, result.Distinct, result.Empty, result.Top, result.Sha256, result.Files, result.Bytes, result.Elapsed.TotalSeconds, result.Warnings);
+        result.Total, result.Distinct, result.Empty, result.Top, result.Sha256, result.Files, result.Bytes, result.Elapsed.TotalSeconds,
+        result.Warnings);
 }

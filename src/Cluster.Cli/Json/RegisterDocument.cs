@@ -3,11 +3,16 @@ using Cluster.Registers;
 namespace Cluster.Cli.Json;
 
 /// <summary>What a register holds.</summary>
-/// <param name="Value">The value as text: a number, a truth value or a date as people write it. Null for null, and for a value that has no such text: its type and size tell what it is.</param>
+/// <param name="Value">
+/// The value as text: a number, a truth value or a date as people write it. Null for null, and for a value that has no such text: its type
+/// and size tell what it is.
+/// </param>
 /// <param name="StaleSeconds">How old the value may be; null when nobody knows.</param>
 /// <param name="VersionsBehind">How many newer versions it may have missed; null when nobody knows.</param>
 /// <param name="Session">What the session has seen by now; null without one.</param>
-/// <param name="Type">The name of the type that the value was written as; null when the register is absent or an earlier version did not note it.</param>
+/// <param name="Type">
+/// The name of the type that the value was written as; null when the register is absent or an earlier version did not note it.
+/// </param>
 /// <param name="Bytes">The value's size; null when the register is absent, and of what was just written.</param>
 /// <param name="Lease">The id of the lease that the value ends with; null when it has none.</param>
 internal sealed record RegisterDocument(
@@ -28,9 +33,11 @@ internal sealed record RegisterDocument(
         From(name, read, read.Value?.Text, session, read.Value is { Type.Length: > 0 } value ? value.Type : null, read.Value?.Bytes);
 
     /// <summary>A text that was just written.</summary>
-    public static RegisterDocument From(string name, RegisterValue<string> written) => From(name, written, written.Value, null, nameof(String), null);
+    public static RegisterDocument From(string name, RegisterValue<string> written) =>
+        From(name, written, written.Value, null, nameof(String), null);
 
-    private static RegisterDocument From<T>(string name, RegisterValue<T> read, string? text, RegisterSession? session, string? type, int? bytes) => new(
-        name, read.Exists, text, read.Version.ToString(), read.Level.ToString(), read.Replica, read.Staleness?.TotalSeconds,
-        read.VersionsBehind, session?.ToString(), type, bytes, read.Lease);
+    private static RegisterDocument From<T>(
+        string name, RegisterValue<T> read, string? text, RegisterSession? session, string? type, int? bytes) => new(
+            name, read.Exists, text, read.Version.ToString(), read.Level.ToString(), read.Replica, read.Staleness?.TotalSeconds,
+            read.VersionsBehind, session?.ToString(), type, bytes, read.Lease);
 }

@@ -7,14 +7,17 @@ namespace Cluster.Cli.Json;
 /// <param name="Agrees">Whether all replicas that were reached hold the same.</param>
 /// <param name="Home">The silo that carries out strong operations.</param>
 internal sealed record RegisterStatusDocument(
-    string Name, RegisterType Type, bool Exists, string Version, bool Agrees, int Shard, long Epoch, string Home, IReadOnlyList<RegisterStatusDocument.Replica> Replicas)
+    string Name, RegisterType Type, bool Exists, string Version, bool Agrees, int Shard, long Epoch, string Home,
+    IReadOnlyList<RegisterStatusDocument.Replica> Replicas)
 {
     public static RegisterStatusDocument From(RegisterStatus status) => new(
         status.Name, status.Type, status.Exists, status.Version.ToString(), status.Agrees, status.Shard, status.Epoch, status.Home,
         [
             .. status.Replicas.Select(replica => new Replica(
-                replica.Silo, replica.IsReachable, replica.Votes, replica.Exists, replica.Version.ToString(), replica.StrongVersion.ToString(), replica.Bytes,
-                replica.Fingerprint, replica.IsBehind, replica.BehindFor?.TotalSeconds, replica.Since?.TotalSeconds, replica.Staleness?.TotalSeconds)),
+                replica.Silo, replica.IsReachable, replica.Votes, replica.Exists, replica.Version.ToString(),
+                replica.StrongVersion.ToString(), replica.Bytes,
+                replica.Fingerprint, replica.IsBehind, replica.BehindFor?.TotalSeconds, replica.Since?.TotalSeconds,
+                replica.Staleness?.TotalSeconds)),
         ]);
 
     /// <param name="IsReachable">Whether the silo told of it; when it did not, nothing else here is known.</param>

@@ -19,10 +19,14 @@ internal sealed record TransactionDocument(
         status.Cause,
         status.StartedAt,
         status.Participants,
-        [.. status.Events.Select(one => new Event(one.At, one.Kind, one.Participant, one.Silo, one.Item, one.WaitsFor, one.Cause, one.Declared))]);
+        [
+            .. status.Events.Select(
+                one => new Event(one.At, one.Kind, one.Participant, one.Silo, one.Item, one.WaitsFor, one.Cause, one.Declared)),
+        ]);
 
     /// <param name="Participant">Null for the coordinator.</param>
     /// <param name="Declared">Of how many declared transactions it is a batch; 0 for others.</param>
     internal sealed record Event(
-        DateTimeOffset At, TransactionEventKind Kind, string? Participant, string? Silo, string? Item, IReadOnlyList<string> WaitsFor, TransactionAbortCause? Cause, int Declared);
+        DateTimeOffset At, TransactionEventKind Kind, string? Participant, string? Silo, string? Item, IReadOnlyList<string> WaitsFor,
+        TransactionAbortCause? Cause, int Declared);
 }

@@ -15,7 +15,8 @@ internal sealed class FitCommand : CliCommand
 
     private readonly TableArguments _table = new();
 
-    private readonly Option<string> _target = new("--target") { Description = "The column to predict.", HelpName = "COLUMN", Required = true };
+    private readonly Option<string> _target =
+        new("--target") { Description = "The column to predict.", HelpName = "COLUMN", Required = true };
 
     private readonly Option<string> _model = new("--model")
     {
@@ -111,7 +112,9 @@ internal sealed class FitCommand : CliCommand
             await model.SaveOnnxAsync(file, cancellationToken);
         }
 
-        var published = context.Arguments.GetValue(_publish) is { } publishAs ? await connection.Client.Models.PublishAsync(publishAs, model, cancellationToken) : null;
+        var published = context.Arguments.GetValue(_publish) is { } publishAs
+            ? await connection.Client.Models.PublishAsync(publishAs, model, cancellationToken)
+            : null;
         if (context.Json)
         {
             context.WriteDocument(FitDocument.From(name, model.Report, score), CliJson.Documents.FitDocument);
@@ -141,7 +144,8 @@ internal sealed class FitCommand : CliCommand
     private static double ParseTestSize(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
-        if (double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var size) && size > 0 && (size < 1 || size == Math.Floor(size)))
+        if (double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var size) && size > 0
+            && (size < 1 || size == Math.Floor(size)))
         {
             return size;
         }

@@ -3,7 +3,10 @@ using Spectre.Console;
 
 namespace Cluster.Cli.Learning;
 
-/// <summary>Shows the rounds of a training on stderr: one line that changes on a terminal, a line for each step otherwise, nothing with <c>--json</c>.</summary>
+/// <summary>
+/// Shows the rounds of a training on stderr: one line that changes on a terminal, a line for each step otherwise, nothing with
+/// <c>--json</c>.
+/// </summary>
 internal static class FitProgress
 {
     /// <summary>Runs a training, handing it the place to tell its rounds.</summary>
@@ -17,7 +20,8 @@ internal static class FitProgress
         var terminal = context.Terminal;
         if (terminal.IsErrorInteractive)
         {
-            return await terminal.ErrorConsole().Status().StartAsync("Training", status => fit(new Told(now => status.Status = $"Training: {Markup.Escape(Text(now))}")));
+            return await terminal.ErrorConsole().Status()
+                .StartAsync("Training", status => fit(new Told(now => status.Status = $"Training: {Markup.Escape(Text(now))}")));
         }
 
         var step = "";

@@ -63,11 +63,15 @@ internal static class FitReport
             Part("missing values filled", used.Where(column => column.Missing > 0)),
             Part("one column for each category", used.Where(column => column.Kind == ColumnKind.Category)),
             Part("not used", features.Except(used)),
-            fitted.All.Rows > fitted.Table.Rows ? $"{Count(fitted.All.Rows - fitted.Table.Rows, "row")} without {Short(fitted.Target)} left out" : "",
+            fitted.All.Rows > fitted.Table.Rows
+                ? $"{Count(fitted.All.Rows - fitted.Table.Rows, "row")} without {Short(fitted.Target)} left out"
+                : "",
         }.Where(part => part.Length > 0));
 
         static string Part(string what, IEnumerable<TableColumn> columns) =>
-            columns.Select(column => column.Name.Length > 0 ? Short(column.Name) : "row names").ToList() is { Count: > 0 } names ? $"{what}: {string.Join(", ", names)}" : "";
+            columns.Select(column => column.Name.Length > 0 ? Short(column.Name) : "row names").ToList() is { Count: > 0 } names
+                ? $"{what}: {string.Join(", ", names)}"
+                : "";
     }
 
     /// <summary>The scores of each class, and beside them how many of its rows were taken for which class.</summary>
@@ -89,7 +93,8 @@ internal static class FitReport
         {
             table.AddTexts(
             [
-                Short(one.Name), Whole(one.Rows), Number(one.Precision), Number(one.Recall), Number(one.F1), .. hasMatrix ? predicted.Select(Whole) : [],
+                Short(one.Name), Whole(one.Rows), Number(one.Precision), Number(one.Recall), Number(one.F1),
+                .. hasMatrix ? predicted.Select(Whole) : [],
             ]);
         }
 
@@ -111,7 +116,8 @@ internal static class FitReport
             table.AddColumn(PlainTable.Column(Short(name), right: true));
         }
 
-        foreach (var feature in Enumerable.Range(0, report.Features.Count).OrderByDescending(feature => functions.Max(function => Math.Abs(function[feature]))).Take(MostFeatures))
+        foreach (var feature in Enumerable.Range(0, report.Features.Count)
+            .OrderByDescending(feature => functions.Max(function => Math.Abs(function[feature]))).Take(MostFeatures))
         {
             table.AddTexts([Short(report.Features[feature]), .. functions.Select(function => Number(function[feature]))]);
         }

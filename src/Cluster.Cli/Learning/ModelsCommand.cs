@@ -73,7 +73,8 @@ internal sealed class UseVersionCommand : CliCommand
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         await using var connection = await context.ConnectAsync(cancellationToken);
-        PublishCommand.Write(context, await connection.Client.Models.UseVersionAsync(context.Arguments.GetRequiredValue(_name), context.Arguments.GetRequiredValue(_version), cancellationToken));
+        PublishCommand.Write(context, await connection.Client.Models.UseVersionAsync(
+            context.Arguments.GetRequiredValue(_name), context.Arguments.GetRequiredValue(_version), cancellationToken));
         return ExitCode.Ok;
     }
 }
@@ -92,7 +93,8 @@ internal sealed class DeleteModelCommand : CliCommand
         await connection.Client.Models.DeleteAsync(name, cancellationToken);
         if (context.Json)
         {
-            context.WriteDocument(new SortedDictionary<string, string> { ["deleted"] = name }, CliJson.Documents.SortedDictionaryStringString);
+            context.WriteDocument(
+                new SortedDictionary<string, string> { ["deleted"] = name }, CliJson.Documents.SortedDictionaryStringString);
         }
         else
         {

@@ -21,7 +21,11 @@ internal sealed class PredictCommand : CliCommand
         Add(_values);
     }
 
-    public override IReadOnlyList<string> Examples => ["cluster learning predict penguins island=Dream bill_length_mm=39.1", "cluster learning predict iris 5.1 3.5 1.4 0.2 --json | jq .scores"];
+    public override IReadOnlyList<string> Examples =>
+        [
+            "cluster learning predict penguins island=Dream bill_length_mm=39.1",
+            "cluster learning predict iris 5.1 3.5 1.4 0.2 --json | jq .scores",
+        ];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {

@@ -37,9 +37,11 @@ internal sealed class PublishCommand : CliCommand
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
-        var options = new OnnxOptions { Columns = context.Arguments.GetValue(_columns) ?? [], Classes = context.Arguments.GetValue(_classes) ?? [] };
+        var options =
+            new OnnxOptions { Columns = context.Arguments.GetValue(_columns) ?? [], Classes = context.Arguments.GetValue(_classes) ?? [] };
         await using var connection = await context.ConnectAsync(cancellationToken);
-        var published = await connection.Client.Models.PublishAsync(context.Arguments.GetRequiredValue(_name), context.Arguments.GetRequiredValue(_file), options, cancellationToken);
+        var published = await connection.Client.Models.PublishAsync(
+            context.Arguments.GetRequiredValue(_name), context.Arguments.GetRequiredValue(_file), options, cancellationToken);
         Write(context, published);
         return ExitCode.Ok;
     }
@@ -53,7 +55,9 @@ internal sealed class PublishCommand : CliCommand
         }
         else
         {
-            context.WriteLine($"{published.Name} answers with version {published.Version}, {published.Versions.First(version => version.Number == published.Version).Kind}.");
+            context.WriteLine(
+                $"{published.Name} answers with version {published.Version}, "
+                + $"{published.Versions.First(version => version.Number == published.Version).Kind}.");
         }
     }
 }

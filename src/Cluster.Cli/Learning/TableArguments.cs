@@ -99,7 +99,8 @@ internal sealed class TableArguments
             Categories = arguments.GetValue(_categories) ?? [],
             Encoding = arguments.GetValue(_encoding),
         };
-        var table = await learning.ReadAsync(InputPaths.Resolve(arguments.GetRequiredValue(_paths), context.Terminal), options, cancellationToken);
+        var table = await learning.ReadAsync(
+            InputPaths.Resolve(arguments.GetRequiredValue(_paths), context.Terminal), options, cancellationToken);
         return table.Drop(arguments.GetValue(_drop) ?? []);
     }
 

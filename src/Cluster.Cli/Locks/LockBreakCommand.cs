@@ -43,23 +43,29 @@ internal sealed class LockBreakCommand : CliCommand
         var locks = connection.Client.Locks;
         if (!context.Arguments.GetValue(_yes))
         {
-            Confirm(context, await locks.DescribeAsync(name, isSemaphore, cancellationToken) is { Holders.Count: > 0 } held ? held : throw NotHeld(name));
+            Confirm(context, await locks.DescribeAsync(name, isSemaphore, cancellationToken) is { Holders.Count: > 0 } held
+                ? held
+                : throw NotHeld(name));
         }
 
-        var broken = await locks.BreakAsync(name, context.Arguments.GetRequiredValue(_reason), by: null, isSemaphore, cancellationToken) ?? throw NotHeld(name);
+        var broken = await locks.BreakAsync(name, context.Arguments.GetRequiredValue(_reason), by: null, isSemaphore, cancellationToken)
+            ?? throw NotHeld(name);
         if (context.Json)
         {
             context.WriteDocument(LockBreakDocument.From(broken), CliJson.Documents.LockBreakDocument);
         }
         else
         {
-            context.WriteLine($"Broke {LockNameArgument.Display(name)}, held by {string.Join(", ", broken.Holders)}: tokens up to {broken.Through} hold it no longer.");
+            context.WriteLine(
+                $"Broke {LockNameArgument.Display(name)}, held by {string.Join(", ", broken.Holders)}: "
+                + $"tokens up to {broken.Through} hold it no longer.");
         }
 
         return ExitCode.Ok;
     }
 
-    private static CommandFailedException NotHeld(string name) => new(ExitCode.Failed, $"Nobody holds {LockNameArgument.Display(name)}; nothing was broken.");
+    private static CommandFailedException NotHeld(string name) =>
+        new(ExitCode.Failed, $"Nobody holds {LockNameArgument.Display(name)}; nothing was broken.");
 
     private static void Confirm(CommandContext context, LockStatus held)
     {

@@ -25,7 +25,8 @@ internal sealed class LockShowCommand : CliCommand
         var name = context.Arguments.GetRequiredValue(_name);
         var isSemaphore = context.Arguments.GetValue(_semaphore);
         await using var connection = await context.ConnectAsync(cancellationToken);
-        var status = await connection.Client.Locks.DescribeAsync(name, isSemaphore, cancellationToken) ?? new LockStatus(name, isSemaphore, [], []);
+        var status = await connection.Client.Locks.DescribeAsync(name, isSemaphore, cancellationToken)
+            ?? new LockStatus(name, isSemaphore, [], []);
         if (context.Json)
         {
             context.WriteDocument(LockDocument.From(status), CliJson.Documents.LockDocument);

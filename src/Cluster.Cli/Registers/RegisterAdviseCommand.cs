@@ -51,7 +51,10 @@ internal sealed class RegisterAdviseCommand : CliCommand
     }
 
     public override IReadOnlyList<string> Examples =>
-        ["cluster register advise --staleness 200 --read-latency 2", "cluster register advise --staleness 0 --json | jq -r '.levels[] | select(.isMet).read'"];
+        [
+            "cluster register advise --staleness 200 --read-latency 2",
+            "cluster register advise --staleness 0 --json | jq -r '.levels[] | select(.isMet).read'",
+        ];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
@@ -71,7 +74,9 @@ internal sealed class RegisterAdviseCommand : CliCommand
             return advice.IsMet ? ExitCode.Ok : ExitCode.Failed;
         }
 
-        context.WriteLine(advice is { Read: { } read, Write: { } write } ? $"Read {RegisterText.Level(read.Kind)}, write {RegisterText.Level(write.Kind)}." : "No level met the target.");
+        context.WriteLine(advice is { Read: { } read, Write: { } write }
+            ? $"Read {RegisterText.Level(read.Kind)}, write {RegisterText.Level(write.Kind)}."
+            : "No level met the target.");
         var table = PlainTable.Create("READ", "WRITE", "FRESH", "READS TOOK UP TO", "WRITES TOOK UP TO", "WHY");
         foreach (var level in advice.Levels)
         {

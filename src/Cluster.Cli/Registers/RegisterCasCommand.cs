@@ -26,14 +26,16 @@ internal sealed class RegisterCasCommand : CliCommand
         Add(_value);
     }
 
-    public override IReadOnlyList<string> Examples => ["cluster register cas orders/limit none 100", "cluster register cas orders/limit 0.0.12 120"];
+    public override IReadOnlyList<string> Examples =>
+        ["cluster register cas orders/limit none 100", "cluster register cas orders/limit 0.0.12 120"];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         var name = context.Arguments.GetRequiredValue(_name);
         await using var connection = await context.ConnectAsync(cancellationToken);
         var result = await connection.Client.Registers.Get<string>(name, context.Arguments.GetValue(_durability))
-            .CompareAndSetAsync(context.Arguments.GetValue(_version), context.Arguments.GetRequiredValue(_value), cancellationToken: cancellationToken);
+            .CompareAndSetAsync(
+                context.Arguments.GetValue(_version), context.Arguments.GetRequiredValue(_value), cancellationToken: cancellationToken);
         if (!result.Succeeded)
         {
             throw new CommandFailedException(ExitCode.Failed, $"Nothing was written: {RegisterText.Found(name, result.Current)}.");

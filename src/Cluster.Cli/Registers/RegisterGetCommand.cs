@@ -17,7 +17,12 @@ internal sealed class RegisterGetCommand : CliCommand
         Add(_durability);
     }
 
-    public override IReadOnlyList<string> Examples => ["cluster register get orders/limit", "cluster register get orders/limit --level eventual --json | jq -r .version", "cluster register get cart --level session:TOKEN"];
+    public override IReadOnlyList<string> Examples =>
+        [
+            "cluster register get orders/limit",
+            "cluster register get orders/limit --level eventual --json | jq -r .version",
+            "cluster register get cart --level session:TOKEN",
+        ];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {

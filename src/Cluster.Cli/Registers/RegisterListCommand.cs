@@ -40,7 +40,8 @@ internal sealed class RegisterListCommand : CliCommand
         var registers = await connection.Client.Registers.ListAsync(context.Arguments.GetValue(_prefix) ?? "", limit, cancellationToken);
         if (context.Json)
         {
-            context.WriteDocument([.. registers.Select(RegisterStatusDocument.From)], CliJson.Documents.IReadOnlyListRegisterStatusDocument);
+            context.WriteDocument(
+                [.. registers.Select(RegisterStatusDocument.From)], CliJson.Documents.IReadOnlyListRegisterStatusDocument);
         }
         else if (registers.Count == 0)
         {

@@ -27,7 +27,8 @@ internal sealed class RegisterSetCommand : CliCommand
         Add(_ttl);
     }
 
-    public override IReadOnlyList<string> Examples => ["cluster register set orders/limit 100", "cluster register set news 'back at noon' --ttl 3600"];
+    public override IReadOnlyList<string> Examples =>
+        ["cluster register set orders/limit 100", "cluster register set news 'back at noon' --ttl 3600"];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {

@@ -26,7 +26,8 @@ internal sealed class RegisterShowCommand : CliCommand
         Add(_type);
     }
 
-    public override IReadOnlyList<string> Examples => ["cluster register show orders/limit", "cluster register show visits --type counter --json | jq .agrees"];
+    public override IReadOnlyList<string> Examples =>
+        ["cluster register show orders/limit", "cluster register show visits --type counter --json | jq .agrees"];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
@@ -45,8 +46,10 @@ internal sealed class RegisterShowCommand : CliCommand
         }
 
         context.WriteLine(
-            $"Register {RegisterNameArgument.Display(name)} ({RegisterText.Type(type)}){(status.Exists ? "" : ", absent")}: shard {status.Shard}, epoch {status.Epoch}, home {status.Home}");
-        var table = PlainTable.Create("SILO", "STATE", "VERSION", "STRONG VERSION", "HELD FOR", "BEHIND FOR", "AGREED WITH A MAJORITY", "BYTES");
+            $"Register {RegisterNameArgument.Display(name)} ({RegisterText.Type(type)}){(status.Exists ? "" : ", absent")}: "
+            + $"shard {status.Shard}, epoch {status.Epoch}, home {status.Home}");
+        var table = PlainTable.Create(
+            "SILO", "STATE", "VERSION", "STRONG VERSION", "HELD FOR", "BEHIND FOR", "AGREED WITH A MAJORITY", "BYTES");
         foreach (var replica in status.Replicas)
         {
             table.AddRow(

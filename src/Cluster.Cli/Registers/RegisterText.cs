@@ -35,7 +35,8 @@ internal static class RegisterText
         _ => type.ToString().ToLowerInvariant(),
     };
 
-    public static string Level(ConsistencyKind level) => level == ConsistencyKind.BoundedStaleness ? "bounded" : level.ToString().ToLowerInvariant();
+    public static string Level(ConsistencyKind level) =>
+        level == ConsistencyKind.BoundedStaleness ? "bounded" : level.ToString().ToLowerInvariant();
 
     /// <summary>A value as it is printed; null is an empty line.</summary>
     public static string Value(AnyValue? value) => value is null or { IsNull: true } ? "" : value.ToString();
@@ -52,7 +53,8 @@ internal static class RegisterText
     /// <summary>How many of the replicas hold the newest.</summary>
     public static string Agreement(RegisterStatus register)
     {
-        var (behind, silent) = (register.Replicas.Count(replica => replica.IsBehind), register.Replicas.Count(replica => !replica.IsReachable));
+        var (behind, silent) =
+            (register.Replicas.Count(replica => replica.IsBehind), register.Replicas.Count(replica => !replica.IsReachable));
         return (behind, silent) switch
         {
             (0, 0) => "agree",

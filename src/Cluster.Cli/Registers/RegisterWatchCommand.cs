@@ -15,13 +15,15 @@ internal sealed class RegisterWatchCommand : CliCommand
         Add(_durability);
     }
 
-    public override IReadOnlyList<string> Examples => ["cluster register watch orders/limit", "cluster register watch orders/limit --json | jq .value"];
+    public override IReadOnlyList<string> Examples =>
+        ["cluster register watch orders/limit", "cluster register watch orders/limit --json | jq .value"];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         var name = context.Arguments.GetRequiredValue(_name);
         await using var connection = await context.ConnectAsync(cancellationToken);
-        await foreach (var value in connection.Client.Registers.Get<AnyValue>(name, context.Arguments.GetValue(_durability)).WatchAsync(cancellationToken: cancellationToken))
+        await foreach (var value in connection.Client.Registers.Get<AnyValue>(name, context.Arguments.GetValue(_durability))
+            .WatchAsync(cancellationToken: cancellationToken))
         {
             if (context.Json)
             {

@@ -41,7 +41,8 @@ internal sealed class DownCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    private static async Task WaitForEndAsync(ControlClient control, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
+    private static async Task WaitForEndAsync(
+        ControlClient control, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
         using var timer = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timer.Token);

@@ -53,7 +53,8 @@ internal sealed class EnvCommand : CliCommand
     private static SortedDictionary<string, string> Variables(CommandContext context)
     {
         var wanted = context.Location.SiloConfiguration().AsEnumerable()
-            .Where(pair => pair.Value is not null && Array.Exists(Sections, section => pair.Key.StartsWith(section, StringComparison.Ordinal)));
+            .Where(pair =>
+                pair.Value is not null && Array.Exists(Sections, section => pair.Key.StartsWith(section, StringComparison.Ordinal)));
         return new SortedDictionary<string, string>(
             wanted.ToDictionary(pair => pair.Key.Replace(":", "__"), pair => pair.Value!), StringComparer.Ordinal);
     }

@@ -7,7 +7,8 @@ namespace Cluster.Cli.Resources;
 /// <summary><c>cluster logs RESOURCE</c>: what a resource, or every replica of a group, has written.</summary>
 internal sealed class LogsCommand : CliCommand
 {
-    private readonly Argument<string> _name = ResourceArgument.Create("RESOURCE", "The resource, such as silo-2, or a group, such as silo.", r => [r.Name, r.Group]);
+    private readonly Argument<string> _name = ResourceArgument.Create(
+        "RESOURCE", "The resource, such as silo-2, or a group, such as silo.", r => [r.Name, r.Group]);
     private readonly Option<bool> _follow = new("--follow", "-f") { Description = "Keep printing new lines until Ctrl+C." };
 
     private readonly Option<int> _tail = new("--tail", "-n")
@@ -25,13 +26,15 @@ internal sealed class LogsCommand : CliCommand
         Add(_follow);
     }
 
-    public override IReadOnlyList<string> Examples => ["cluster logs silo-1", "cluster logs silo --tail 20 --follow", "cluster logs tour --json"];
+    public override IReadOnlyList<string> Examples =>
+        ["cluster logs silo-1", "cluster logs silo --tail 20 --follow", "cluster logs tour --json"];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         var name = context.Arguments.GetRequiredValue(_name);
         using var control = context.OpenControl();
-        return await ResourceArgument.UseAsync(control, name, () => ShowAsync(context, control, name, cancellationToken), cancellationToken);
+        return await ResourceArgument.UseAsync(
+            control, name, () => ShowAsync(context, control, name, cancellationToken), cancellationToken);
     }
 
     private async Task<int> ShowAsync(CommandContext context, ControlClient control, string name, CancellationToken cancellationToken)

@@ -75,5 +75,6 @@ internal sealed class ResourceActionCommand : CliCommand
 
     private static bool IsNamed(ResourceStatus resource, string name) => resource.Name == name || resource.Group == name;
 
-    private static IEnumerable<ResourceStatus> Named(IEnumerable<ResourceStatus> resources, string name) => resources.Where(r => IsNamed(r, name));
+    private static IEnumerable<ResourceStatus> Named(IEnumerable<ResourceStatus> resources, string name) =>
+        resources.Where(r => IsNamed(r, name));
 }

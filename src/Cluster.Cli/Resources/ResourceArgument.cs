@@ -16,7 +16,9 @@ internal static class ResourceArgument
         return argument;
     }
 
-    /// <summary>Does something with the resource or group that was named. When there is none of that name, the error asks for the one that is meant.</summary>
+    /// <summary>
+    /// Does something with the resource or group that was named. When there is none of that name, the error asks for the one that is meant.
+    /// </summary>
     public static async Task<int> UseAsync(ControlClient control, string name, Func<Task<int>> use, CancellationToken cancellationToken)
     {
         try
@@ -25,7 +27,8 @@ internal static class ResourceArgument
         }
         catch (ControlException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.BadRequest)
         {
-            var question = Spelling.Question(name, (await control.GetResourcesAsync(cancellationToken)).SelectMany(resource => new[] { resource.Name, resource.Group }));
+            var question = Spelling.Question(
+                name, (await control.GetResourcesAsync(cancellationToken)).SelectMany(resource => new[] { resource.Name, resource.Group }));
             if (question.Length == 0)
             {
                 throw;

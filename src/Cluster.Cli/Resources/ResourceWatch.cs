@@ -8,7 +8,8 @@ internal static class ResourceWatch
     public const int DefaultTimeoutSeconds = 120;
 
     /// <summary>
-    /// Watches until <paramref name="isDone"/>, telling <paramref name="changed"/> of each resource whose state differs from the last one seen.
+    /// Watches until <paramref name="isDone"/>, telling <paramref name="changed"/> of each resource whose state differs from the last one
+    /// seen.
     /// </summary>
     /// <param name="what">What is waited for, as the end of a sentence: <c>silo has 5 replicas</c>.</param>
     /// <exception cref="CommandFailedException">
@@ -72,7 +73,8 @@ internal static class ResourceWatch
         if (resources.FirstOrDefault(r => r.State == ResourceState.FailedToStart) is { } failed)
         {
             throw new CommandFailedException(
-                ExitCode.Failed, $"{failed.Name} failed to start: {failed.Reason?.TrimEnd('.') ?? "no reason given"}. See 'cluster logs {failed.Name}'.");
+                ExitCode.Failed,
+                $"{failed.Name} failed to start: {failed.Reason?.TrimEnd('.') ?? "no reason given"}. See 'cluster logs {failed.Name}'.");
         }
     }
 }

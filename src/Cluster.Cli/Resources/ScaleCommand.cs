@@ -29,7 +29,8 @@ internal sealed class ScaleCommand : CliCommand
     {
         var group = context.Arguments.GetRequiredValue(_group);
         using var control = context.OpenControl();
-        return await ResourceArgument.UseAsync(control, group, () => ScaleAsync(context, control, group, cancellationToken), cancellationToken);
+        return await ResourceArgument.UseAsync(
+            control, group, () => ScaleAsync(context, control, group, cancellationToken), cancellationToken);
     }
 
     private async Task<int> ScaleAsync(CommandContext context, ControlClient control, string group, CancellationToken cancellationToken)

@@ -11,14 +11,18 @@ namespace Cluster.Cli.Resources;
 /// <summary><c>cluster status</c>: what runs, and what the silos say of themselves.</summary>
 internal sealed class StatusCommand : CliCommand
 {
-    /// <summary>How long the silos may take to answer before the table is shown without them. It includes starting this process's client, which takes seconds on a busy machine.</summary>
+    /// <summary>
+    /// How long the silos may take to answer before the table is shown without them. It includes starting this process's client, which
+    /// takes seconds on a busy machine.
+    /// </summary>
     private static readonly TimeSpan SiloTimeout = TimeSpan.FromSeconds(15);
 
     private readonly Option<bool> _watch = new("--watch", "-w") { Description = "Refresh every second until Ctrl+C." };
 
     public StatusCommand() : base("status", "Shows the resources and the silos of the cluster.") => Add(_watch);
 
-    public override IReadOnlyList<string> Examples => ["cluster status", "cluster status --watch", "cluster status --json | jq '.silos[].name'"];
+    public override IReadOnlyList<string> Examples =>
+        ["cluster status", "cluster status --watch", "cluster status --json | jq '.silos[].name'"];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
@@ -42,7 +46,8 @@ internal sealed class StatusCommand : CliCommand
         return ExitCode.Cancelled;
     }
 
-    private static async Task WatchAsync(CommandContext context, ControlClient? control, SiloReader silos, CancellationToken cancellationToken)
+    private static async Task WatchAsync(
+        CommandContext context, ControlClient? control, SiloReader silos, CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1), context.Terminal.Time);
         if (context.Json || !context.Terminal.IsOutputInteractive)
@@ -59,7 +64,8 @@ internal sealed class StatusCommand : CliCommand
         {
             do
             {
-                live.UpdateTarget(new Cropped(Render(await ReadAsync(control, silos, cancellationToken), context.Terminal.Time.GetUtcNow())));
+                live.UpdateTarget(
+                    new Cropped(Render(await ReadAsync(control, silos, cancellationToken), context.Terminal.Time.GetUtcNow())));
             }
             while (await timer.WaitForNextTickAsync(cancellationToken));
         });
@@ -100,7 +106,9 @@ internal sealed class StatusCommand : CliCommand
         var rows = new List<IRenderable>();
         if (status is { AppHost: { } appHost, Resources: { } resources })
         {
-            rows.Add(new Text($"AppHost {appHost.Url}, process {appHost.ProcessId}, up {Duration.Format(now - appHost.StartedAt)}, data in {appHost.DataFolder}"));
+            rows.Add(new Text(
+                $"AppHost {appHost.Url}, process {appHost.ProcessId}, up {Duration.Format(now - appHost.StartedAt)}, data in "
+                + $"{appHost.DataFolder}"));
             rows.Add(new Text(""));
             rows.Add(ResourceTable.Create(resources, now));
             rows.Add(new Text(""));

@@ -12,7 +12,8 @@ internal sealed class SagaHistoryCommand : CliCommand
     public SagaHistoryCommand()
         : base("history", "Shows the history of a saga's steps and compensations: attempts, times, state changes and errors.") => Add(_id);
 
-    public override IReadOnlyList<string> Examples => ["cluster saga history trip-42", "cluster saga history trip-42 --json | jq '.[] | {step, input, output}'"];
+    public override IReadOnlyList<string> Examples =>
+        ["cluster saga history trip-42", "cluster saga history trip-42 --json | jq '.[] | {step, input, output}'"];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {

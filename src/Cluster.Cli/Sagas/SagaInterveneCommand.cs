@@ -16,7 +16,9 @@ internal sealed class SagaInterveneCommand : CliCommand
     };
     private readonly Func<SagaHandle, string, string?, CancellationToken, Task> _do;
 
-    private SagaInterveneCommand(string name, string description, ArgumentArity steps, Func<SagaHandle, string, string?, CancellationToken, Task> action) : base(name, description)
+    private SagaInterveneCommand(
+        string name, string description, ArgumentArity steps, Func<SagaHandle, string, string?, CancellationToken, Task> action)
+        : base(name, description)
     {
         _do = action;
         _step = new Argument<string?>("STEP") { Description = "The name of the step.", Arity = steps };

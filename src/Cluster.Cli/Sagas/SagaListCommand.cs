@@ -78,7 +78,9 @@ internal sealed class SagaListCommand : CliCommand
         }
         else if (found.Sagas.Count == 0)
         {
-            context.WriteLine(filter == new SagaFilter() ? "No saga yet." : filter == new SagaFilter { NeedsAttention = true } ? "No saga needs attention." : "No saga matches.");
+            context.WriteLine(filter == new SagaFilter() ? "No saga yet."
+                : filter == new SagaFilter { NeedsAttention = true } ? "No saga needs attention."
+                : "No saga matches.");
         }
         else
         {

@@ -24,11 +24,16 @@ internal sealed class SagaStartCommand : CliCommand
         Add(_wait);
     }
 
-    public override IReadOnlyList<string> Examples => ["cluster saga start TripSaga trip-42 --state '{\"traveller\":\"Ada\",\"destination\":\"Lisbon\"}' --wait", "cluster saga start TripSaga trip-43 --state @trip.json"];
+    public override IReadOnlyList<string> Examples =>
+        [
+            "cluster saga start TripSaga trip-42 --state '{\"traveller\":\"Ada\",\"destination\":\"Lisbon\"}' --wait",
+            "cluster saga start TripSaga trip-43 --state @trip.json",
+        ];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
-        var state = await TextOrFile.ReadAsync(_state.Name, context.Arguments.GetRequiredValue(_state), context.Terminal, cancellationToken);
+        var state = await TextOrFile.ReadAsync(
+            _state.Name, context.Arguments.GetRequiredValue(_state), context.Terminal, cancellationToken);
         await using var connection = await context.ConnectAsync(cancellationToken);
         var saga = await connection.Client.Sagas.StartFromJsonAsync(
             context.Arguments.GetRequiredValue(_kind), context.Arguments.GetRequiredValue(_id), state, cancellationToken);

@@ -35,7 +35,8 @@ internal sealed class SagaWatchCommand : CliCommand
             }
 
             if (saga.IsFinal)
-                context.WriteLine($"{saga.Id} is {saga.State.ToString().ToLowerInvariant()}{(saga.Failure is { } failure ? $": {failure}" : "")}.");
+                context.WriteLine(
+                    $"{saga.Id} is {saga.State.ToString().ToLowerInvariant()}{(saga.Failure is { } failure ? $": {failure}" : "")}.");
             context.Terminal.Output.Flush();
         }
 

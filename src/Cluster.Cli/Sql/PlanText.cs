@@ -19,7 +19,8 @@ internal static class PlanText
         var (silo, duration) = (plan.Parts.Max(part => part.Silo.Length), durations.Max(text => text.Length));
         for (var i = 0; i < plan.Parts.Count; i++)
         {
-            yield return $"  {plan.Parts[i].Silo.PadRight(silo)}  {durations[i].PadLeft(duration)}  {CellText.OneLine(plan.Parts[i].Reads)}";
+            yield return $"  {plan.Parts[i].Silo.PadRight(silo)}  {durations[i].PadLeft(duration)}  "
+                + $"{CellText.OneLine(plan.Parts[i].Reads)}";
         }
     }
 }

@@ -71,7 +71,9 @@ internal sealed class SqlCommand : CliCommand
             throw new CommandFailedException(ExitCode.Usage, $"{option} and --json are mutually exclusive. Use only one of them.");
         }
 
-        var text = context.Arguments.GetValue(_query) is { } given ? await TextOrFile.ReadAsync("QUERY", given, context.Terminal, cancellationToken) : null;
+        var text = context.Arguments.GetValue(_query) is { } given
+            ? await TextOrFile.ReadAsync("QUERY", given, context.Terminal, cancellationToken)
+            : null;
         if (text is not null && string.IsNullOrWhiteSpace(text))
         {
             throw new CommandFailedException(ExitCode.Usage, "The query is empty. Specify one such as \"SELECT * FROM 'data.csv'\".");
@@ -83,7 +85,9 @@ internal sealed class SqlCommand : CliCommand
             var table = await RunAsync(context, connection.Client, query, token);
             if (context.Terminal.HasPerson)
             {
-                context.WriteNote(string.Create(CultureInfo.InvariantCulture, $"{table.Rows.Count:N0} {(table.Rows.Count == 1 ? "row" : "rows")} in {Duration.Format(table.Duration)} on {table.Silo}"));
+                context.WriteNote(string.Create(CultureInfo.InvariantCulture,
+                    $"{table.Rows.Count:N0} {(table.Rows.Count == 1 ? "row" : "rows")} in "
+                        + $"{Duration.Format(table.Duration)} on {table.Silo}"));
             }
         });
         await (text is not null ? RunAsync(context, connection.Client, text, cancellationToken)
@@ -162,7 +166,8 @@ internal sealed class SqlCommand : CliCommand
         var shown = PlainTable.Create();
         for (var i = 0; i < table.Columns.Count; i++)
         {
-            shown.AddColumn(PlainTable.Column(CellText.OneLine(table.Columns[i].Name), right: rows.Exists(row => CellText.IsNumber(row[i]))));
+            shown.AddColumn(
+                PlainTable.Column(CellText.OneLine(table.Columns[i].Name), right: rows.Exists(row => CellText.IsNumber(row[i]))));
         }
 
         foreach (var row in rows)

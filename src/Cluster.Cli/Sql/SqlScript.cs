@@ -111,7 +111,8 @@ internal static class SqlScript
 
     /// <summary>Whether a text is of the form E'...', in which a backslash takes the next character as it is.</summary>
     private static bool IsEscaping(string text, int quote) =>
-        quote > 0 && text[quote - 1] is 'e' or 'E' && (quote == 1 || !(char.IsLetterOrDigit(text[quote - 2]) || text[quote - 2] is '_' or '$'));
+        quote > 0 && text[quote - 1] is 'e' or 'E'
+            && (quote == 1 || !(char.IsLetterOrDigit(text[quote - 2]) || text[quote - 2] is '_' or '$'));
 
     /// <summary>The mark of a text such as <c>$$it's$$</c> or <c>$tag$...$tag$</c>; null for a parameter.</summary>
     private static string? DollarTag(string text, int at)

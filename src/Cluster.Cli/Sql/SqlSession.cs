@@ -16,7 +16,8 @@ internal sealed class SqlSession(Terminal terminal, Func<string, CancellationTok
         var text = "";
 
         // The console's reader blocks, whatever it is told.
-        while (await Task.Run(terminal.Input.ReadLine, cancellationToken).WaitAsync(cancellationToken) is { } line && !(IsLeave(line) && SqlScript.IsBlank(text)))
+        while (await Task.Run(terminal.Input.ReadLine, cancellationToken).WaitAsync(cancellationToken) is { } line
+            && !(IsLeave(line) && SqlScript.IsBlank(text)))
         {
             text += line + "\n";
             if (line.Contains(';', StringComparison.Ordinal))
@@ -35,7 +36,8 @@ internal sealed class SqlSession(Terminal terminal, Func<string, CancellationTok
     public async Task RunPromptAsync()
     {
         terminal.Error.WriteLine($"End each query with a semicolon; it can span several lines. Exit with {Leave} or Ctrl+D.");
-        await using var prompt = new Prompt(SqlHistory.Prepare(terminal), new Keys(), terminal.PromptConsole, new PromptConfiguration(prompt: "sql> "));
+        await using var prompt = new Prompt(
+            SqlHistory.Prepare(terminal), new Keys(), terminal.PromptConsole, new PromptConfiguration(prompt: "sql> "));
         while (true)
         {
             var entered = await prompt.ReadLineAsync();
@@ -88,11 +90,18 @@ internal sealed class SqlSession(Terminal terminal, Func<string, CancellationTok
         private static readonly KeyPress NewLine = new(new ConsoleKeyInfo('\n', ConsoleKey.Enter, shift: true, alt: false, control: false));
 
         /// <summary>Enter begins a new line as long as the query has no semicolon.</summary>
-        protected override Task<KeyPress> TransformKeyPressAsync(string text, int caret, KeyPress keyPress, CancellationToken cancellationToken) =>
-            Task.FromResult(keyPress.ConsoleKeyInfo is { Key: ConsoleKey.Enter, Modifiers: 0 } && !IsLeave(text) && !SqlScript.IsBlank(text) && SqlScript.EndOfFirst(text) < 0 ? NewLine : keyPress);
+        protected override Task<KeyPress> TransformKeyPressAsync(
+            string text, int caret, KeyPress keyPress, CancellationToken cancellationToken) =>
+                Task.FromResult(keyPress.ConsoleKeyInfo is { Key: ConsoleKey.Enter, Modifiers: 0 } && !IsLeave(text)
+                    && !SqlScript.IsBlank(text) && SqlScript.EndOfFirst(text) < 0
+                    ? NewLine
+                    : keyPress);
 
         /// <summary>Ctrl+D leaves, as long as nothing is typed.</summary>
         protected override IEnumerable<(KeyPressPattern Pattern, KeyPressCallbackAsync Callback)> GetKeyPressCallbacks() =>
-            [(new KeyPressPattern(ConsoleModifiers.Control, ConsoleKey.D), (text, _, _) => Task.FromResult(text.Length == 0 ? new KeyPressCallbackResult(Leave, null) : null))];
+            [
+                (new KeyPressPattern(ConsoleModifiers.Control, ConsoleKey.D), (text, _, _) =>
+                    Task.FromResult(text.Length == 0 ? new KeyPressCallbackResult(Leave, null) : null)),
+            ];
     }
 }

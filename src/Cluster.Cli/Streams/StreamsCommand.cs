@@ -84,7 +84,8 @@ internal abstract class StreamCommand : CliCommand
 /// <summary><c>cluster streams show NAME</c>.</summary>
 internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a stream's progress and any problem that blocks it.")
 {
-    public override IReadOnlyList<string> Examples => ["cluster streams show page-clicks", "cluster streams show page-clicks --json | jq .events"];
+    public override IReadOnlyList<string> Examples =>
+        ["cluster streams show page-clicks", "cluster streams show page-clicks --json | jq .events"];
 
     protected override async Task RunAsync(CommandContext context, StreamJob stream, CancellationToken cancellationToken)
     {
@@ -95,7 +96,8 @@ internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a strea
             return;
         }
 
-        context.WriteLine($"{status.Name}: {status.State.ToString().ToLowerInvariant()}, started {status.StartedAt.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC");
+        context.WriteLine(
+            $"{status.Name}: {status.State.ToString().ToLowerInvariant()}, started {status.StartedAt.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC");
         if (status.Problem is { } problem)
         {
             context.WriteLine($"Problem: {KeyText.Display(problem, 2000)}");
@@ -108,7 +110,9 @@ internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a strea
 
         context.WriteLine($"{status.Events:N0} events from {status.Inputs:N0} inputs, {status.Late:N0} of them too late for their windows");
         context.WriteLine($"{status.Filtered:N0} filtered, {status.SetAside:N0} set aside");
-        context.WriteLine($"epoch {status.Epoch}, on {status.Silos} silos{(status.Watermark is { } watermark ? $"; windows have closed up to {watermark:yyyy-MM-dd HH:mm:ss}" : "")}");
+        context.WriteLine(
+            $"epoch {status.Epoch}, on {status.Silos} "
+            + $"silos{(status.Watermark is { } watermark ? $"; windows have closed up to {watermark:yyyy-MM-dd HH:mm:ss}" : "")}");
         if (status.Views.Count > 0)
         {
             context.WriteLine($"views for 'cluster sql': {string.Join(", ", status.Views)}");
@@ -116,7 +120,9 @@ internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a strea
 
         if (status.Stages.Count > 0)
         {
-            context.WriteLine($"lag {status.Lag.TotalSeconds:N1} s, back-pressure {status.BackPressure:P0}, last epoch committed in {status.EpochTime.TotalMilliseconds:N0} ms");
+            context.WriteLine(
+                $"lag {status.Lag.TotalSeconds:N1} s, back-pressure {status.BackPressure:P0}, last epoch committed in "
+                + $"{status.EpochTime.TotalMilliseconds:N0} ms");
             var table = PlainTable.Create("STAGE", "PER SECOND", "STATE", "EPOCH DONE AFTER");
             foreach (var stage in status.Stages)
             {

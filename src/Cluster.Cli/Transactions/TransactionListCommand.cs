@@ -51,7 +51,12 @@ internal sealed class TransactionListCommand : CliCommand
         Add(_limit);
     }
 
-    public override IReadOnlyList<string> Examples => ["cluster tx list --state prepared", "cluster tx list --search orders/ --since 10m", "cluster tx list --json | jq '.[] | select(.state == \"Aborted\").cause'"];
+    public override IReadOnlyList<string> Examples =>
+        [
+            "cluster tx list --state prepared",
+            "cluster tx list --search orders/ --since 10m",
+            "cluster tx list --json | jq '.[] | select(.state == \"Aborted\").cause'",
+        ];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
@@ -68,11 +73,14 @@ internal sealed class TransactionListCommand : CliCommand
         var found = await connection.Client.Transactions.FindAsync(filter, limit, cancellationToken);
         if (context.Json)
         {
-            context.WriteDocument([.. found.Transactions.Select(TransactionDocument.From)], CliJson.Documents.IReadOnlyListTransactionDocument);
+            context.WriteDocument(
+                [.. found.Transactions.Select(TransactionDocument.From)], CliJson.Documents.IReadOnlyListTransactionDocument);
         }
         else if (found.Transactions.Count == 0)
         {
-            context.WriteLine($"The silos remember no {(filter == new TransactionFilter() ? "" : "such ")}transaction. Each remembers its last 1,000 until it ends.");
+            context.WriteLine(
+                $"The silos remember no {(filter == new TransactionFilter() ? "" : "such ")}transaction. "
+                + $"Each remembers its last 1,000 until it ends.");
         }
         else
         {

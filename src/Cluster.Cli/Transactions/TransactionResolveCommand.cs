@@ -25,14 +25,16 @@ internal sealed class TransactionResolveCommand : CliCommand
         Add(_timeout);
     }
 
-    public override IReadOnlyList<string> Examples => ["cluster tx resolve 5d2e41-17-1", "cluster tx list --state prepared --json | jq -r '.[].name' | xargs -n1 cluster tx resolve"];
+    public override IReadOnlyList<string> Examples =>
+        ["cluster tx resolve 5d2e41-17-1", "cluster tx list --state prepared --json | jq -r '.[].name' | xargs -n1 cluster tx resolve"];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         var name = context.Arguments.GetRequiredValue(_name);
         var patience = TimeSpan.FromSeconds(context.Arguments.GetValue(_timeout));
         await using var connection = await context.ConnectAsync(cancellationToken);
-        var status = await connection.Client.Transactions.FinishAsync(name, patience, cancellationToken) ?? throw TransactionShowCommand.NotRemembered(name);
+        var status = await connection.Client.Transactions.FinishAsync(name, patience, cancellationToken)
+            ?? throw TransactionShowCommand.NotRemembered(name);
         if (status.State == TransactionState.Active)
         {
             throw new CommandFailedException(

@@ -46,7 +46,8 @@ internal sealed class TransactionShowCommand : CliCommand
         foreach (var seen in status.Events)
         {
             table.AddRow(
-                new Text(TransactionText.Time(seen.At)), new Text(TransactionText.Participant(seen)), new Text(seen.Silo ?? "-"), new Text(TransactionText.Event(seen)));
+                new Text(TransactionText.Time(seen.At)), new Text(TransactionText.Participant(seen)), new Text(seen.Silo ?? "-"), new Text(
+                    TransactionText.Event(seen)));
         }
 
         context.Terminal.OutputConsole().Write(table);

@@ -6,7 +6,8 @@ namespace Cluster.Cli.Transactions;
 /// <summary>Transactions in words.</summary>
 internal static class TransactionText
 {
-    public static string State(TransactionStatus status) => status.Cause is { } cause ? $"{Word(status.State.ToString())}: {Cause(cause)}" : Word(status.State.ToString());
+    public static string State(TransactionStatus status) =>
+        status.Cause is { } cause ? $"{Word(status.State.ToString())}: {Cause(cause)}" : Word(status.State.ToString());
 
     public static string Cause(TransactionAbortCause cause) => cause switch
     {
@@ -20,7 +21,8 @@ internal static class TransactionText
     public static string Event(TransactionEvent seen) => seen.Kind switch
     {
         TransactionEventKind.Begun when seen.Declared > 0 => $"begun: a batch of {seen.Declared} declared transaction(s)",
-        TransactionEventKind.Waits => $"waits for the lock of {seen.Item}{(seen.WaitsFor.Count > 0 ? $", held by {string.Join(", ", seen.WaitsFor)}" : "")}",
+        TransactionEventKind.Waits =>
+            $"waits for the lock of {seen.Item}{(seen.WaitsFor.Count > 0 ? $", held by {string.Join(", ", seen.WaitsFor)}" : "")}",
         TransactionEventKind.Granted => $"got the lock of {seen.Item}",
         TransactionEventKind.Validated => "its reads hold",
         TransactionEventKind.Asked => "asked for the commit",
@@ -31,13 +33,16 @@ internal static class TransactionText
     };
 
     /// <summary>What took part, by name, as far as there is room.</summary>
-    public static string Touched(TransactionStatus status) => status.Participants.Count == 0 ? "-" : KeyText.Display(string.Join(", ", status.Participants), 80);
+    public static string Touched(TransactionStatus status) =>
+        status.Participants.Count == 0 ? "-" : KeyText.Display(string.Join(", ", status.Participants), 80);
 
     public static string Participant(TransactionEvent seen) => KeyText.Display(seen.Participant ?? "coordinator", 60);
 
     /// <summary>From the first attempt's beginning to the last that is known.</summary>
     public static TimeSpan Took(TransactionStatus status) =>
-        status.Events.Count > 0 && status.Events.Max(one => one.At) - status.StartedAt is var took && took > TimeSpan.Zero ? took : TimeSpan.Zero;
+        status.Events.Count > 0 && status.Events.Max(one => one.At) - status.StartedAt is var took && took > TimeSpan.Zero
+            ? took
+            : TimeSpan.Zero;
 
     private static string Word(string name) => name.ToLowerInvariant();
 }

@@ -8,7 +8,8 @@ internal static class AppHostBuild
 {
     /// <summary>Returns the assembly to run.</summary>
     /// <exception cref="CommandFailedException">It does not build (exit code 1); the compiler's errors are in the message.</exception>
-    public static async Task<string> GetAssemblyAsync(AppHostProgram program, bool build, string? configuration, CancellationToken cancellationToken)
+    public static async Task<string> GetAssemblyAsync(
+        AppHostProgram program, bool build, string? configuration, CancellationToken cancellationToken)
     {
         if (!program.IsProject)
         {
@@ -35,7 +36,8 @@ internal static class AppHostBuild
                 ExitCode.Failed, $"{assembly} does not exist: the project has not been built in this configuration. Omit --no-build.");
     }
 
-    private static async Task<(int ExitCode, string Output, string Errors)> RunAsync(string[] arguments, CancellationToken cancellationToken)
+    private static async Task<(int ExitCode, string Output, string Errors)> RunAsync(
+        string[] arguments, CancellationToken cancellationToken)
     {
         using var process = Process.Start(new ProcessStartInfo(DotnetHost.Find(), arguments)
         {

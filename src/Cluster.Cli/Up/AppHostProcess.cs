@@ -8,24 +8,29 @@ namespace Cluster.Cli.Up;
 internal static class AppHostProcess
 {
     /// <summary>
-    /// In a session of its own, so that neither Ctrl+C nor closing the terminal reaches it, with its output in a file. A shell's <c>exec</c>
-    /// keeps the process id. The path of the log is <c>$0</c>, never part of the script's text.
+    /// In a session of its own, so that neither Ctrl+C nor closing the terminal reaches it, with its output in a file. A shell's
+    /// <c>exec</c> keeps the process id. The path of the log is <c>$0</c>, never part of the script's text.
     /// </summary>
     private const string DetachScript =
         """if command -v setsid >/dev/null 2>&1; then exec setsid "$@" >"$0" 2>&1 </dev/null; """
         + """else exec nohup "$@" >"$0" 2>&1 </dev/null; fi""";
 
-    /// <summary>On this terminal. With <paramref name="redirect"/> its output can be read instead. It is told how the command is typed: <paramref name="command"/>.</summary>
-    public static Process StartAttached(string assembly, string workingDirectory, IEnumerable<string> arguments, string command, bool redirect) =>
-        Start(new ProcessStartInfo(DotnetHost.Find(), [assembly, .. arguments])
-        {
-            WorkingDirectory = workingDirectory,
-            RedirectStandardOutput = redirect,
-            Environment = { [CommandText.Variable] = command },
-        });
+    /// <summary>
+    /// On this terminal. With <paramref name="redirect"/> its output can be read instead. It is told how the command is typed:
+    /// <paramref name="command"/>.
+    /// </summary>
+    public static Process StartAttached(
+        string assembly, string workingDirectory, IEnumerable<string> arguments, string command, bool redirect) =>
+            Start(new ProcessStartInfo(DotnetHost.Find(), [assembly, .. arguments])
+            {
+                WorkingDirectory = workingDirectory,
+                RedirectStandardOutput = redirect,
+                Environment = { [CommandText.Variable] = command },
+            });
 
     /// <summary>In the background, writing to <paramref name="logFile"/>.</summary>
-    public static Process StartDetached(string assembly, string workingDirectory, IEnumerable<string> arguments, string command, string logFile)
+    public static Process StartDetached(
+        string assembly, string workingDirectory, IEnumerable<string> arguments, string command, string logFile)
     {
         if (!OperatingSystem.IsWindows())
         {

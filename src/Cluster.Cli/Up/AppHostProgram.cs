@@ -65,7 +65,8 @@ internal sealed record AppHostProgram(string Path, string WorkingDirectory)
         }
 
         var named = Directory.EnumerateFiles(folder, "*.AppHost.csproj")
-            .Concat(Directory.EnumerateDirectories(folder, "*.AppHost").SelectMany(inner => Directory.EnumerateFiles(inner, "*.AppHost.csproj")))
+            .Concat(Directory.EnumerateDirectories(folder, "*.AppHost")
+                .SelectMany(inner => Directory.EnumerateFiles(inner, "*.AppHost.csproj")))
             .Where(TakesOurOptions)
             .Order(StringComparer.Ordinal)
             .ToList();

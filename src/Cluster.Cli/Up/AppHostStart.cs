@@ -32,7 +32,9 @@ internal sealed class AppHostStart(
     }
 
     /// <summary>Starts it in the background, waits until all of it is healthy, and reports.</summary>
-    /// <exception cref="CommandFailedException">It ended, a resource failed to start (exit code 1), or the time is up (exit code 4).</exception>
+    /// <exception cref="CommandFailedException">
+    /// It ended, a resource failed to start (exit code 1), or the time is up (exit code 4).
+    /// </exception>
     public async Task<int> DetachedAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         var time = context.Terminal.Time;
@@ -70,7 +72,8 @@ internal sealed class AppHostStart(
             && resources.All(r => r.State == ResourceState.Running || r is { State: ResourceState.Exited, ExitCode: 0 });
     }
 
-    private async Task<ControlInfo> WaitForControlAsync(Process process, string logFile, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task<ControlInfo> WaitForControlAsync(
+        Process process, string logFile, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var started = context.Terminal.Time.GetTimestamp();
         while (true)

@@ -15,7 +15,9 @@ internal sealed class UpArguments
         HelpName = "N",
 
         // The AppHost looks at ranges itself.
-        CustomParser = silos => silos.Tokens[0].Value is var text && text.Contains("..", StringComparison.Ordinal) ? text : Number(silos)?.ToString(CultureInfo.InvariantCulture),
+        CustomParser = silos => silos.Tokens[0].Value is var text && text.Contains("..", StringComparison.Ordinal)
+            ? text
+            : Number(silos)?.ToString(CultureInfo.InvariantCulture),
     };
 
     private readonly Option<int?> _port = new("--port")

@@ -57,7 +57,8 @@ internal sealed class UpCommand : CliCommand
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
-        var program = AppHostProgram.Find(context.Arguments.GetValue(_project), context.Terminal.WorkingDirectory, AppContext.BaseDirectory);
+        var program = AppHostProgram.Find(
+            context.Arguments.GetValue(_project), context.Terminal.WorkingDirectory, AppContext.BaseDirectory);
         var dataFolder = context.Data ?? Path.Combine(program.WorkingDirectory, DefaultFolder.Name);
         if (ControlClient.FindIn(dataFolder) is { } running)
         {

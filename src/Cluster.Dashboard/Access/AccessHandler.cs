@@ -43,7 +43,8 @@ internal sealed class AccessHandler(
                 : AuthenticateResult.Fail(Oidc.Explain(jwt.Failure));
         }
 
-        return await Context.AuthenticateAsync(AccessScheme.Cookie) is { Principal: { } cookie } && users.Find(cookie, Scheme.Name) is { } signedIn
+        return await Context.AuthenticateAsync(AccessScheme.Cookie) is { Principal: { } cookie }
+            && users.Find(cookie, Scheme.Name) is { } signedIn
             ? Granted(signedIn)
             : AuthenticateResult.NoResult();
     }
@@ -74,7 +75,8 @@ internal sealed class AccessHandler(
 
     protected override Task HandleForbiddenAsync(AuthenticationProperties properties)
     {
-        var roles = Context.GetEndpoint()?.Metadata.OfType<IAuthorizeData>().Select(needed => needed.Roles).LastOrDefault(needed => needed is not null);
+        var roles = Context.GetEndpoint()?.Metadata.OfType<IAuthorizeData>().Select(needed => needed.Roles)
+            .LastOrDefault(needed => needed is not null);
         var name = Context.User.Identity?.Name;
         var remedy = AccessUsers.IsOfProvider(Context.User)
             ? $"Roles come from the provider, by {OidcOptions.Section}:RoleClaim and Roles."

@@ -70,7 +70,9 @@ internal sealed class AccessOptionsValidator : IValidateOptions<AccessOptions>
         var problems = new List<string>(options.Oidc?.Problems() ?? []);
         if (options.Token is { Length: < FewestCharacters })
         {
-            problems.Add($"{AccessOptions.Section}:Token must have at least {FewestCharacters} characters; leave it out to answer this machine only.");
+            problems.Add(
+                $"{AccessOptions.Section}:Token must have at least {FewestCharacters} characters; "
+                + $"leave it out to answer this machine only.");
         }
 
         if (options.MaxUploadBytes is < 1 or > int.MaxValue)
@@ -85,7 +87,8 @@ internal sealed class AccessOptionsValidator : IValidateOptions<AccessOptions>
             {
                 problems.Add($"{key}:Token must have at least {FewestCharacters} characters.");
             }
-            else if (settings.Token == options.Token || options.Users.Any(other => other.Key != user && other.Value.Token == settings.Token))
+            else if (settings.Token == options.Token
+                || options.Users.Any(other => other.Key != user && other.Value.Token == settings.Token))
             {
                 problems.Add($"{key}:Token is another user's, too. Give each user a token of its own.");
             }

@@ -18,5 +18,6 @@ internal static class AccessScheme
     /// <summary>Compares without telling by its duration how much was right.</summary>
     public static bool Matches(string? given, string token) =>
         given is not null
-        && CryptographicOperations.FixedTimeEquals(SHA256.HashData(Encoding.UTF8.GetBytes(given)), SHA256.HashData(Encoding.UTF8.GetBytes(token)));
+        && CryptographicOperations.FixedTimeEquals(
+            SHA256.HashData(Encoding.UTF8.GetBytes(given)), SHA256.HashData(Encoding.UTF8.GetBytes(token)));
 }

@@ -68,7 +68,8 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
         IsOfProvider(cookie) ? options.Value.Oidc is { } oidc && cookie.HasClaim(ProviderClaim, Digest(oidc)) ? cookie : null
         : cookie.FindFirstValue(TokenClaim) is not { } digest
             ? options.Value.Token is { } shared && cookie.HasClaim(SharedTokenClaim, Digest(shared)) ? OfSharedToken(shared, scheme) : null
-            : options.Value.Users.TryGetValue(cookie.Identity!.Name!, out var user) && Digest(user.Token!) == digest ? Of(cookie.Identity.Name!, user, scheme)
+            : options.Value.Users.TryGetValue(cookie.Identity!.Name!, out var user)
+                && Digest(user.Token!) == digest ? Of(cookie.Identity.Name!, user, scheme)
             : null;
 
     /// <summary>What pages call a user.</summary>

@@ -7,13 +7,16 @@ internal static class ApiRoles
 {
     private static readonly HashSet<string> OfOperators =
     [
-        "StartResource", "StopResource", "RestartResource", "ScaleGroup", "BreakLock", "ResolveTransaction", "RetrySaga", "SkipSagaStep", "CancelSaga", "StartRegisterDrill",
+        "StartResource", "StopResource", "RestartResource", "ScaleGroup", "BreakLock", "ResolveTransaction", "RetrySaga", "SkipSagaStep",
+        "CancelSaga", "StartRegisterDrill",
         "TerminateSaga",
     ];
 
     private static readonly HashSet<string> OfBoth = ["CancelJob", "StopStream", "SkipEvent", "RewindStream", "SignalSaga"];
 
-    /// <summary>Has each call that changes something ask for a role, calls that are added later among them: those of nobody else are for developers.</summary>
+    /// <summary>
+    /// Has each call that changes something ask for a role, calls that are added later among them: those of nobody else are for developers.
+    /// </summary>
     public static void RequireRoles(this IEndpointConventionBuilder api) => api.Finally(endpoint =>
     {
         var methods = endpoint.Metadata.OfType<HttpMethodMetadata>().LastOrDefault()?.HttpMethods ?? [];
@@ -22,12 +25,16 @@ internal static class ApiRoles
             var name = endpoint.Metadata.OfType<IEndpointNameMetadata>().LastOrDefault()?.EndpointName ?? "";
             endpoint.Metadata.Add(new AuthorizeAttribute
             {
-                Roles = OfBoth.Contains(name) ? $"{AccessRoles.Operator},{AccessRoles.Developer}" : OfOperators.Contains(name) ? AccessRoles.Operator : AccessRoles.Developer,
+                Roles = OfBoth.Contains(name) ? $"{AccessRoles.Operator},{AccessRoles.Developer}"
+                    : OfOperators.Contains(name) ? AccessRoles.Operator
+                    : AccessRoles.Developer,
             });
         }
     });
 
     /// <summary>The role without which a page is of no use, or null.</summary>
     public static string? OfPage(Type page) =>
-        page == typeof(Components.Pages.Sql) || page == typeof(Components.Pages.NewJob) || page == typeof(Components.Pages.NewSaga) ? AccessRoles.Developer : null;
+        page == typeof(Components.Pages.Sql) || page == typeof(Components.Pages.NewJob) || page == typeof(Components.Pages.NewSaga)
+            ? AccessRoles.Developer
+            : null;
 }

@@ -1,15 +1,18 @@
 namespace Cluster.Dashboard.Access;
 
 /// <summary>
-/// Keeps every page from loading anything from outside, and from being framed. The API reference and Orleans' own dashboard are built with inline scripts.
+/// Keeps every page from loading anything from outside, and from being framed. The API reference and Orleans' own dashboard are built with
+/// inline scripts.
 /// </summary>
 internal sealed class SecurityHeadersMiddleware(RequestDelegate next)
 {
     private const string Own =
-        "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; object-src 'none'; base-uri 'self'; form-action 'self'; frame-ancestors 'none'";
+        "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; object-src 'none'; base-uri 'self'; "
+        + "form-action 'self'; frame-ancestors 'none'";
 
     private const string Foreign =
-        "default-src 'self'; img-src 'self' data:; font-src 'self' data:; style-src 'self' 'unsafe-inline'; script-src 'self' 'unsafe-inline' 'unsafe-eval'; "
+        "default-src 'self'; img-src 'self' data:; font-src 'self' data:; style-src 'self' 'unsafe-inline'; "
+        + "script-src 'self' 'unsafe-inline' 'unsafe-eval'; "
         + "worker-src 'self' blob:; object-src 'none'; base-uri 'self'; frame-ancestors 'none'";
 
     public Task InvokeAsync(HttpContext context)

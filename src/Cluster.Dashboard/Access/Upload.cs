@@ -5,8 +5,13 @@ namespace Cluster.Dashboard.Access;
 /// <summary>A file that is a request's body.</summary>
 internal static class Upload
 {
-    /// <summary>Reads it into memory. One that is too large is refused before it is read, where the request tells its length, and else as soon as it shows.</summary>
-    /// <exception cref="BadHttpRequestException">It is larger than <paramref name="limit"/> (status 413); the message names the setting.</exception>
+    /// <summary>
+    /// Reads it into memory. One that is too large is refused before it is read, where the request tells its length, and else as soon as it
+    /// shows.
+    /// </summary>
+    /// <exception cref="BadHttpRequestException">
+    /// It is larger than <paramref name="limit"/> (status 413); the message names the setting.
+    /// </exception>
     public static async Task<ReadOnlyMemory<byte>> ReadAsync(HttpRequest request, long limit, CancellationToken cancellationToken)
     {
         if (request.ContentLength > limit)
@@ -33,7 +38,9 @@ internal static class Upload
     }
 
     private static BadHttpRequestException TooLarge(long limit, Exception? cause) => new(
-        $"The file is too large: this dashboard takes {limit:N0} bytes. Set {AccessOptions.Section}:{nameof(AccessOptions.MaxUploadBytes)}, or use a client of the silos, such as 'cluster learning publish'.",
+        $"The file is too large: this dashboard takes {limit:N0} bytes. Set "
+            + $"{AccessOptions.Section}:{nameof(AccessOptions.MaxUploadBytes)}, or use a client of the silos, such as "
+            + $"'cluster learning publish'.",
         StatusCodes.Status413PayloadTooLarge,
         cause!);
 }

@@ -17,7 +17,8 @@ internal static class ApiServiceCollectionExtensions
             description.Info.Title = "Cluster";
             description.Info.Version = typeof(ApiServiceCollectionExtensions).Assembly.GetName().Version?.ToString(3);
             description.Info.Description =
-                "Everything that the dashboard does, for programs. Errors are problem details (RFC 9457) whose detail says what was wrong and what would be right.";
+                "Everything that the dashboard does, for programs. "
+                + "Errors are problem details (RFC 9457) whose detail says what was wrong and what would be right.";
             description.AddComponent<IOpenApiSecurityScheme>("bearer", new OpenApiSecurityScheme
             {
                 Type = SecuritySchemeType.Http,

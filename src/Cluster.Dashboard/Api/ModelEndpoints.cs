@@ -20,17 +20,21 @@ internal static class ModelEndpoints
         models.MapGet("/", ListAsync).WithName("ListModels").WithSummary("The published models with their versions");
 
         var model = models.MapGroup("/{name}").ProducesProblem(StatusCodes.Status404NotFound);
-        model.MapGet("/", DescribeAsync).WithName("DescribeModel").WithSummary("The columns that a model needs, its classes, and what its training found");
+        model.MapGet("/", DescribeAsync).WithName("DescribeModel")
+            .WithSummary("The columns that a model needs, its classes, and what its training found");
         model.MapPut("/", PublishAsync).WithName("PublishModel").WithSummary("Publish an ONNX file as the next version of a model")
             .Accepts<Stream>(Onnx).ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status413PayloadTooLarge);
         model.MapDelete("/", DeleteAsync).WithName("DeleteModel").WithSummary("Delete a model with all its versions");
         model.MapPut("/version", UseVersionAsync).WithName("UseModelVersion").WithSummary("Answer with another version from now on");
-        model.MapPost("/predict", PredictAsync).WithName("Predict").WithSummary("Predict some rows, a JSON array of objects with the model's columns by name")
+        model.MapPost("/predict", PredictAsync)
+            .WithName("Predict")
+            .WithSummary("Predict some rows, a JSON array of objects with the model's columns by name")
             .ProducesProblem(StatusCodes.Status400BadRequest);
     }
 
-    private static async Task<Ok<IReadOnlyList<PublishedModel>>> ListAsync(ClusterConnection cluster, CancellationToken cancellationToken) =>
-        TypedResults.Ok(await cluster.Client.Models.ListAsync(cancellationToken));
+    private static async Task<Ok<IReadOnlyList<PublishedModel>>> ListAsync(
+        ClusterConnection cluster, CancellationToken cancellationToken) =>
+            TypedResults.Ok(await cluster.Client.Models.ListAsync(cancellationToken));
 
     private static async Task<Ok<ModelDescription>> DescribeAsync(
         [Description("The model.")] string name, ClusterConnection cluster, CancellationToken cancellationToken) =>
@@ -50,17 +54,25 @@ internal static class ModelEndpoints
         return TypedResults.Ok(await cluster.Client.Models.PublishAsync(name, file, options, cancellationToken));
     }
 
-    private static async Task<NoContent> DeleteAsync([Description("The model.")] string name, ClusterConnection cluster, CancellationToken cancellationToken)
+    private static async Task<NoContent> DeleteAsync(
+        [Description("The model.")] string name, ClusterConnection cluster, CancellationToken cancellationToken)
     {
         await cluster.Client.Models.DeleteAsync(name, cancellationToken);
         return TypedResults.NoContent();
     }
 
     private static async Task<Ok<PublishedModel>> UseVersionAsync(
-        [Description("The model.")] string name, [Description("The number of the version.")] int version, ClusterConnection cluster, CancellationToken cancellationToken) =>
+        [Description("The model.")] string name,
+        [Description("The number of the version.")] int version,
+        ClusterConnection cluster,
+        CancellationToken cancellationToken) =>
         TypedResults.Ok(await cluster.Client.Models.UseVersionAsync(name, version, cancellationToken));
 
     private static async Task<Ok<IReadOnlyList<ModelPrediction>>> PredictAsync(
-        [Description("The model.")] string name, [FromBody] JsonElement rows, ClusterConnection cluster, CancellationToken cancellationToken) =>
-        TypedResults.Ok(await cluster.Client.Models.PredictManyAsync(name, rows.ValueKind == JsonValueKind.Array ? rows.EnumerateArray().Cast<object>() : [rows], cancellationToken));
+        [Description("The model.")] string name,
+        [FromBody] JsonElement rows,
+        ClusterConnection cluster,
+        CancellationToken cancellationToken) =>
+        TypedResults.Ok(await cluster.Client.Models.PredictManyAsync(
+            name, rows.ValueKind == JsonValueKind.Array ? rows.EnumerateArray().Cast<object>() : [rows], cancellationToken));
 }

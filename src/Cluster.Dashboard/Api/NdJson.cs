@@ -2,7 +2,9 @@ using System.Text.Json;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>A stream as one JSON object a line, each sent when it comes. A failure before the first line is an ordinary error response.</summary>
+/// <summary>
+/// A stream as one JSON object a line, each sent when it comes. A failure before the first line is an ordinary error response.
+/// </summary>
 internal sealed class NdJson<T>(IAsyncEnumerable<T> items) : IResult
 {
     public const string ContentType = "application/x-ndjson";
@@ -10,7 +12,8 @@ internal sealed class NdJson<T>(IAsyncEnumerable<T> items) : IResult
     public async Task ExecuteAsync(HttpContext httpContext)
     {
         var cancellationToken = httpContext.RequestAborted;
-        var options = httpContext.RequestServices.GetRequiredService<Microsoft.Extensions.Options.IOptions<Microsoft.AspNetCore.Http.Json.JsonOptions>>();
+        var options = httpContext.RequestServices
+            .GetRequiredService<Microsoft.Extensions.Options.IOptions<Microsoft.AspNetCore.Http.Json.JsonOptions>>();
         await using var item = items.GetAsyncEnumerator(cancellationToken);
         try
         {

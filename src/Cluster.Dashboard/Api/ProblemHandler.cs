@@ -44,7 +44,9 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         BadHttpRequestException bad => (bad.StatusCode, DescribeParameter(endpoint, bad.Message)),
         SqlFailedException or LearningFailedException => (StatusCodes.Status400BadRequest, exception.Message),
         // .NET adds the name that a parameter has in the library.
-        ArgumentException argument => (StatusCodes.Status400BadRequest, argument.Message.Replace($" (Parameter '{argument.ParamName}')", "", StringComparison.Ordinal)),
+        ArgumentException argument => (
+            StatusCodes.Status400BadRequest,
+            argument.Message.Replace($" (Parameter '{argument.ParamName}')", "", StringComparison.Ordinal)),
         JobNotFoundException or ModelNotFoundException or StreamNotFoundException => (StatusCodes.Status404NotFound, exception.Message),
         MessageTooLargeException => (StatusCodes.Status413PayloadTooLarge, exception.Message),
         SagaNotFoundException => (StatusCodes.Status404NotFound, exception.Message),
@@ -52,7 +54,8 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         JobFailedException => (StatusCodes.Status409Conflict, exception.Message),
         ClusterUnreachableException => (StatusCodes.Status503ServiceUnavailable, exception.Message),
         RegisterQuotaException => (StatusCodes.Status507InsufficientStorage, exception.Message),
-        QuorumUnreachableException { MayHaveTakenEffect: false } or StaleReplicasException => (StatusCodes.Status503ServiceUnavailable, exception.Message),
+        QuorumUnreachableException { MayHaveTakenEffect: false } or StaleReplicasException =>
+            (StatusCodes.Status503ServiceUnavailable, exception.Message),
         DrillRefusedException or RegisterTypeException => (StatusCodes.Status409Conflict, exception.Message),
         QuorumUnreachableException or OutcomeUnknownException => (StatusCodes.Status504GatewayTimeout, exception.Message),
         _ when exception.GetType() == typeof(ClusterException) => (StatusCodes.Status503ServiceUnavailable, exception.Message),
@@ -64,7 +67,8 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
     {
         var unread = Unread().Match(message);
         var name = unread.Groups["name"].Value;
-        var type = endpoint?.Metadata.GetMetadata<MethodInfo>()?.GetParameters().FirstOrDefault(parameter => parameter.Name == name)?.ParameterType;
+        var type = endpoint?.Metadata.GetMetadata<MethodInfo>()?.GetParameters().FirstOrDefault(parameter => parameter.Name == name)
+            ?.ParameterType;
         var wanted = (type is null ? null : Nullable.GetUnderlyingType(type) ?? type) switch
         {
             { IsEnum: true } values => $"one of {string.Join(", ", Enum.GetNames(values))}",

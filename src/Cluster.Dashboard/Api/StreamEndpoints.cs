@@ -15,15 +15,20 @@ internal static class StreamEndpoints
     {
         var streams = api.MapGroup("/streams").WithTags("Streams").ProducesProblem(StatusCodes.Status503ServiceUnavailable);
 
-        streams.MapGet("/", ListAsync).WithName("ListStreams").WithSummary("The streams that were started and not forgotten, by their names");
-        var stream = streams.MapGroup("/{name}").ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status404NotFound);
+        streams.MapGet("/", ListAsync).WithName("ListStreams")
+            .WithSummary("The streams that were started and not forgotten, by their names");
+        var stream = streams.MapGroup("/{name}").ProducesProblem(StatusCodes.Status400BadRequest)
+            .ProducesProblem(StatusCodes.Status404NotFound);
         stream.MapGet("/", GetAsync).WithName("GetStream").WithSummary("How far a stream is, and what keeps it from going on");
-        stream.MapPost("/stop", StopAsync).WithName("StopStream").WithSummary("Stop a stream behind what it has read; started again, it goes on from there");
+        stream.MapPost("/stop", StopAsync).WithName("StopStream")
+            .WithSummary("Stop a stream behind what it has read; started again, it goes on from there");
         stream.MapPost("/skip", SkipAsync).WithName("SkipEvent").WithSummary("Set aside the one bad event that holds a stream up")
             .ProducesProblem(StatusCodes.Status409Conflict);
         stream.MapPost("/rewind", RewindAsync).WithName("RewindStream")
             .WithSummary("Set a stream's event time back; no event is read again");
-        stream.MapPost("/events", PushAsync).WithName("PushEvents").WithSummary("Give a stream an event or an array of events; answered when they are on the disks of two silos")
+        stream.MapPost("/events", PushAsync)
+            .WithName("PushEvents")
+            .WithSummary("Give a stream an event or an array of events; answered when they are on the disks of two silos")
             .ProducesProblem(StatusCodes.Status504GatewayTimeout);
     }
 
@@ -34,7 +39,8 @@ internal static class StreamEndpoints
         ClusterConnection cluster,
         CancellationToken cancellationToken)
     {
-        await cluster.Client.Streams.Get(name).PushAsync(events.ValueKind == JsonValueKind.Array ? events.EnumerateArray().AsEnumerable() : [events], input, cancellationToken);
+        await cluster.Client.Streams.Get(name).PushAsync(
+            events.ValueKind == JsonValueKind.Array ? events.EnumerateArray().AsEnumerable() : [events], input, cancellationToken);
         return TypedResults.NoContent();
     }
 
@@ -67,10 +73,12 @@ internal static class StreamEndpoints
     private static async Task<Ok<IReadOnlyList<StreamStatus>>> ListAsync(ClusterConnection cluster, CancellationToken cancellationToken) =>
         TypedResults.Ok(await cluster.Client.Streams.ListAsync(cancellationToken));
 
-    private static async Task<Ok<StreamStatus>> GetAsync([Description(NameIs)] string name, ClusterConnection cluster, CancellationToken cancellationToken) =>
-        TypedResults.Ok(await cluster.Client.Streams.Get(name).GetStatusAsync(cancellationToken));
+    private static async Task<Ok<StreamStatus>> GetAsync(
+        [Description(NameIs)] string name, ClusterConnection cluster, CancellationToken cancellationToken) =>
+            TypedResults.Ok(await cluster.Client.Streams.Get(name).GetStatusAsync(cancellationToken));
 
-    private static async Task<Ok<StreamStatus>> StopAsync([Description(NameIs)] string name, ClusterConnection cluster, CancellationToken cancellationToken)
+    private static async Task<Ok<StreamStatus>> StopAsync(
+        [Description(NameIs)] string name, ClusterConnection cluster, CancellationToken cancellationToken)
     {
         var stream = cluster.Client.Streams.Get(name);
         await stream.StopAsync(cancellationToken);

@@ -9,5 +9,7 @@ internal static class Books
 
     /// <summary>Their files, where the silos can surely read them: on the machine of the local engine. None elsewhere.</summary>
     public static IReadOnlyList<string> Of(LocalEngine engine) =>
-        engine.Control is null || !Directory.Exists(Folder) ? [] : [.. Directory.EnumerateFiles(Folder, "*.txt").Order(StringComparer.Ordinal)];
+        engine.Control is null || !Directory.Exists(Folder)
+            ? []
+            : [.. Directory.EnumerateFiles(Folder, "*.txt").Order(StringComparer.Ordinal)];
 }

@@ -3,7 +3,8 @@ using Cluster.Dashboard.Live;
 namespace Cluster.Dashboard.Components;
 
 /// <summary>
-/// A page whose list may be longer than what is read of it for all pages. What its filters ask for is looked for in the cluster, at once when they change and then once a second.
+/// A page whose list may be longer than what is read of it for all pages. What its filters ask for is looked for in the cluster, at once
+/// when they change and then once a second.
 /// </summary>
 /// <typeparam name="T">What is found.</typeparam>
 public abstract class FindingComponent<T> : FilteredComponent

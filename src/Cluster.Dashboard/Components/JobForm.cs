@@ -49,7 +49,8 @@ internal sealed class JobForm
     {
         [] => "Name at least one file, folder or glob.",
         var paths => paths.FirstOrDefault(path => !Path.IsPathFullyQualified(path)) is { } relative
-            ? $"'{relative}' is relative, and silos may run in another folder. Give the whole path, such as /data/{relative.TrimStart('.', '/', '\\')}."
+            ? $"'{relative}' is relative, and silos may run in another folder. "
+                + $"Give the whole path, such as /data/{relative.TrimStart('.', '/', '\\')}."
             : null,
     };
 
@@ -74,7 +75,8 @@ internal sealed class JobForm
                 return $"'{line}' has no key and value: write KEY=VALUE, one a line.";
             }
 
-            return SettingLines.Select(KeyOf).GroupBy(key => key, StringComparer.Ordinal).FirstOrDefault(keys => keys.Count() > 1) is { } twice
+            return SettingLines.Select(KeyOf).GroupBy(key => key, StringComparer.Ordinal)
+                .FirstOrDefault(keys => keys.Count() > 1) is { } twice
                 ? $"'{twice.Key}' is set twice; give it one value."
                 : null;
         }

@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>What a list is narrowed down to, as the page's address says it: <c>?search=emma&amp;state=Failed&amp;kind=WordCount&amp;since=1h</c>.</summary>
+/// <summary>
+/// What a list is narrowed down to, as the page's address says it: <c>?search=emma&amp;state=Failed&amp;kind=WordCount&amp;since=1h</c>.
+/// </summary>
 /// <param name="Search">A text to look for, or null.</param>
 /// <param name="State">A state, or null for any.</param>
 /// <param name="Kind">A kind, or null for any.</param>
@@ -20,9 +22,13 @@ public sealed record ListFilter(string? Search, string? State, string? Kind, str
 
     /// <summary>Whether a state and a kind are those that are asked for.</summary>
     public bool Has(string? state = null, string? kind = null) =>
-        (State is null || string.Equals(State, state, StringComparison.OrdinalIgnoreCase)) && (Kind is null || string.Equals(Kind, kind, StringComparison.Ordinal));
+        (State is null || string.Equals(State, state, StringComparison.OrdinalIgnoreCase))
+            && (Kind is null || string.Equals(Kind, kind, StringComparison.Ordinal));
 
-    /// <summary>The moment from which on entries are asked for; null for any time. A span that cannot be read asks for what is still to come, so nothing matches it.</summary>
+    /// <summary>
+    /// The moment from which on entries are asked for; null for any time. A span that cannot be read asks for what is still to come, so
+    /// nothing matches it.
+    /// </summary>
     public DateTimeOffset? From(DateTimeOffset now) => Since is null ? null : now - (Span(Since) ?? TimeSpan.Zero);
 
     /// <summary>A span in words: 90 minutes.</summary>

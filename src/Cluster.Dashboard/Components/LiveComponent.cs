@@ -39,7 +39,9 @@ public abstract class LiveComponent : ComponentBase, IDisposable
     {
     }
 
-    /// <summary>The pause between two readings. It lasts for as long as the browser is away. A cancellation ends it, and does not throw.</summary>
+    /// <summary>
+    /// The pause between two readings. It lasts for as long as the browser is away. A cancellation ends it, and does not throw.
+    /// </summary>
     protected async Task PauseAsync(TimeSpan period, CancellationToken cancellationToken)
     {
         await Task.Delay(period, Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -80,7 +80,14 @@ internal static class Look
         Typography = new Typography
         {
             Default = new DefaultTypography { FontFamily = Sans, FontSize = "0.9375rem", LineHeight = "1.5", LetterSpacing = "normal" },
-            Button = new ButtonTypography { FontFamily = Sans, FontSize = "0.875rem", FontWeight = "600", TextTransform = "none", LetterSpacing = "normal" },
+            Button = new ButtonTypography
+            {
+                FontFamily = Sans,
+                FontSize = "0.875rem",
+                FontWeight = "600",
+                TextTransform = "none",
+                LetterSpacing = "normal",
+            },
             Body1 = new Body1Typography { FontFamily = Sans, FontSize = "0.9375rem", LetterSpacing = "normal" },
             Subtitle1 = new Subtitle1Typography { FontFamily = Sans, FontSize = "0.9375rem", LetterSpacing = "normal" },
             Subtitle2 = new Subtitle2Typography { FontFamily = Sans, FontSize = "0.875rem", LetterSpacing = "normal" },

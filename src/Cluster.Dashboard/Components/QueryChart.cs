@@ -11,7 +11,8 @@ public sealed class QueryChart
     private readonly IReadOnlyList<IReadOnlyList<object?>> _rows;
     private readonly int _by;
 
-    private QueryChart(IReadOnlyList<SqlColumn> columns, IReadOnlyList<IReadOnlyList<object?>> rows, int by, bool isOverTime, IReadOnlyList<int> figures)
+    private QueryChart(
+        IReadOnlyList<SqlColumn> columns, IReadOnlyList<IReadOnlyList<object?>> rows, int by, bool isOverTime, IReadOnlyList<int> figures)
     {
         (_rows, _by, IsOverTime) = (rows, by, isOverTime);
         By = columns[by].Name;
@@ -27,7 +28,9 @@ public sealed class QueryChart
     /// <summary>The columns of numbers, by their place in the result.</summary>
     public IReadOnlyList<(int Column, string Name)> Figures { get; }
 
-    /// <summary>The chart of a result; null when it has no two rows, or no column of numbers beside one of texts or of distinct times.</summary>
+    /// <summary>
+    /// The chart of a result; null when it has no two rows, or no column of numbers beside one of texts or of distinct times.
+    /// </summary>
     public static QueryChart? Of(IReadOnlyList<SqlColumn> columns, IReadOnlyList<IReadOnlyList<object?>> rows)
     {
         if (rows.Count < 2)
@@ -37,18 +40,21 @@ public sealed class QueryChart
 
         var all = Enumerable.Range(0, columns.Count).ToList();
         var figures = all.FindAll(i => Holds(i, CellText.IsNumber));
-        var times = all.FindIndex(i => Holds(i, value => Time(value) is not null) && rows.Select(row => Time(row[i])).Distinct().Count() == rows.Count);
+        var times = all.FindIndex(
+            i => Holds(i, value => Time(value) is not null) && rows.Select(row => Time(row[i])).Distinct().Count() == rows.Count);
         var by = times >= 0 ? times : all.FindIndex(i => Holds(i, value => value is string));
         return by < 0 || figures.Count == 0 ? null : new QueryChart(columns, rows, by, times >= 0, figures);
 
-        bool Holds(int column, Func<object?, bool> kind) => rows.Any(row => row[column] is not null) && rows.All(row => row[column] is null || kind(row[column]));
+        bool Holds(int column, Func<object?, bool> kind) =>
+            rows.Any(row => row[column] is not null) && rows.All(row => row[column] is null || kind(row[column]));
     }
 
     /// <summary>The points of a column of numbers, over time in its order; without those that have no number.</summary>
     public IReadOnlyList<Point> Points(int column)
     {
         var points = _rows.Where(row => row[column] is not null && (row[_by] is not null || !IsOverTime))
-            .Select(row => new Point(row[_by] is { } by ? CellText.Of(by) : "NULL", Time(row[_by]) ?? default, Number(row[column]!), Short(row[column]!)))
+            .Select(row => new Point(
+                row[_by] is { } by ? CellText.Of(by) : "NULL", Time(row[_by]) ?? default, Number(row[column]!), Short(row[column]!)))
             .Where(point => double.IsFinite(point.Value));
         return [.. IsOverTime ? points.OrderBy(point => point.At) : points];
     }
@@ -63,9 +69,12 @@ public sealed class QueryChart
 
     /// <summary>A number as a chart has room for: 1,234.57. Very small and very great ones as the table shows them.</summary>
     private static string Short(object value) =>
-        Number(value) is var number && (number == 0 || Math.Abs(number) is >= 0.01 and < 1e15) ? number.ToString("#,0.##", CultureInfo.InvariantCulture) : CellText.Of(value);
+        Number(value) is var number && (number == 0 || Math.Abs(number) is >= 0.01 and < 1e15)
+            ? number.ToString("#,0.##", CultureInfo.InvariantCulture)
+            : CellText.Of(value);
 
-    private static double Number(object value) => value is BigInteger big ? (double)big : Convert.ToDouble(value, CultureInfo.InvariantCulture);
+    private static double Number(object value) =>
+        value is BigInteger big ? (double)big : Convert.ToDouble(value, CultureInfo.InvariantCulture);
 
     /// <summary>A number at a text or a moment.</summary>
     /// <param name="Label">The text, or the moment as one.</param>

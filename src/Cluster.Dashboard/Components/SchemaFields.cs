@@ -64,7 +64,9 @@ internal static class SchemaFields
         }
 
         var values = Items(schema, "enum").Where(value => value.ValueKind != JsonValueKind.Null).Select(value => value.ToString()).ToList();
-        var types = schema.TryGetProperty("type", out var type) ? type.ValueKind == JsonValueKind.Array ? type.EnumerateArray().Select(one => one.GetString()).ToList() : [type.GetString()] : [];
+        var types = schema.TryGetProperty("type", out var type)
+            ? type.ValueKind == JsonValueKind.Array ? type.EnumerateArray().Select(one => one.GetString()).ToList() : [type.GetString()]
+            : [];
         var word = values.Count > 0 ? $"one of {string.Join(", ", values)}" : types.Find(one => one != "null") switch
         {
             "string" when schema.TryGetProperty("format", out var format) => $"text ({format.ToString().Replace('-', ' ')})",
@@ -73,12 +75,16 @@ internal static class SchemaFields
             "number" => "number",
             "boolean" => "true or false",
             "array" => schema.TryGetProperty("items", out var items) ? $"list of: {Words(items)}" : "list",
-            "object" when schema.TryGetProperty("additionalProperties", out var value) && value.ValueKind == JsonValueKind.Object => $"names, each with: {Words(value)}",
+            "object" when schema.TryGetProperty("additionalProperties", out var value) && value.ValueKind == JsonValueKind.Object =>
+                $"names, each with: {Words(value)}",
             "object" => "object",
             _ => "anything",
         };
-        return types.Contains("null") || Items(schema, "enum").Any(value => value.ValueKind == JsonValueKind.Null) ? $"{word}, or null" : word;
+        return types.Contains("null") || Items(schema, "enum").Any(value => value.ValueKind == JsonValueKind.Null)
+            ? $"{word}, or null"
+            : word;
     }
 
-    private static IEnumerable<JsonElement> Items(JsonElement schema, string name) => schema.TryGetProperty(name, out var items) ? items.EnumerateArray() : [];
+    private static IEnumerable<JsonElement> Items(JsonElement schema, string name) =>
+        schema.TryGetProperty(name, out var items) ? items.EnumerateArray() : [];
 }

@@ -1,6 +1,8 @@
 namespace Cluster.Dashboard.Components;
 
-/// <summary>The theme as the browser's cookies tell it: the reader's choice, and what the system preferred when the page was last loaded.</summary>
+/// <summary>
+/// The theme as the browser's cookies tell it: the reader's choice, and what the system preferred when the page was last loaded.
+/// </summary>
 /// <param name="Choice">The reader's choice.</param>
 /// <param name="SystemIsDark">What the system prefers.</param>
 public sealed record ThemeState(ThemeChoice Choice, bool SystemIsDark)

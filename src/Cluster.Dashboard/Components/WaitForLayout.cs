@@ -3,8 +3,8 @@ using Cluster.Dashboard.Live;
 namespace Cluster.Dashboard.Components;
 
 /// <summary>
-/// Where the parties of a wait-for graph stand: who waits for nobody in the column at the right, who waits for those in the next to its left,
-/// and so on.
+/// Where the parties of a wait-for graph stand: who waits for nobody in the column at the right, who waits for those in the next to its
+/// left, and so on.
 /// </summary>
 internal sealed class WaitForLayout
 {
@@ -31,7 +31,8 @@ internal sealed class WaitForLayout
             var top = Headroom + ((tallest - members.Count) * RowHeight / 2.0);
             for (var i = 0; i < members.Count; i++)
             {
-                _places[members[i]] = (Margin + ((deepest - column.Key) * ColumnWidth), top + (i * RowHeight) + ((RowHeight - NodeHeight) / 2.0));
+                _places[members[i]] =
+                    (Margin + ((deepest - column.Key) * ColumnWidth), top + (i * RowHeight) + ((RowHeight - NodeHeight) / 2.0));
             }
         }
     }
@@ -52,7 +53,11 @@ internal sealed class WaitForLayout
         if (wait.Waiter == wait.Holder)
         {
             var x = fromX + (NodeWidth / 2.0);
-            return (Invariant($"M{x - 30:0.#} {fromY:0.#} C{x - 40:0.#} {fromY - 26:0.#} {x + 40:0.#} {fromY - 26:0.#} {x + 30:0.#} {fromY:0.#}"), x, fromY - 20);
+            return (
+                Invariant(
+                    $"M{x - 30:0.#} {fromY:0.#} C{x - 40:0.#} {fromY - 26:0.#} {x + 40:0.#} {fromY - 26:0.#} {x + 30:0.#} {fromY:0.#}"),
+                x,
+                fromY - 20);
         }
 
         if (fromX < toX)
@@ -71,14 +76,18 @@ internal sealed class WaitForLayout
             var (x1, y1, x2, y2) = (fromX, fromY + (NodeHeight * .8), toX + NodeWidth, toY + (NodeHeight * .8));
             var bend = (x1 - x2) / 2;
             return (
-                Invariant($"M{x1:0.#} {y1:0.#} C{x1 - bend:0.#} {y1 + spread + 14:0.#} {x2 + bend:0.#} {y2 + spread + 14:0.#} {x2 + 3:0.#} {y2:0.#}"),
+                Invariant(
+                    $"M{x1:0.#} {y1:0.#} C{x1 - bend:0.#} {y1 + spread + 14:0.#} {x2 + bend:0.#} {y2 + spread + 14:0.#} "
+                    + $"{x2 + 3:0.#} {y2:0.#}"),
                 (x1 + x2) / 2,
                 ((y1 + y2) / 2) + 3 + (spread * .75));
         }
 
         var side = fromX + NodeWidth;
         return (
-            Invariant($"M{side:0.#} {fromY + (NodeHeight / 2.0):0.#} C{side + 60 + spread:0.#} {fromY:0.#} {side + 60 + spread:0.#} {toY:0.#} {side + 3:0.#} {toY + (NodeHeight / 2.0):0.#}"),
+            Invariant(
+                $"M{side:0.#} {fromY + (NodeHeight / 2.0):0.#} C{side + 60 + spread:0.#} {fromY:0.#} {side + 60 + spread:0.#} {toY:0.#} "
+                + $"{side + 3:0.#} {toY + (NodeHeight / 2.0):0.#}"),
             side + 48 + spread,
             ((fromY + toY) / 2) + (NodeHeight / 2.0));
     }
@@ -113,5 +122,6 @@ internal sealed class WaitForLayout
     }
 
     private double Pull(WaitForGraph graph, WaitForGraph.Party party) =>
-        graph.Waits.Where(w => w.Waiter == party && _places.ContainsKey(w.Holder)).Select(w => _places[w.Holder].Y).DefaultIfEmpty(0).Average();
+        graph.Waits.Where(w => w.Waiter == party && _places.ContainsKey(w.Holder)).Select(w => _places[w.Holder].Y).DefaultIfEmpty(0)
+            .Average();
 }

@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Components.Server.Circuits;
 namespace Cluster.Dashboard.Live;
 
 /// <summary>
-/// Whether the browser of a page is connected. Blazor keeps a page for three minutes after it has lost its browser, in case that comes back.
-/// Meanwhile the page must not go on asking the cluster: a few such lists of sagas make hundreds of calls a second.
+/// Whether the browser of a page is connected. Blazor keeps a page for three minutes after it has lost its browser, in case that comes
+/// back. Meanwhile the page must not go on asking the cluster: a few such lists of sagas make hundreds of calls a second.
 /// </summary>
 internal sealed class BrowserConnection : CircuitHandler
 {

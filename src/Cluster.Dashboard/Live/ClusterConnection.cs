@@ -5,7 +5,9 @@ internal sealed class ClusterConnection(ClusterClient client, IHostApplicationLi
 {
     public const string NotYet = "No silo has answered yet; the cluster may still be starting.";
 
-    /// <summary>How long a first silo is waited for before its absence is news: connecting to a cluster that runs takes a second or two.</summary>
+    /// <summary>
+    /// How long a first silo is waited for before its absence is news: connecting to a cluster that runs takes a second or two.
+    /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly long _start = time.GetTimestamp();

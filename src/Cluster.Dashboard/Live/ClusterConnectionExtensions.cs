@@ -5,8 +5,8 @@ namespace Cluster.Dashboard.Live;
 internal static class ClusterConnectionExtensions
 {
     /// <summary>
-    /// Makes the dashboard a client of the cluster, and lets it serve while it looks for one: a page that says what is missing is of more use
-    /// than a process that waits.
+    /// Makes the dashboard a client of the cluster, and lets it serve while it looks for one: a page that says what is missing is of more
+    /// use than a process that waits.
     /// </summary>
     public static void AddClusterConnection(this WebApplicationBuilder builder)
     {

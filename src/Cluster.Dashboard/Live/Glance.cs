@@ -61,7 +61,9 @@ internal sealed record Glance(
         }
     }
 
-    /// <summary>A silo that membership has lost, unless it was stopped or scaled away, and one that is a member and does not answer.</summary>
+    /// <summary>
+    /// A silo that membership has lost, unless it was stopped or scaled away, and one that is a member and does not answer.
+    /// </summary>
     private static IEnumerable<string> SiloProblems(
         IReadOnlyList<SiloInfo> silos, IReadOnlyList<ResourceStatus>? resources, LiveState live, DateTimeOffset now)
     {
@@ -79,7 +81,8 @@ internal sealed record Glance(
             var resource = resources?.FirstOrDefault(resource => resource.Name == name);
             // Scaled away or stopped as asked; or starting, as asked or after a death, which its resource has told already.
             var isExplained = resources is not null
-                && resource is null or { State: ResourceState.Stopping or ResourceState.Exited or ResourceState.Waiting or ResourceState.Starting };
+                && resource is null
+                    or { State: ResourceState.Stopping or ResourceState.Exited or ResourceState.Waiting or ResourceState.Starting };
             if (!isExplained)
             {
                 yield return $"{name} has left the cluster; {present.Count(silo => silo.IsActive())} active silos go on without it.";

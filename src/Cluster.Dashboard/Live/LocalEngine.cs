@@ -6,8 +6,8 @@ internal sealed class LocalEngine : IDisposable
     private const string AspireVariable = "CLUSTER_ASPIRE_DASHBOARD";
 
     /// <summary>
-    /// Reads <c>CLUSTER_CONTROL_URL</c> and <c>CLUSTER_CONTROL_TOKEN</c>, which the local engine gives to each process it starts, and <c>CLUSTER_ASPIRE_DASHBOARD</c>, which an
-    /// AppHost of Aspire gives.
+    /// Reads <c>CLUSTER_CONTROL_URL</c> and <c>CLUSTER_CONTROL_TOKEN</c>, which the local engine gives to each process it starts, and
+    /// <c>CLUSTER_ASPIRE_DASHBOARD</c>, which an AppHost of Aspire gives.
     /// </summary>
     /// <exception cref="ClusterException">The address of Aspire's dashboard is none.</exception>
     public LocalEngine(IConfiguration configuration)
@@ -19,17 +19,22 @@ internal sealed class LocalEngine : IDisposable
 
         if (configuration[AspireVariable] is { Length: > 0 } aspire)
         {
-            Aspire = Uri.TryCreate(aspire, UriKind.Absolute, out var address) && (address.Scheme == Uri.UriSchemeHttp || address.Scheme == Uri.UriSchemeHttps)
+            Aspire = Uri.TryCreate(aspire, UriKind.Absolute, out var address)
+                && (address.Scheme == Uri.UriSchemeHttp || address.Scheme == Uri.UriSchemeHttps)
                 ? address
-                : throw new ClusterException($"{AspireVariable} is '{aspire}'; it must be the http or https address of Aspire's dashboard, or be left out.");
+                : throw new ClusterException(
+                    $"{AspireVariable} is '{aspire}'; it must be the http or https address of Aspire's dashboard, or be left out.");
         }
     }
 
     /// <summary>Calls the AppHost; null when something else (Aspire, a container engine, a person) started this process.</summary>
     public ControlClient? Control { get; }
 
-    /// <summary>Where relative paths in a query start: the folder that holds the cluster's data folder. Null where there is no local engine.</summary>
-    public string? Folder => Control?.Info.DataFolder is { Length: > 0 } data ? Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(data)) : null;
+    /// <summary>
+    /// Where relative paths in a query start: the folder that holds the cluster's data folder. Null where there is no local engine.
+    /// </summary>
+    public string? Folder =>
+        Control?.Info.DataFolder is { Length: > 0 } data ? Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(data)) : null;
 
     /// <summary>Aspire's own dashboard, which has the logs, traces and metrics of all resources; null where there is none.</summary>
     public Uri? Aspire { get; }

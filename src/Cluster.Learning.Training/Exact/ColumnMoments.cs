@@ -21,7 +21,8 @@ internal readonly record struct ColumnMoments(long Count, double Mean, double Va
     {
         var sums = new ExactSum[Sums * formats.Length];
         (int Start, int Rows)[] groups = [.. block.Groups(sample)];
-        for (var column = 0; column < formats.Length; column++) Add(block.Columns[column], groups, formats[column], sums.AsSpan(Sums * column, Sums));
+        for (var column = 0; column < formats.Length; column++)
+            Add(block.Columns[column], groups, formats[column], sums.AsSpan(Sums * column, Sums));
         return new TableSums(sums);
     }
 
@@ -57,7 +58,8 @@ internal readonly record struct ColumnMoments(long Count, double Mean, double Va
     {
         // A one is 2^(-unit) in its slice.
         var count = sums[0].ToBigInteger() >> -2 * One.Unit;
-        if (count.IsZero) return default;
+        if (count.IsZero)
+            return default;
         var sum = sums[1].ToBigInteger() >> -One.Unit;
         var distances = count * sums[2].ToBigInteger() - sum * sum;
         return new ColumnMoments(

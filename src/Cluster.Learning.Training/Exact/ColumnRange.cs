@@ -3,7 +3,9 @@ using System.Runtime.CompilerServices;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>What must be known of a column before its values can be added exactly. Ranges of parts of a column merge in any order.</summary>
+/// <summary>
+/// What must be known of a column before its values can be added exactly. Ranges of parts of a column merge in any order.
+/// </summary>
 /// <param name="Smallest">The smallest number; positive infinity if there is none.</param>
 /// <param name="Largest">The largest number; negative infinity if there is none.</param>
 /// <param name="LowestBit">
@@ -34,10 +36,12 @@ internal readonly record struct ColumnRange(
     {
         var range = Empty;
         // Columns without missing or infinite values take the fast way.
-        if (FindExtremes(values) is { } extremes) range = range with { Smallest = extremes.Smallest, Largest = extremes.Largest };
+        if (FindExtremes(values) is { } extremes)
+            range = range with { Smallest = extremes.Smallest, Largest = extremes.Largest };
         else
         {
-            for (var row = 0; row < values.Length; row++) range = range.Merge(OfOne(values[row], firstRow + row));
+            for (var row = 0; row < values.Length; row++)
+                range = range.Merge(OfOne(values[row], firstRow + row));
         }
         return range with { LowestBit = FindLowestBit(values, Math.Max(Math.Abs(range.Smallest), Math.Abs(range.Largest))) };
     }
@@ -78,21 +82,26 @@ internal readonly record struct ColumnRange(
             (low, high) = (Math.Min(low, values[row]), Math.Max(high, values[row]));
             zero += values[row] - values[row];
         }
-        if (zero != 0) return null;
-        for (var lane = 0; lane < Vector<double>.Count; lane++) (low, high) = (Math.Min(low, smallest[lane]), Math.Max(high, largest[lane]));
+        if (zero != 0)
+            return null;
+        for (var lane = 0; lane < Vector<double>.Count; lane++)
+            (low, high) = (Math.Min(low, smallest[lane]), Math.Max(high, largest[lane]));
         // Which zero is the smaller one differs between processors. Adding zero leaves the positive one.
         return (low + 0.0, high + 0.0);
     }
 
     private static int FindLowestBit(ReadOnlySpan<double> values, double magnitude)
     {
-        if (magnitude == 0 || !double.IsFinite(magnitude)) return int.MaxValue;
+        if (magnitude == 0 || !double.IsFinite(magnitude))
+            return int.MaxValue;
         var (lowest, enough) = (int.MaxValue, Math.Min(-1, Math.ILogB(magnitude) - 3 * SliceFormat.FurtherBits));
         foreach (var value in values)
         {
-            if (value == 0 || !double.IsFinite(value)) continue;
+            if (value == 0 || !double.IsFinite(value))
+                continue;
             lowest = Math.Min(lowest, LowestBitOf(value));
-            if (lowest <= enough) break;
+            if (lowest <= enough)
+                break;
         }
         return lowest;
     }

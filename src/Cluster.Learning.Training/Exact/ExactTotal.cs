@@ -2,7 +2,9 @@ using System.Numerics;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>The exact sum of any doubles, whose range need not be known before. Slower than <see cref="ProductSums"/>: about 3 ns a number.</summary>
+/// <summary>
+/// The exact sum of any doubles, whose range need not be known before. Slower than <see cref="ProductSums"/>: about 3 ns a number.
+/// </summary>
 internal sealed class ExactTotal
 {
     // The sum is a whole number of 2^-1074, in digits of 32 bits. A digit of 64 bits holds the carries of two billion additions.
@@ -18,13 +20,16 @@ internal sealed class ExactTotal
     {
         var bits = BitConverter.DoubleToInt64Bits(value);
         var exponent = (int)(bits >> 52 & 0x7FF);
-        if (exponent == 0x7FF) throw new ArgumentOutOfRangeException(nameof(value), value, "Only finite numbers can be added.");
+        if (exponent == 0x7FF)
+            throw new ArgumentOutOfRangeException(nameof(value), value, "Only finite numbers can be added.");
         var fraction = (UInt128)(ulong)(bits & 0xFFFFFFFFFFFFF | (exponent == 0 ? 0 : 1L << 52));
         var place = Math.Max(exponent - 1, 0);
         fraction <<= place % DigitBits;
         var sign = bits < 0 ? -1 : 1;
-        for (var digit = place / DigitBits; fraction != 0; digit++, fraction >>= DigitBits) _digits[digit] += sign * (long)(uint)fraction;
-        if (++_additions == AdditionsBeforeCarry) Carry();
+        for (var digit = place / DigitBits; fraction != 0; digit++, fraction >>= DigitBits)
+            _digits[digit] += sign * (long)(uint)fraction;
+        if (++_additions == AdditionsBeforeCarry)
+            Carry();
     }
 
     /// <summary>Adds the product of two numbers without rounding it, if it is neither tiny nor huge.</summary>
@@ -40,14 +45,16 @@ internal sealed class ExactTotal
     {
         Carry();
         other.Carry();
-        for (var i = 0; i < _digits.Length; i++) _digits[i] += other._digits[i];
+        for (var i = 0; i < _digits.Length; i++)
+            _digits[i] += other._digits[i];
     }
 
     /// <summary>The sum as a whole number of <c>2^-1074</c>.</summary>
     public BigInteger ToBigInteger()
     {
         var sum = BigInteger.Zero;
-        for (var i = _digits.Length - 1; i >= 0; i--) sum = (sum << DigitBits) + _digits[i];
+        for (var i = _digits.Length - 1; i >= 0; i--)
+            sum = (sum << DigitBits) + _digits[i];
         return sum;
     }
 

@@ -5,7 +5,8 @@ using System.Runtime.InteropServices;
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// An exponential function with the same bits on every processor and operating system, which <see cref="Math.Exp"/> and vector libraries do not promise.
+/// An exponential function with the same bits on every processor and operating system, which <see cref="Math.Exp"/> and vector libraries do
+/// not promise.
 /// </summary>
 internal static class Exponential
 {
@@ -14,15 +15,21 @@ internal static class Exponential
 
     // The Taylor series from r^13 / 13! down.
     private static ReadOnlySpan<double> Series =>
-        [1 / 6227020800.0, 1 / 479001600.0, 1 / 39916800.0, 1 / 3628800.0, 1 / 362880.0, 1 / 40320.0, 1 / 5040.0, 1 / 720.0, 1 / 120.0, 1 / 24.0, 1 / 6.0, 1 / 2.0, 1, 1];
+        [
+            1 / 6227020800.0, 1 / 479001600.0, 1 / 39916800.0, 1 / 3628800.0, 1 / 362880.0, 1 / 40320.0, 1 / 5040.0, 1 / 720.0, 1 / 120.0,
+            1 / 24.0, 1 / 6.0, 1 / 2.0, 1, 1,
+        ];
 
-    /// <summary>Replaces each value by e to its power, off by about one unit in the last place. Values are cut off at -708 and 709.</summary>
+    /// <summary>
+    /// Replaces each value by e to its power, off by about one unit in the last place. Values are cut off at -708 and 709.
+    /// </summary>
     public static void Of(Span<double> values)
     {
         var group = 4 * Vector<double>.Count;
         var whole = values.Length & -group;
         OfGroups(values[..whole]);
-        if (whole == values.Length) return;
+        if (whole == values.Length)
+            return;
 
         Span<double> rest = stackalloc double[group];
         values[whole..].CopyTo(rest);
@@ -36,7 +43,8 @@ internal static class Exponential
     {
         for (var vectors = MemoryMarshal.Cast<double, Vector<double>>(values); vectors.Length >= 4; vectors = vectors[4..])
         {
-            Vector<double> r0 = Reduce(ref vectors[0]), r1 = Reduce(ref vectors[1]), r2 = Reduce(ref vectors[2]), r3 = Reduce(ref vectors[3]);
+            Vector<double> r0 = Reduce(
+                ref vectors[0]), r1 = Reduce(ref vectors[1]), r2 = Reduce(ref vectors[2]), r3 = Reduce(ref vectors[3]);
             Vector<double> s0 = Vector.Create(Series[0]), s1 = s0, s2 = s0, s3 = s0;
             foreach (var coefficient in Series[1..])
             {
@@ -66,5 +74,6 @@ internal static class Exponential
 
     // Replaces k by 2^k times the sum.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static void Scale(ref Vector<double> k, Vector<double> sum) => k = Vector.AsVectorDouble(Vector.AsVectorInt64(sum) + (Vector.AsVectorInt64(k) << 52));
+    private static void Scale(ref Vector<double> k, Vector<double> sum) =>
+        k = Vector.AsVectorDouble(Vector.AsVectorInt64(sum) + (Vector.AsVectorInt64(k) << 52));
 }

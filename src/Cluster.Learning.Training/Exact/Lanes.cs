@@ -4,8 +4,13 @@ using System.Runtime.InteropServices;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>Arithmetic on columns, several rows side by side. Each row gets the same bits wherever it lies and whatever the processor's vectors.</summary>
-/// <remarks>These and other inner loops are optimised when first called: until the runtime does so by itself, unoptimised vector code costs many times as much.</remarks>
+/// <summary>
+/// Arithmetic on columns, several rows side by side. Each row gets the same bits wherever it lies and whatever the processor's vectors.
+/// </summary>
+/// <remarks>
+/// These and other inner loops are optimised when first called: until the runtime does so by itself, unoptimised vector code costs many
+/// times as much.
+/// </remarks>
 internal static class Lanes
 {
     /// <summary>Adds <paramref name="factor"/> times each value to the sum of its row.</summary>
@@ -21,7 +26,8 @@ internal static class Lanes
             var sum = Vector.LoadUnsafe(ref target, (nuint)row) + Vector.LoadUnsafe(ref source, (nuint)row) * factors;
             sum.StoreUnsafe(ref target, (nuint)row);
         }
-        for (; row < sums.Length; row++) sums[row] += values[row] * factor;
+        for (; row < sums.Length; row++)
+            sums[row] += values[row] * factor;
     }
 
     /// <summary>Subtracts <paramref name="centre"/> from each value and multiplies by <paramref name="factor"/>.</summary>
@@ -34,7 +40,8 @@ internal static class Lanes
         ref var target = ref MemoryMarshal.GetReference(results[..values.Length]);
         for (; row <= values.Length - Vector<double>.Count; row += Vector<double>.Count)
             ((Vector.LoadUnsafe(ref source, (nuint)row) - centres) * factors).StoreUnsafe(ref target, (nuint)row);
-        for (; row < values.Length; row++) results[row] = (values[row] - centre) * factor;
+        for (; row < values.Length; row++)
+            results[row] = (values[row] - centre) * factor;
     }
 
     /// <summary>Multiplies two columns row by row.</summary>
@@ -47,6 +54,7 @@ internal static class Lanes
         ref var target = ref MemoryMarshal.GetReference(products);
         for (; row <= products.Length - Vector<double>.Count; row += Vector<double>.Count)
             (Vector.LoadUnsafe(ref one, (nuint)row) * Vector.LoadUnsafe(ref other, (nuint)row)).StoreUnsafe(ref target, (nuint)row);
-        for (; row < products.Length; row++) products[row] = left[row] * right[row];
+        for (; row < products.Length; row++)
+            products[row] = left[row] * right[row];
     }
 }

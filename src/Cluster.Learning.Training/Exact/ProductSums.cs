@@ -35,11 +35,14 @@ internal sealed class ProductSums(SlicedColumns left, SlicedColumns right)
             for (var j = IsSymmetric ? i : 0; j < right.Width; j += Vector512.IsHardwareAccelerated ? 4 : 2)
             {
                 ReadOnlySpan<double> lefts = left.Values[(i * SlicedColumns.Rows)..], rights = right.Values[(j * SlicedColumns.Rows)..];
-                if (Vector512.IsHardwareAccelerated) AddTile(lefts, rights, _recent.AsSpan(i * right.Width + j), right.Width);
-                else AddNarrowTile(lefts, rights, _recent.AsSpan(i * right.Width + j), right.Width);
+                if (Vector512.IsHardwareAccelerated)
+                    AddTile(lefts, rights, _recent.AsSpan(i * right.Width + j), right.Width);
+                else
+                    AddNarrowTile(lefts, rights, _recent.AsSpan(i * right.Width + j), right.Width);
             }
         }
-        if (++_groups == GroupsBeforeOverflow) Flush();
+        if (++_groups == GroupsBeforeOverflow)
+            Flush();
     }
 
     /// <summary>
@@ -58,7 +61,8 @@ internal sealed class ProductSums(SlicedColumns left, SlicedColumns right)
         return ReferenceEquals(left, right) ? checked(columns * (columns + 1) / 2) : checked(columns * right.Formats.Length);
     }
 
-    // Sixteen sums stay in registers over all rows. Every product and sum is a whole number below 2^53: neither order nor fused multiplication changes a bit.
+    // Sixteen sums stay in registers over all rows. Every product and sum is a whole number below 2^53: neither order nor fused
+    // multiplication changes a bit.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static void AddTile(ReadOnlySpan<double> left, ReadOnlySpan<double> right, Span<long> sums, int stride)
     {
@@ -118,7 +122,8 @@ internal sealed class ProductSums(SlicedColumns left, SlicedColumns right)
         const int rows = SlicedColumns.Rows;
         ref var l = ref MemoryMarshal.GetReference(left[..(4 * rows)]);
         ref var r = ref MemoryMarshal.GetReference(right[..(2 * rows)]);
-        Vector<double> s00 = default, s01 = default, s10 = default, s11 = default, s20 = default, s21 = default, s30 = default, s31 = default;
+        Vector<double> s00 =
+            default, s01 = default, s10 = default, s11 = default, s20 = default, s21 = default, s30 = default, s31 = default;
         for (nuint row = 0; row < rows; row += (nuint)Vector<double>.Count)
         {
             var r0 = Vector.LoadUnsafe(ref r, row);
@@ -154,7 +159,8 @@ internal sealed class ProductSums(SlicedColumns left, SlicedColumns right)
         var next = 0;
         for (var i = 0; i < left.Formats.Length; i++)
         {
-            for (var j = IsSymmetric ? i : 0; j < right.Formats.Length; j++) _total[next++] += Join(i, j);
+            for (var j = IsSymmetric ? i : 0; j < right.Formats.Length; j++)
+                _total[next++] += Join(i, j);
         }
         Array.Clear(_recent);
         _groups = 0;
@@ -172,7 +178,8 @@ internal sealed class ProductSums(SlicedColumns left, SlicedColumns right)
             {
                 var (row, column) = (left.Offset(i) + a, right.Offset(j) + b);
                 // Within one column, half of the pairs lie below the diagonal.
-                if (IsSymmetric && row > column) (row, column) = (column, row);
+                if (IsSymmetric && row > column)
+                    (row, column) = (column, row);
                 var shift = SliceFormat.FurtherBits * (leftSlices - 1 - a + (rightSlices - 1 - b));
                 sum += ExactSum.Shifted(_recent[row * right.Width + column], shift);
             }

@@ -1,7 +1,8 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// How the numbers of one column are cut into integers ("slices") of at most 2^20 in magnitude, whose products and sums a double holds exactly.
+/// How the numbers of one column are cut into integers ("slices") of at most 2^20 in magnitude, whose products and sums a double holds
+/// exactly.
 /// </summary>
 /// <remarks>
 /// One slice keeps 20 bits below the column's largest magnitude, two keep 41 and three 62; what lies below is rounded away, value by value.
@@ -24,12 +25,14 @@ internal readonly record struct SliceFormat(int Exponent, int Slices)
     public static SliceFormat For(ColumnRange range, int most = 3)
     {
         var magnitude = Math.Max(Math.Abs(range.Smallest), Math.Abs(range.Largest));
-        if (magnitude == 0 || !double.IsFinite(magnitude)) return new SliceFormat(0, 1);
+        if (magnitude == 0 || !double.IsFinite(magnitude))
+            return new SliceFormat(0, 1);
 
         // The factor that brings a value to its first slice would overflow for smaller bounds; numbers far below 2^-960 count as zero.
         var exponent = Math.Max(Math.ILogB(magnitude) + 1, -960);
         var slices = 1;
-        while (slices < most && range.LowestBit < new SliceFormat(exponent, slices).Unit) slices++;
+        while (slices < most && range.LowestBit < new SliceFormat(exponent, slices).Unit)
+            slices++;
         return new SliceFormat(exponent, slices);
     }
 }

@@ -4,7 +4,9 @@ using System.Runtime.InteropServices;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>Some rows of several columns, cut into slices: the operand of <see cref="ProductSums"/>. Reused from one group of rows to the next.</summary>
+/// <summary>
+/// Some rows of several columns, cut into slices: the operand of <see cref="ProductSums"/>. Reused from one group of rows to the next.
+/// </summary>
 internal sealed class SlicedColumns
 {
     /// <summary>How many rows are held at once: few enough to stay in the processor's cache.</summary>
@@ -63,8 +65,10 @@ internal sealed class SlicedColumns
         if (values.Length < Rows)
         {
             slices.Clear();
-            if (factors.IsEmpty) values.CopyTo(slices);
-            else Lanes.Multiply(values, factors, slices[..values.Length]);
+            if (factors.IsEmpty)
+                values.CopyTo(slices);
+            else
+                Lanes.Multiply(values, factors, slices[..values.Length]);
             values = slices[..((values.Length + 7) & ~7)];
             factors = default;
         }
@@ -76,12 +80,15 @@ internal sealed class SlicedColumns
         for (nuint row = 0; row < (nuint)values.Length; row += (nuint)Vector<double>.Count)
         {
             // Scaling by a power of two and taking off the rounded part are exact.
-            var rest = (isScaled ? Vector.LoadUnsafe(ref source, row) * Vector.LoadUnsafe(ref factor, row) : Vector.LoadUnsafe(ref source, row)) * scale;
+            var rest = (isScaled
+                ? Vector.LoadUnsafe(ref source, row) * Vector.LoadUnsafe(ref factor, row)
+                : Vector.LoadUnsafe(ref source, row)) * scale;
             for (var slice = 0; ; slice++)
             {
                 var whole = rest + rounder - rounder;
                 whole.StoreUnsafe(ref first, (nuint)(slice * Rows) + row);
-                if (slice == format.Slices - 1) break;
+                if (slice == format.Slices - 1)
+                    break;
                 rest = (rest - whole) * further;
             }
         }

@@ -11,7 +11,9 @@ internal enum ClassifierLoss
     /// <summary>Logistic regression with several classes: one linear function each, turned into probabilities together.</summary>
     Softmax,
 
-    /// <summary>The square of how far a row lies on the wrong side of its margin; with more than two classes, each class against all others.</summary>
+    /// <summary>
+    /// The square of how far a row lies on the wrong side of its margin; with more than two classes, each class against all others.
+    /// </summary>
     SquaredHinge,
 }
 
@@ -27,8 +29,8 @@ internal sealed class LossDerivatives(ClassifierLoss loss, int functions)
     public double[][] First { get; } = Rows(functions);
 
     /// <summary>
-    /// The square roots of the magnitudes of the second derivatives, for the pairs of functions that <see cref="Pairs"/> counts. Those by two different functions are
-    /// never positive.
+    /// The square roots of the magnitudes of the second derivatives, for the pairs of functions that <see cref="Pairs"/> counts. Those by
+    /// two different functions are never positive.
     /// </summary>
     public double[][] SecondRoots { get; } = Rows(Pairs(loss, functions).Length);
 
@@ -41,7 +43,8 @@ internal sealed class LossDerivatives(ClassifierLoss loss, int functions)
     ];
 
     /// <summary>The largest magnitude that a first derivative can have, given the largest magnitude of a function.</summary>
-    public static double LargestFirst(ClassifierLoss loss, double largestValue) => loss == ClassifierLoss.SquaredHinge ? 2 * (1 + largestValue) : 1;
+    public static double LargestFirst(ClassifierLoss loss, double largestValue) =>
+        loss == ClassifierLoss.SquaredHinge ? 2 * (1 + largestValue) : 1;
 
     /// <summary>The largest root of a second derivative.</summary>
     public static double LargestSecondRoot(ClassifierLoss loss) => loss == ClassifierLoss.SquaredHinge ? 1.5 : 0.5;
@@ -59,7 +62,8 @@ internal sealed class LossDerivatives(ClassifierLoss loss, int functions)
                 Softmax(classes);
                 break;
             default:
-                for (var function = 0; function < functions; function++) SquaredHinge(classes, function, functions == 1 ? 1 : function);
+                for (var function = 0; function < functions; function++)
+                    SquaredHinge(classes, function, functions == 1 ? 1 : function);
                 break;
         }
     }
@@ -71,15 +75,20 @@ internal sealed class LossDerivatives(ClassifierLoss loss, int functions)
         for (var row = 0; row < rows; row++)
         {
             var largest = values[0][row];
-            for (var k = 1; k < values.Length; k++) largest = Math.Max(largest, values[k][row]);
-            for (var k = 0; k < values.Length; k++) values[k][row] -= largest;
+            for (var k = 1; k < values.Length; k++)
+                largest = Math.Max(largest, values[k][row]);
+            for (var k = 0; k < values.Length; k++)
+                values[k][row] -= largest;
         }
-        for (var k = 0; k < values.Length; k++) Exponential.Of(values[k].AsSpan(0, rows));
+        for (var k = 0; k < values.Length; k++)
+            Exponential.Of(values[k].AsSpan(0, rows));
         for (var row = 0; row < rows; row++)
         {
             var sum = 0.0;
-            for (var k = 0; k < values.Length; k++) sum += values[k][row];
-            for (var k = 0; k < values.Length; k++) values[k][row] /= sum;
+            for (var k = 0; k < values.Length; k++)
+                sum += values[k][row];
+            for (var k = 0; k < values.Length; k++)
+                values[k][row] /= sum;
         }
     }
 
@@ -89,7 +98,8 @@ internal sealed class LossDerivatives(ClassifierLoss loss, int functions)
     private void Logistic(ReadOnlySpan<int> classes)
     {
         var (values, first, roots) = (Values[0], First[0], SecondRoots[0]);
-        for (var row = 0; row < classes.Length; row++) first[row] = -Math.Abs(values[row]);
+        for (var row = 0; row < classes.Length; row++)
+            first[row] = -Math.Abs(values[row]);
         Exponential.Of(first.AsSpan(0, classes.Length));
         for (var row = 0; row < classes.Length; row++)
         {
@@ -110,7 +120,8 @@ internal sealed class LossDerivatives(ClassifierLoss loss, int functions)
         for (var one = 0; one < functions; one++)
         {
             var (probabilities, first) = (Values[one], First[one]);
-            for (var row = 0; row < classes.Length; row++) first[row] = classes[row] == one ? probabilities[row] - 1 : probabilities[row];
+            for (var row = 0; row < classes.Length; row++)
+                first[row] = classes[row] == one ? probabilities[row] - 1 : probabilities[row];
             for (var other = one; other < functions; other++, pair++)
             {
                 var (others, roots) = (Values[other], SecondRoots[pair]);

@@ -2,8 +2,8 @@ namespace Cluster.Learning.Training;
 
 /// <summary>Logistic regression with the penalty, defaults and answers of scikit-learn's <c>LogisticRegression</c>.</summary>
 /// <remarks>
-/// The coefficients are those of the optimum; scikit-learn's default solver stops up to a thousandth before it. The target holds class numbers. See
-/// <see cref="ClassifierTraining"/> for the method and its limits.
+/// The coefficients are those of the optimum; scikit-learn's default solver stops up to a thousandth before it. The target holds class
+/// numbers. See <see cref="ClassifierTraining"/> for the method and its limits.
 /// </remarks>
 internal sealed record LogisticRegressionTrainer
 {
@@ -17,7 +17,9 @@ internal sealed record LogisticRegressionTrainer
     public TrainingStep<LinearClassifier> Start() => new ClassifierTraining(ClassifierLoss.Softmax, C, FitIntercept).Start();
 }
 
-/// <summary>A linear support vector classifier with the loss (squared hinge), penalty and defaults of scikit-learn's <c>LinearSVC</c>.</summary>
+/// <summary>
+/// A linear support vector classifier with the loss (squared hinge), penalty and defaults of scikit-learn's <c>LinearSVC</c>.
+/// </summary>
 /// <remarks>As there, the intercept has a penalty, too, and several classes are each separated from all others.</remarks>
 internal sealed record LinearSvcTrainer
 {
@@ -32,9 +34,12 @@ internal sealed record LinearSvcTrainer
 }
 
 /// <summary>
-/// Trains linear classifiers: a pass for the columns' ranges, one for means, variances and classes, then <see cref="NewtonPass"/> until the optimum.
+/// Trains linear classifiers: a pass for the columns' ranges, one for means, variances and classes, then <see cref="NewtonPass"/> until the
+/// optimum.
 /// </summary>
-/// <param name="Loss">The loss; with two classes, <see cref="ClassifierLoss.Softmax"/> becomes <see cref="ClassifierLoss.Logistic"/>.</param>
+/// <param name="Loss">
+/// The loss; with two classes, <see cref="ClassifierLoss.Softmax"/> becomes <see cref="ClassifierLoss.Logistic"/>.
+/// </param>
 /// <param name="C">The weight of the losses.</param>
 /// <param name="FitIntercept">Whether functions have an intercept.</param>
 internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool FitIntercept)
@@ -56,7 +61,8 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
         {
             merged.CheckAll();
             if (!merged.Target.IsWhole || merged.Target.Smallest < 0 || merged.Target.Largest > HighestClass)
-                throw new InvalidOperationException($"The target of a classifier must hold class numbers: whole numbers from 0 to {HighestClass}.");
+                throw new InvalidOperationException(
+                    $"The target of a classifier must hold class numbers: whole numbers from 0 to {HighestClass}.");
             return new MomentPass(Options, merged);
         }
     }
@@ -72,7 +78,8 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
         protected override TableSums ComputeBlock(FeatureBlock block)
         {
             var classes = new ExactSum[(int)Range.Target.Largest + 1];
-            foreach (var target in block.Target) classes[(int)target] += ExactSum.Shifted(1, 0);
+            foreach (var target in block.Target)
+                classes[(int)target] += ExactSum.Shifted(1, 0);
             return new TableSums([.. ColumnMoments.Compute(block, Formats, Sample).Sums, .. classes]);
         }
 
@@ -81,16 +88,19 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
             var columns = Range.Columns.Length;
             var counts = merged.Sums[^((int)Range.Target.Largest + 1)..];
             var classes = Enumerable.Range(0, counts.Length).Where(number => counts[number] != default).ToArray();
-            if (classes.Length < 2) throw new OneClassException(classes[0]);
+            if (classes.Length < 2)
+                throw new OneClassException(classes[0]);
             var functions = classes.Length == 2 ? 1 : classes.Length;
             if (functions * (columns + 1L) > MostCoefficients)
             {
                 throw new InvalidOperationException(
-                    $"{classes.Length} classes and {columns} columns need {functions * (columns + 1L)} coefficients; at most {MostCoefficients} can be trained.");
+                    $"{classes.Length} classes and {columns} columns need {functions * (columns + 1L)} coefficients; "
+                    + $"at most {MostCoefficients} can be trained.");
             }
 
             var loss = classes.Length == 2 && Options.Loss == ClassifierLoss.Softmax ? ClassifierLoss.Logistic : Options.Loss;
-            var scales = Range.Columns.Zip(ColumnMoments.From(merged, Formats), (range, moments) => ColumnScale.For(range, moments, Options.FitIntercept));
+            var scales = Range.Columns.Zip(
+                ColumnMoments.From(merged, Formats), (range, moments) => ColumnScale.For(range, moments, Options.FitIntercept));
             return NewtonPass.First(new LinearProblem(loss, 1 / Options.C, Options.FitIntercept, Range.Rows, classes, [.. scales]));
         }
     }

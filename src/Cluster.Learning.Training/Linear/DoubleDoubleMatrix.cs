@@ -30,15 +30,17 @@ internal sealed class DoubleDoubleMatrix
     /// <summary>Exchanges two rows and the columns of the same numbers.</summary>
     public void Exchange(int one, int other)
     {
-        if (one == other) return;
+        if (one == other)
+            return;
         (_high[one], _high[other]) = (_high[other], _high[one]);
         (_low[one], _low[other]) = (_low[other], _low[one]);
-        for (var row = 0; row < Size; row++) (this[row, one], this[row, other]) = (this[row, other], this[row, one]);
+        for (var row = 0; row < Size; row++)
+            (this[row, one], this[row, other]) = (this[row, other], this[row, one]);
     }
 
     /// <summary>
-    /// Subtracts <paramref name="factor"/> times the row <paramref name="source"/> from the row <paramref name="target"/>, from the column <paramref name="from"/> on.
-    /// Some columns before it may change, too.
+    /// Subtracts <paramref name="factor"/> times the row <paramref name="source"/> from the row <paramref name="target"/>, from the column
+    /// <paramref name="from"/> on. Some columns before it may change, too.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void SubtractRow(int target, int source, DoubleDouble factor, int from)

@@ -2,11 +2,14 @@ using System.Numerics;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>Solves normal equations <c>A b = c</c>, where A is a symmetric matrix without negative eigenvalues, in about 106 bits.</summary>
+/// <summary>
+/// Solves normal equations <c>A b = c</c>, where A is a symmetric matrix without negative eigenvalues, in about 106 bits.
+/// </summary>
 internal static class LeastSquares
 {
     /// <summary>
-    /// Solves for coefficients in their own units. Where columns depend on each other and many solutions are equally good, takes the one with the smallest sum of squares.
+    /// Solves for coefficients in their own units. Where columns depend on each other and many solutions are equally good, takes the one
+    /// with the smallest sum of squares.
     /// </summary>
     /// <param name="matrix">A. Overwritten.</param>
     /// <param name="right">c.</param>
@@ -17,44 +20,56 @@ internal static class LeastSquares
         var (values, units) = (new DoubleDouble[size], new int[size]);
 
         // With a diagonal near one, all columns count alike, whatever they measure. Powers of two change no digit.
-        for (var i = 0; i < size; i++) units[i] = matrix[i, i].High > 0 ? (Math.ILogB(matrix[i, i].High) + 1) / 2 : 0;
+        for (var i = 0; i < size; i++)
+            units[i] = matrix[i, i].High > 0 ? (Math.ILogB(matrix[i, i].High) + 1) / 2 : 0;
         for (var i = 0; i < size; i++)
         {
             values[i] = DoubleDouble.Scale(right[i], -units[i]);
-            for (var j = 0; j < size; j++) matrix[i, j] = DoubleDouble.Scale(matrix[i, j], -units[i] - units[j]);
+            for (var j = 0; j < size; j++)
+                matrix[i, j] = DoubleDouble.Scale(matrix[i, j], -units[i] - units[j]);
         }
-        for (var i = 0; i < size; i++) units[i] += exponents[i];
+        for (var i = 0; i < size; i++)
+            units[i] += exponents[i];
 
         var order = Enumerable.Range(0, size).ToArray();
         var rank = Factorise(matrix, order);
         var solution = SolveLower(matrix, rank, [.. order.Select(i => values[i])]);
-        var found = rank == size ? SolveUpper(matrix, rank, solution) : SmallestSolution(matrix, rank, solution, [.. order.Select(i => units[i])]);
+        var found = rank == size
+            ? SolveUpper(matrix, rank, solution)
+            : SmallestSolution(matrix, rank, solution, [.. order.Select(i => units[i])]);
 
         var coefficients = new DoubleDouble[size];
-        for (var i = 0; i < size; i++) coefficients[order[i]] = DoubleDouble.Scale(found[i], -units[order[i]]);
+        for (var i = 0; i < size; i++)
+            coefficients[order[i]] = DoubleDouble.Scale(found[i], -units[order[i]]);
         return coefficients;
     }
 
-    // Cholesky's R'R with the largest remaining diagonal first; row k of R replaces row k of the matrix. Returns the number of independent columns.
+    // Cholesky's R'R with the largest remaining diagonal first; row k of R replaces row k of the matrix. Returns the number of independent
+    // columns.
     private static int Factorise(DoubleDoubleMatrix matrix, int[] order)
     {
         var size = matrix.Size;
-        // A remaining diagonal is the square of a column's distance from the columns before it. Below this, the distance is rounding of the input.
+        // A remaining diagonal is the square of a column's distance from the columns before it. Below this, the distance is rounding of the
+        // input.
         var negligible = Math.ScaleB(Math.Max(16, size), -100);
         for (var k = 0; k < size; k++)
         {
             var pivot = k;
             for (var i = k + 1; i < size; i++)
             {
-                if (matrix[i, i].High > matrix[pivot, pivot].High) pivot = i;
+                if (matrix[i, i].High > matrix[pivot, pivot].High)
+                    pivot = i;
             }
-            if (!(matrix[pivot, pivot].High > negligible)) return k;
+            if (!(matrix[pivot, pivot].High > negligible))
+                return k;
             matrix.Exchange(k, pivot);
             (order[k], order[pivot]) = (order[pivot], order[k]);
 
             var root = DoubleDouble.Sqrt(matrix[k, k]);
-            for (var j = k; j < size; j++) matrix[k, j] /= root;
-            for (var i = k + 1; i < size; i++) matrix.SubtractRow(i, k, matrix[k, i], k + 1);
+            for (var j = k; j < size; j++)
+                matrix[k, j] /= root;
+            for (var i = k + 1; i < size; i++)
+                matrix.SubtractRow(i, k, matrix[k, i], k + 1);
         }
         return size;
     }
@@ -65,7 +80,8 @@ internal static class LeastSquares
         var solution = right[..rank];
         for (var i = 0; i < rank; i++)
         {
-            for (var k = 0; k < i; k++) solution[i] -= factor[k, i] * solution[k];
+            for (var k = 0; k < i; k++)
+                solution[i] -= factor[k, i] * solution[k];
             solution[i] /= factor[i, i];
         }
         return solution;
@@ -77,23 +93,27 @@ internal static class LeastSquares
         var solution = right[..rank];
         for (var i = rank - 1; i >= 0; i--)
         {
-            for (var k = i + 1; k < rank; k++) solution[i] -= factor[i, k] * solution[k];
+            for (var k = i + 1; k < rank; k++)
+                solution[i] -= factor[i, k] * solution[k];
             solution[i] /= factor[i, i];
         }
         return solution;
     }
 
-    // Of all b with R b = z, where R has more columns than rows, the shortest is R' (R R')^-1 z: with R's columns in the units of the coefficients.
+    // Of all b with R b = z, where R has more columns than rows, the shortest is R' (R R')^-1 z: with R's columns in the units of the
+    // coefficients.
     private static DoubleDouble[] SmallestSolution(DoubleDoubleMatrix factor, int rank, DoubleDouble[] right, int[] units)
     {
         var size = factor.Size;
-        if (rank == 0) return new DoubleDouble[size];
+        if (rank == 0)
+            return new DoubleDouble[size];
         // Only ratios of units matter: the largest becomes one.
         var largest = units.Max();
         var scaled = new DoubleDoubleMatrix(size);
         for (var k = 0; k < rank; k++)
         {
-            for (var j = k; j < size; j++) scaled[k, j] = DoubleDouble.Scale(factor[k, j], units[j] - largest);
+            for (var j = k; j < size; j++)
+                scaled[k, j] = DoubleDouble.Scale(factor[k, j], units[j] - largest);
         }
 
         var products = new DoubleDoubleMatrix(rank);
@@ -102,7 +122,8 @@ internal static class LeastSquares
             for (var j = i; j < rank; j++)
             {
                 DoubleDouble sum = 0;
-                for (var k = j; k < size; k++) sum += scaled[i, k] * scaled[j, k];
+                for (var k = j; k < size; k++)
+                    sum += scaled[i, k] * scaled[j, k];
                 products[i, j] = products[j, i] = sum;
             }
         }
@@ -113,7 +134,8 @@ internal static class LeastSquares
         var solution = new DoubleDouble[size];
         for (var j = 0; j < size; j++)
         {
-            for (var i = 0; i < independent; i++) solution[j] += scaled[order[i], j] * inner[i];
+            for (var i = 0; i < independent; i++)
+                solution[j] += scaled[order[i], j] * inner[i];
             solution[j] = DoubleDouble.Scale(solution[j], units[j] - largest);
         }
         return solution;

@@ -1,6 +1,9 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>A model that decides by linear functions: one for two classes, positive for the second; else one for each class, of which the largest wins.</summary>
+/// <summary>
+/// A model that decides by linear functions: one for two classes, positive for the second; else one for each class, of which the largest
+/// wins.
+/// </summary>
 /// <param name="Loss">What the model was trained with.</param>
 /// <param name="Classes">The class numbers that occurred in training, ascending.</param>
 /// <param name="Functions">The linear functions.</param>
@@ -19,21 +22,26 @@ internal sealed record LinearClassifier(ClassifierLoss Loss, int[] Classes, Line
             var best = values.Length == 1 && values[0][row] > 0 ? 1 : 0;
             for (var k = 1; k < values.Length; k++)
             {
-                if (values[k][row] > values[best][row]) best = k;
+                if (values[k][row] > values[best][row])
+                    best = k;
             }
             predictions[row] = Classes[best];
         }
         return predictions;
     }
 
-    /// <summary>For each of <see cref="Classes"/>, the probability of each row to belong to it. Only logistic regression gives probabilities.</summary>
+    /// <summary>
+    /// For each of <see cref="Classes"/>, the probability of each row to belong to it. Only logistic regression gives probabilities.
+    /// </summary>
     public double[][] PredictProbabilities(FeatureBlock block)
     {
         if (Loss == ClassifierLoss.SquaredHinge)
-            throw new InvalidOperationException("A linear support vector classifier gives no probabilities. Use logistic regression, or the values of Decide.");
+            throw new InvalidOperationException(
+                "A linear support vector classifier gives no probabilities. Use logistic regression, or the values of Decide.");
         var values = Decide(block);
         // Two classes: the first one's function is zero.
-        if (values.Length == 1) values = [new double[block.Rows], values[0]];
+        if (values.Length == 1)
+            values = [new double[block.Rows], values[0]];
         LossDerivatives.ToProbabilities(values, block.Rows);
         return values;
     }

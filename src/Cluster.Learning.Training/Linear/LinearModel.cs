@@ -12,14 +12,16 @@ internal sealed record LinearModel(double[] Coefficients, double Intercept)
     }
 
     /// <summary>
-    /// Computes the intercept plus the weighted sum of columns for the rows from <paramref name="start"/> on. Rows are computed side by side and columns one after
-    /// the other, so a row gives the same bits wherever it lies.
+    /// Computes the intercept plus the weighted sum of columns for the rows from <paramref name="start"/> on. Rows are computed side by
+    /// side and columns one after the other, so a row gives the same bits wherever it lies.
     /// </summary>
     public static void Combine(double[][] columns, int start, ReadOnlySpan<double> coefficients, double intercept, Span<double> results)
     {
         if (columns.Length != coefficients.Length)
-            throw new ArgumentException($"The model was trained on {coefficients.Length} columns; these rows have {columns.Length}.", nameof(columns));
+            throw new ArgumentException(
+                $"The model was trained on {coefficients.Length} columns; these rows have {columns.Length}.", nameof(columns));
         results.Fill(intercept);
-        for (var column = 0; column < columns.Length; column++) Lanes.AddScaled(columns[column].AsSpan(start, results.Length), coefficients[column], results);
+        for (var column = 0; column < columns.Length; column++)
+            Lanes.AddScaled(columns[column].AsSpan(start, results.Length), coefficients[column], results);
     }
 }

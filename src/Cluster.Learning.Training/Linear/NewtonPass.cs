@@ -14,10 +14,13 @@ namespace Cluster.Learning.Training;
 /// <param name="Slope">How the sum of the losses falls along the step at its start.</param>
 /// <param name="Size">The largest change of a coefficient by the whole step, beside the largest coefficient.</param>
 /// <param name="Precision">The number of slices for the curvature, and the least for the gradient.</param>
-/// <param name="Sample">One group of rows in this many is used: more than 1 only on the way to a good start for the pass over all rows.</param>
+/// <param name="Sample">
+/// One group of rows in this many is used: more than 1 only on the way to a good start for the pass over all rows.
+/// </param>
 /// <param name="Number">Passes of Newton's method before this one.</param>
 internal sealed record NewtonPass(
-    LinearProblem Problem, double[] Point, double[] Step, double Fraction, double Slope, double Size, int Precision, int Sample, int Number) : Pass<LinearClassifier, TableSums>
+    LinearProblem Problem, double[] Point, double[] Step, double Fraction, double Slope, double Size, int Precision, int Sample, int Number)
+        : Pass<LinearClassifier, TableSums>
 {
     private const int MostPasses = 500;
     private const int SampledGroups = 16;
@@ -36,7 +39,9 @@ internal sealed record NewtonPass(
         return new NewtonPass(problem, zero, zero, 1, 0, double.PositiveInfinity, 1, SampleFor(problem.Rows, zero.Length), 0);
     }
 
-    /// <summary>A sixteenth of a long table leads near the optimum at a sixteenth of the time, if it has many rows for each coefficient.</summary>
+    /// <summary>
+    /// A sixteenth of a long table leads near the optimum at a sixteenth of the time, if it has many rows for each coefficient.
+    /// </summary>
     public static int SampleFor(long rows, int coefficients) => rows / SampledGroups >= 4096 + 50L * coefficients ? SampledGroups : 1;
 
     /// <inheritdoc/>
@@ -59,22 +64,28 @@ internal sealed record NewtonPass(
         var classes = new int[SlicedColumns.Rows];
         foreach (var (start, rows) in block.Groups(Sample))
         {
-            for (var row = 0; row < rows; row++) classes[row] = places[(int)block.Target[start + row]];
-            foreach (var values in derivatives.Values) values.AsSpan(0, rows).Clear();
+            for (var row = 0; row < rows; row++)
+                classes[row] = places[(int)block.Target[start + row]];
+            foreach (var values in derivatives.Values)
+                values.AsSpan(0, rows).Clear();
             for (var column = 0; column < width; column++)
             {
-                if (column < columns.Length) Lanes.Shift(block.Columns[column].AsSpan(start, rows), columns[column].Centre, columns[column].Factor, scaled[column]);
+                if (column < columns.Length)
+                    Lanes.Shift(block.Columns[column].AsSpan(start, rows), columns[column].Centre, columns[column].Factor, scaled[column]);
                 for (var function = 0; function < functions; function++)
                     Lanes.AddScaled(scaled[column], trial[function * width + column], derivatives.Values[function].AsSpan(0, rows));
             }
             derivatives.Compute(classes.AsSpan(0, rows));
 
-            for (var function = 0; function < functions; function++) first.Set(function, derivatives.First[function].AsSpan(0, rows));
-            for (var column = 0; column < width; column++) features.Set(column, scaled[column].AsSpan(0, rows));
+            for (var function = 0; function < functions; function++)
+                first.Set(function, derivatives.First[function].AsSpan(0, rows));
+            for (var column = 0; column < width; column++)
+                features.Set(column, scaled[column].AsSpan(0, rows));
             gradient.Add();
             for (var pair = 0; pair < pairs.Length; pair++)
             {
-                for (var column = 0; column < width; column++) weighted.Set(column, scaled[column].AsSpan(0, rows), derivatives.SecondRoots[pair]);
+                for (var column = 0; column < width; column++)
+                    weighted.Set(column, scaled[column].AsSpan(0, rows), derivatives.SecondRoots[pair]);
                 curvature[pair].Add();
             }
         }
@@ -97,12 +108,15 @@ internal sealed record NewtonPass(
         }
 
         var step = curvature.Solve(gradient);
-        for (var i = 0; i < step.Length; i++) step[i] = -step[i];
+        for (var i = 0; i < step.Length; i++)
+            step[i] = -step[i];
         var size = step.Max(Math.Abs) / Math.Max(1, trial.Max(Math.Abs));
-        var next = this with { Point = trial, Step = step, Fraction = 1, Slope = Product(gradient, step), Size = size, Number = CountPass() };
+        var next =
+            this with { Point = trial, Step = step, Fraction = 1, Slope = Product(gradient, step), Size = size, Number = CountPass() };
         var isFlat = size < 0.01 || -next.Slope <= Negligible;
         // The optimum of a sample is off by more than a hundredth anyway.
-        if (Sample > 1) return isFlat || Number >= MostSampledPasses ? next.WithAllRows() : next;
+        if (Sample > 1)
+            return isFlat || Number >= MostSampledPasses ? next.WithAllRows() : next;
 
         // What is missing after this step is smaller by as much as this step is smaller than the last.
         var missing = double.IsFinite(Size) ? size * Math.Min(1, size / Size) : size;
@@ -126,7 +140,8 @@ internal sealed record NewtonPass(
         for (var start = 0; start < trial.Length; start += bounds.Length)
         {
             var sum = 0.0;
-            for (var i = 0; i < bounds.Length; i++) sum += Math.Abs(trial[start + i]) * bounds[i];
+            for (var i = 0; i < bounds.Length; i++)
+                sum += Math.Abs(trial[start + i]) * bounds[i];
             largest = Math.Max(largest, sum);
         }
 
@@ -141,27 +156,31 @@ internal sealed record NewtonPass(
     private static double Product(double[] left, double[] right)
     {
         var sum = 0.0;
-        for (var i = 0; i < left.Length; i++) sum += left[i] * right[i];
+        for (var i = 0; i < left.Length; i++)
+            sum += left[i] * right[i];
         return sum;
     }
 
     private double[] Trial()
     {
         var trial = new double[Point.Length];
-        for (var i = 0; i < trial.Length; i++) trial[i] = Point[i] + Fraction * Step[i];
+        for (var i = 0; i < trial.Length; i++)
+            trial[i] = Point[i] + Fraction * Step[i];
         return trial;
     }
 
     private int CountPass() => Number < MostPasses
         ? Number + 1
         : throw new InvalidOperationException(
-            $"The training did not reach the optimum within {MostPasses} passes. Use a smaller C, or leave out columns that nearly depend on others.");
+            $"The training did not reach the optimum within {MostPasses} passes. "
+            + $"Use a smaller C, or leave out columns that nearly depend on others.");
 
     // For each class number its place among the classes that occur.
     private int[] Places()
     {
         var places = new int[Problem.Classes[^1] + 1];
-        for (var i = 0; i < Problem.Classes.Length; i++) places[Problem.Classes[i]] = i;
+        for (var i = 0; i < Problem.Classes.Length; i++)
+            places[Problem.Classes[i]] = i;
         return places;
     }
 
@@ -170,7 +189,8 @@ internal sealed record NewtonPass(
         var width = Problem.Width;
         var formats = ChooseFormats(trial);
         var gradient = new double[trial.Length];
-        for (var i = 0; i < gradient.Length; i++) gradient[i] = merged.Sums[i].ToDouble(formats.First.Unit + formats.Features[i % width].Unit);
+        for (var i = 0; i < gradient.Length; i++)
+            gradient[i] = merged.Sums[i].ToDouble(formats.First.Unit + formats.Features[i % width].Unit);
 
         var curvature = new SymmetricMatrix(trial.Length);
         var next = gradient.Length;
@@ -181,9 +201,11 @@ internal sealed record NewtonPass(
                 for (var j = i; j < width; j++)
                 {
                     var value = merged.Sums[next++].ToDouble(formats.Weighted[i].Unit + formats.Weighted[j].Unit);
-                    if (one != other) value = -value;
+                    if (one != other)
+                        value = -value;
                     curvature[one * width + i, other * width + j] = value;
-                    if (one != other) curvature[one * width + j, other * width + i] = value;
+                    if (one != other)
+                        curvature[one * width + j, other * width + i] = value;
                 }
             }
         }

@@ -16,15 +16,18 @@ internal sealed class SymmetricMatrix(int size)
     public ref double this[int row, int column] => ref _rows[row][column];
 
     /// <summary>
-    /// Solves for the vector whose product with this matrix is <paramref name="right"/>, by Cholesky's method. Adds as little to the diagonal as is needed
-    /// where the matrix is not positive definite. The result has the same bits on every processor.
+    /// Solves for the vector whose product with this matrix is <paramref name="right"/>, by Cholesky's method. Adds as little to the
+    /// diagonal as is needed where the matrix is not positive definite. The result has the same bits on every processor.
     /// </summary>
     public double[] Solve(ReadOnlySpan<double> right)
     {
         for (var more = 0.0; ; more = Math.Max(more * 16, Math.ScaleB(1, -40)))
         {
-            if (Factorise(more) is { } factor) return Solve(factor, right);
-            if (more > 1e6) throw new ArithmeticException("The columns' values are too far apart for this training. Scale them first, with StandardScaler for example.");
+            if (Factorise(more) is { } factor)
+                return Solve(factor, right);
+            if (more > 1e6)
+                throw new ArithmeticException(
+                    "The columns' values are too far apart for this training. Scale them first, with StandardScaler for example.");
         }
     }
 
@@ -34,11 +37,13 @@ internal sealed class SymmetricMatrix(int size)
         for (var i = 0; i < solution.Length; i++)
         {
             solution[i] /= factor[i][i];
-            for (var j = i + 1; j < solution.Length; j++) solution[j] -= factor[i][j] * solution[i];
+            for (var j = i + 1; j < solution.Length; j++)
+                solution[j] -= factor[i][j] * solution[i];
         }
         for (var i = solution.Length - 1; i >= 0; i--)
         {
-            for (var j = i + 1; j < solution.Length; j++) solution[i] -= factor[i][j] * solution[j];
+            for (var j = i + 1; j < solution.Length; j++)
+                solution[i] -= factor[i][j] * solution[j];
             solution[i] /= factor[i][i];
         }
         return solution;
@@ -47,14 +52,18 @@ internal sealed class SymmetricMatrix(int size)
     private double[][]? Factorise(double more)
     {
         var factor = _rows.Select(row => row.ToArray()).ToArray();
-        for (var i = 0; i < size; i++) factor[i][i] *= 1 + more;
+        for (var i = 0; i < size; i++)
+            factor[i][i] *= 1 + more;
         for (var k = 0; k < size; k++)
         {
             // What is left of a column that depends on those before it is rounding.
-            if (!(factor[k][k] > Math.ScaleB(_rows[k][k], -48))) return null;
+            if (!(factor[k][k] > Math.ScaleB(_rows[k][k], -48)))
+                return null;
             var root = Math.Sqrt(factor[k][k]);
-            for (var j = k; j < size; j++) factor[k][j] /= root;
-            for (var i = k + 1; i < size; i++) SubtractRow(factor[i], factor[k], factor[k][i], i);
+            for (var j = k; j < size; j++)
+                factor[k][j] /= root;
+            for (var i = k + 1; i < size; i++)
+                SubtractRow(factor[i], factor[k], factor[k][i], i);
         }
         return factor;
     }

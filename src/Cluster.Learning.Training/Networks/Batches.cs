@@ -1,8 +1,8 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// Which rows each step of a network takes. A shard is a range of the table's rows, so a silo reads its own shards only. Each step takes a share of every shard.
-/// Each epoch shuffles a shard within windows, so a table need not fit into memory.
+/// Which rows each step of a network takes. A shard is a range of the table's rows, so a silo reads its own shards only. Each step takes a
+/// share of every shard. Each epoch shuffles a shard within windows, so a table need not fit into memory.
 /// </summary>
 /// <param name="Rows">How many rows the table has.</param>
 /// <param name="Shards">How many shards.</param>
@@ -22,7 +22,10 @@ internal sealed record Batches(long Rows, int Shards, int StepsPerEpoch, uint Ra
         {
             var start = from - from % WindowRows;
             var to = Math.Min(end, start + WindowRows);
-            yield return (new RowWindow(first + start, (int)Math.Min(WindowRows, count - start), Seed(~epoch, first + start)), (int)(from - start), (int)(to - start));
+            yield return (
+                new RowWindow(first + start, (int)Math.Min(WindowRows, count - start), Seed(~epoch, first + start)),
+                (int)(from - start),
+                (int)(to - start));
             from = to;
         }
     }

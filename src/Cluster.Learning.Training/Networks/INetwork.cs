@@ -4,7 +4,10 @@ using Cluster.Learning.Onnx;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>Computes with a neural network. It keeps no weights between calls. Features and outputs lie row after row. Safe for use by many threads at once.</summary>
+/// <summary>
+/// Computes with a neural network. It keeps no weights between calls. Features and outputs lie row after row. Safe for use by many threads
+/// at once.
+/// </summary>
 internal interface INetwork : IDisposable
 {
     /// <summary>Whether a layer takes statistics over the rows of a call, and so cannot train on a single row.</summary>
@@ -25,7 +28,10 @@ internal interface INetwork : IDisposable
     /// <summary>The first layer that <see cref="AddTo"/> cannot write; null if it can write all.</summary>
     string? FindLayerWithoutOnnx();
 
-    /// <summary>Adds the layers to a graph and returns their output. The features and the state (weights, then buffers) are parts of the graph in single precision.</summary>
+    /// <summary>
+    /// Adds the layers to a graph and returns their output. The features and the state (weights, then buffers) are parts of the graph in
+    /// single precision.
+    /// </summary>
     string AddTo(OnnxGraph graph, string features, string state);
 }
 
@@ -52,12 +58,15 @@ internal sealed class NetworkRegistry(IEnumerable<NamedNetwork> added) : IProces
     public bool Has(string name) => added.Any(network => network.Name == name);
 
     /// <exception cref="TableException">This silo has no network of that name.</exception>
-    public INetwork Find(NetworkShape shape) => _built.GetOrAdd(shape, added.LastOrDefault(network => network.Name == shape.Name)?.Build ?? throw new TableException(
-        $"A silo has no network '{shape.Name}'{(added.Any() ? $", only {string.Join(", ", added.Select(network => network.Name))}" : "")}. "
-        + "Add it to all silos with siloBuilder.AddTorchNetwork of the package Cluster.Learning.Torch."));
+    public INetwork Find(NetworkShape shape) =>
+        _built.GetOrAdd(shape, added.LastOrDefault(network => network.Name == shape.Name)?.Build ?? throw new TableException(
+            $"A silo has no network "
+            + $"'{shape.Name}'{(added.Any() ? $", only {string.Join(", ", added.Select(network => network.Name))}" : "")}. "
+            + "Add it to all silos with siloBuilder.AddTorchNetwork of the package Cluster.Learning.Torch."));
 
     public void Dispose()
     {
-        foreach (var network in _built.Values) network.Dispose();
+        foreach (var network in _built.Values)
+            network.Dispose();
     }
 }

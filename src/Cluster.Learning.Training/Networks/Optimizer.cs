@@ -1,16 +1,20 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>An optimizer of PyTorch with its state. A step changes nothing in place: the state before it may still be on its way to another silo.</summary>
+/// <summary>
+/// An optimizer of PyTorch with its state. A step changes nothing in place: the state before it may still be on its way to another silo.
+/// </summary>
 internal abstract record Optimizer(double LearningRate, double WeightDecay)
 {
     /// <summary>Takes a step against the gradient of the mean loss.</summary>
     public abstract (float[] Weights, Optimizer Next) Step(float[] weights, Gradient gradient);
 
-    protected double Slope(float[] weights, Gradient gradient, int i) => (double)gradient.Values[i] / gradient.Rows + WeightDecay * weights[i];
+    protected double Slope(float[] weights, Gradient gradient, int i) =>
+        (double)gradient.Values[i] / gradient.Rows + WeightDecay * weights[i];
 }
 
 /// <summary>Stochastic gradient descent with momentum.</summary>
-internal sealed record Sgd(double LearningRate, double WeightDecay, double Momentum, float[] Velocity) : Optimizer(LearningRate, WeightDecay)
+internal sealed record Sgd(double LearningRate, double WeightDecay, double Momentum, float[] Velocity)
+    : Optimizer(LearningRate, WeightDecay)
 {
     public override (float[] Weights, Optimizer Next) Step(float[] weights, Gradient gradient)
     {

@@ -4,21 +4,24 @@ namespace Cluster.Learning.Training;
 /// <param name="Rows">How many rows there are.</param>
 /// <param name="Loss">The sum of their losses.</param>
 /// <param name="Values">The gradient of that sum by each weight.</param>
-/// <param name="Buffers">The network's buffers after these rows. Those of the first shard count, as in PyTorch's <c>DistributedDataParallel</c>.</param>
+/// <param name="Buffers">
+/// The network's buffers after these rows. Those of the first shard count, as in PyTorch's <c>DistributedDataParallel</c>.
+/// </param>
 internal sealed record Gradient(int Rows, double Loss, float[] Values, float[] Buffers)
 {
     /// <summary>Adds the rows of later shards, in the memory of this instance.</summary>
     public Gradient Add(Gradient later)
     {
         var (values, added) = (Values, later.Values);
-        for (var i = 0; i < values.Length; i++) values[i] += added[i];
+        for (var i = 0; i < values.Length; i++)
+            values[i] += added[i];
         return this with { Rows = Rows + later.Rows, Loss = Loss + later.Loss };
     }
 }
 
 /// <summary>
-/// The gradients of some shards. Shards are the leaves of a binary tree, and only siblings are added. So each sum has the same operands, whichever silo computes it and in
-/// whatever order results arrive.
+/// The gradients of some shards. Shards are the leaves of a binary tree, and only siblings are added. So each sum has the same operands,
+/// whichever silo computes it and in whatever order results arrive.
 /// </summary>
 internal sealed record ShardSums(List<ShardSums.Node> Nodes) : Partial
 {
@@ -27,7 +30,8 @@ internal sealed record ShardSums(List<ShardSums.Node> Nodes) : Partial
     /// <inheritdoc/>
     public override Partial Merge(Partial other)
     {
-        foreach (var node in ((ShardSums)other).Nodes) Add(node);
+        foreach (var node in ((ShardSums)other).Nodes)
+            Add(node);
         return this;
     }
 

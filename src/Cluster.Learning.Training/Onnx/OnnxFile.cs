@@ -22,9 +22,12 @@ internal sealed class OnnxFile
         var isModel = false;
         foreach (var field in ProtoField.Read(bytes))
         {
-            if (field.Number == 7) isModel = true;
-            if (field.Number == 7) file.ReadGraph(field);
-            if (field.Number == 14) file.Metadata[field.TextOf(1)] = field.TextOf(2);
+            if (field.Number == 7)
+                isModel = true;
+            if (field.Number == 7)
+                file.ReadGraph(field);
+            if (field.Number == 14)
+                file.Metadata[field.TextOf(1)] = field.TextOf(2);
         }
         return isModel ? file : throw new InvalidDataException("This is no ONNX file: it has no model.");
     }
@@ -43,13 +46,16 @@ internal sealed class OnnxFile
     public double[] AttributeDoubles(string name) => NumbersOf<double>(Find(name).First(field => field.Number == 5).Message);
 
     private static T[] NumbersOf<T>(IEnumerable<ProtoField> tensor)
-        where T : struct => MemoryMarshal.Cast<byte, T>((tensor.FirstOrDefault(field => field.Number == 9).Bytes ?? default).Span).ToArray();
+        where T : struct =>
+            MemoryMarshal.Cast<byte, T>((tensor.FirstOrDefault(field => field.Number == 9).Bytes ?? default).Span).ToArray();
 
     private static InvalidDataException Lacking(string name) => new($"The file lacks '{name}'. It was changed since it was saved.");
 
     private T[] Constant<T>(string name, OnnxType type)
         where T : struct =>
-        _constants.TryGetValue(name, out var tensor) && tensor.Message.Any(field => field.Number == 2 && field.Value == (long)type) ? NumbersOf<T>(tensor.Message) : throw Lacking(name);
+        _constants.TryGetValue(name, out var tensor) && tensor.Message.Any(field => field.Number == 2 && field.Value == (long)type)
+            ? NumbersOf<T>(tensor.Message)
+            : throw Lacking(name);
 
     private IEnumerable<ProtoField> Find(string name) => _attributes.TryGetValue(name, out var found) ? found.Message : throw Lacking(name);
 
@@ -59,7 +65,8 @@ internal sealed class OnnxFile
         {
             if (part.Number == 1)
             {
-                foreach (var attribute in part.Message.Where(field => field.Number == 5)) _attributes[attribute.TextOf(1)] = attribute;
+                foreach (var attribute in part.Message.Where(field => field.Number == 5))
+                    _attributes[attribute.TextOf(1)] = attribute;
             }
             else if (part.Number == 5)
             {

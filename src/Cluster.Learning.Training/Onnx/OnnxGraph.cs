@@ -26,7 +26,8 @@ internal sealed class OnnxGraph
     public string AddInput(string name, OnnxType type)
     {
         // Columns may lack a name, or share one.
-        while (name.Length == 0 || !_names.Add(name)) name += "_";
+        while (name.Length == 0 || !_names.Add(name))
+            name += "_";
         _graph.Message(Input, Value(name, type, 1));
         return name;
     }
@@ -38,7 +39,8 @@ internal sealed class OnnxGraph
     /// <param name="width">How many values it has for each row; null for one that is no list.</param>
     public void AddOutput(string name, string part, OnnxType type, int? width)
     {
-        while (!_names.Add(name)) name += "_";
+        while (!_names.Add(name))
+            name += "_";
         AddNode("Identity", [part], name);
         _graph.Message(Output, Value(name, type, width));
     }
@@ -47,25 +49,31 @@ internal sealed class OnnxGraph
     public string AddConstant(double[] values, params long[] shape) => AddConstant(NewName(), values, shape);
 
     /// <summary>Numbers that are read back from the file by their name.</summary>
-    public string AddConstant(string name, double[] values, params long[] shape) => AddConstant(name, OnnxType.Double, MemoryMarshal.AsBytes(values.AsSpan()), shape);
+    public string AddConstant(string name, double[] values, params long[] shape) =>
+        AddConstant(name, OnnxType.Double, MemoryMarshal.AsBytes(values.AsSpan()), shape);
 
     /// <inheritdoc cref="AddConstant(string, double[], long[])"/>
-    public string AddConstant(string name, float[] values) => AddConstant(name, OnnxType.Single, MemoryMarshal.AsBytes(values.AsSpan()), [values.Length]);
+    public string AddConstant(string name, float[] values) =>
+        AddConstant(name, OnnxType.Single, MemoryMarshal.AsBytes(values.AsSpan()), [values.Length]);
 
-    public string AddConstant(long[] values, params long[] shape) => AddConstant(NewName(), OnnxType.Int64, MemoryMarshal.AsBytes(values.AsSpan()), shape);
+    public string AddConstant(long[] values, params long[] shape) =>
+        AddConstant(NewName(), OnnxType.Int64, MemoryMarshal.AsBytes(values.AsSpan()), shape);
 
-    public string AddConstant(bool[] values, params long[] shape) => AddConstant(NewName(), OnnxType.Boolean, MemoryMarshal.AsBytes(values.AsSpan()), shape);
+    public string AddConstant(bool[] values, params long[] shape) =>
+        AddConstant(NewName(), OnnxType.Boolean, MemoryMarshal.AsBytes(values.AsSpan()), shape);
 
     public string AddConstant(string[] values)
     {
         var (name, tensor) = (NewName(), new ProtoWriter().Numbers(1, [values.Length]).Number(2, (long)OnnxType.Text));
-        foreach (var value in values) tensor.Text(6, value);
+        foreach (var value in values)
+            tensor.Text(6, value);
         _graph.Message(5, tensor.Text(8, name));
         return name;
     }
 
     /// <summary>Adds an operation of ONNX with one result.</summary>
-    public string Add(string operation, string[] inputs, params OnnxAttribute[] attributes) => AddNode(operation, inputs, NewName(), attributes);
+    public string Add(string operation, string[] inputs, params OnnxAttribute[] attributes) =>
+        AddNode(operation, inputs, NewName(), attributes);
 
     public string Cast(string part, OnnxType type) => Add("Cast", [part], OnnxAttribute.Of("to", (long)type));
 
@@ -93,15 +101,18 @@ internal sealed class OnnxGraph
         var file = new ProtoWriter().Number(1, 8).Text(2, "Cluster").Message(7, _graph)
             .Message(8, new ProtoWriter().Text(1, "").Number(2, 17))
             .Message(8, new ProtoWriter().Text(1, "ai.onnx.ml").Number(2, 3));
-        foreach (var (key, value) in metadata) file.Message(14, new ProtoWriter().Text(1, key).Text(2, value));
+        foreach (var (key, value) in metadata)
+            file.Message(14, new ProtoWriter().Text(1, key).Text(2, value));
         return file.ToArray();
     }
 
     private static ProtoWriter Value(string name, OnnxType type, int? width)
     {
         var shape = new ProtoWriter().Message(1, new ProtoWriter().Text(2, "rows"));
-        if (width is { } columns) shape.Message(1, new ProtoWriter().Number(1, columns));
-        return new ProtoWriter().Text(1, name).Message(2, new ProtoWriter().Message(1, new ProtoWriter().Number(1, (long)type).Message(2, shape)));
+        if (width is { } columns)
+            shape.Message(1, new ProtoWriter().Number(1, columns));
+        return new ProtoWriter().Text(1, name)
+            .Message(2, new ProtoWriter().Message(1, new ProtoWriter().Number(1, (long)type).Message(2, shape)));
     }
 
     private string AddNode(string operation, string[] inputs, string result, params OnnxAttribute[] attributes)
@@ -113,10 +124,13 @@ internal sealed class OnnxGraph
     private void AddNode(string operation, string[] inputs, string[] results, string domain, OnnxAttribute[] attributes)
     {
         var node = new ProtoWriter();
-        foreach (var input in inputs) node.Text(1, input);
-        foreach (var result in results) node.Text(2, result);
+        foreach (var input in inputs)
+            node.Text(1, input);
+        foreach (var result in results)
+            node.Text(2, result);
         node.Text(4, operation).Text(7, domain);
-        foreach (var attribute in attributes) node.Message(5, attribute.Content);
+        foreach (var attribute in attributes)
+            node.Message(5, attribute.Content);
         _graph.Message(1, node);
     }
 
@@ -131,7 +145,8 @@ internal sealed class OnnxGraph
     private string NewName()
     {
         string name;
-        do name = $"part {++_last}";
+        do
+            name = $"part {++_last}";
         while (!_names.Add(name));
         return name;
     }
@@ -149,7 +164,8 @@ internal readonly record struct OnnxAttribute(ProtoWriter Content)
     public static OnnxAttribute Of(string name, IEnumerable<string> values)
     {
         var content = Begin(name, 8);
-        foreach (var value in values) content.Text(9, value);
+        foreach (var value in values)
+            content.Text(9, value);
         return new OnnxAttribute(content);
     }
 

@@ -14,9 +14,11 @@ internal static class OnnxLabels
         // Nodes are sorted: each comes after those that compute its inputs.
         foreach (var node in graph.Where(field => field.Number == 1).Reverse())
         {
-            if (!node.Message.Any(field => field.Number == 2 && field.Text == part)) continue;
+            if (!node.Message.Any(field => field.Number == 2 && field.Text == part))
+                continue;
             var listed = node.Message.Where(field => field.Number == 5 && field.TextOf(1) is "classlabels_ints" or "classlabels_int64s");
-            if (Numbers(listed.SelectMany(attribute => attribute.Message), 8) is [_, ..] labels) return labels;
+            if (Numbers(listed.SelectMany(attribute => attribute.Message), 8) is [_, ..] labels)
+                return labels;
             part = node.TextOf(1);
             switch (node.TextOf(4))
             {
@@ -33,7 +35,8 @@ internal static class OnnxLabels
     {
         const long Int32 = 6;
         var type = tensor.Message.FirstOrDefault(field => field.Number == 2).Value;
-        if (type is not (Int32 or (long)OnnxType.Int64)) return null;
+        if (type is not (Int32 or (long)OnnxType.Int64))
+            return null;
         if (tensor.Message.FirstOrDefault(field => field.Number == 9).Bytes is not { } raw)
             return Numbers(tensor.Message, type == Int32 ? 5 : 7);
         return type == Int32

@@ -20,23 +20,28 @@ internal static class SupportGraph
         var isEmpty = functions.Vectors.Length == 0;
         var vectors = isEmpty ? [new double[width]] : functions.Vectors;
         var kernels = AddKernel(graph, features, functions.Kernel, vectors);
-        var coefficients = graph.AddConstant(Name(0), isEmpty ? [0] : [.. functions.Terms.Select(terms => terms[0].Coefficient)], vectors.Length, 1);
+        var coefficients = graph.AddConstant(
+            Name(0), isEmpty ? [0] : [.. functions.Terms.Select(terms => terms[0].Coefficient)], vectors.Length, 1);
         return graph.Add("Gemm", [kernels, coefficients, graph.AddConstant(Intercepts, functions.Intercepts, 1)]);
     }
 
     /// <summary>The place of each row's class among those that have rows.</summary>
     /// <remarks>
-    /// Each class has its vectors, and for each of them a coefficient against each other class. So the file grows with the classes, and not with their pairs.
+    /// Each class has its vectors, and for each of them a coefficient against each other class. So the file grows with the classes, and not
+    /// with their pairs.
     /// </remarks>
     /// <returns>The part of the graph, and in which order the file has the vectors.</returns>
     public static (string Classes, int[] Order) Add(OnnxGraph graph, string features, SupportVectorClassifier model)
     {
         var (functions, pairs, present) = (model.Functions, SupportVectorClassifier.Pairs(model.Rows), Present(model.Rows));
-        var classOf = functions.Terms.Select(terms => terms[0].Coefficient > 0 ? pairs[terms[0].Function].First : pairs[terms[0].Function].Second).ToArray();
+        var classOf = functions.Terms
+            .Select(terms => terms[0].Coefficient > 0 ? pairs[terms[0].Function].First : pairs[terms[0].Function].Second)
+            .ToArray();
         int[] order = [.. Enumerable.Range(0, classOf.Length).OrderBy(vector => classOf[vector])];
         var kernels = AddKernel(graph, features, functions.Kernel, [.. order.Select(vector => functions.Vectors[vector])]);
         long[] counts = [.. present.Select(number => (long)classOf.Count(other => other == number))];
-        var parts = graph.AddMany("Split", [kernels, graph.AddConstant(counts, counts.Length)], present.Length, OnnxAttribute.Of("axis", 1));
+        var parts = graph.AddMany(
+            "Split", [kernels, graph.AddConstant(counts, counts.Length)], present.Length, OnnxAttribute.Of("axis", 1));
 
         var width = present.Length;
         var axis = graph.AddConstant([1L], 1);
@@ -62,7 +67,8 @@ internal static class SupportGraph
         var values = graph.Add("Add", [graph.Add("Add", [all, turned]), graph.AddConstant(Intercepts, intercepts, width, width)]);
         bool[] isFirst = [.. Enumerable.Range(0, width * width).Select(cell => cell / width <= cell % width)];
         var isPositive = graph.Add("Greater", [values, graph.AddConstant([0.0], 1)]);
-        var wins = graph.Add("Cast", [graph.Add("Equal", [isPositive, graph.AddConstant(isFirst, width, width)])], OnnxAttribute.Of("to", (long)OnnxType.Single));
+        var wins = graph.Add("Cast", [graph.Add("Equal", [isPositive, graph.AddConstant(isFirst, width, width)])], OnnxAttribute.Of(
+            "to", (long)OnnxType.Single));
         var votes = graph.Add("ReduceSum", [wins, graph.AddConstant([2L], 1)], OnnxAttribute.Of("keepdims", 0));
         return (graph.Add("ArgMax", [votes], OnnxAttribute.Of("axis", 1), OnnxAttribute.Of("keepdims", 0)), order);
     }
@@ -71,7 +77,8 @@ internal static class SupportGraph
     public static SupportVectorRegressor ReadRegressor(OnnxFile file, Kernel kernel, int features)
     {
         SupportTerm[][] terms = [.. file.Doubles(Name(0)).Select(coefficient => new[] { new SupportTerm(0, coefficient) })];
-        return new SupportVectorRegressor(new SupportFunctions(kernel, Rows(terms.Length), [.. file.Doubles(Vectors).Chunk(features)], terms, file.Doubles(Intercepts)));
+        return new SupportVectorRegressor(
+            new SupportFunctions(kernel, Rows(terms.Length), [.. file.Doubles(Vectors).Chunk(features)], terms, file.Doubles(Intercepts)));
     }
 
     /// <summary>Reads a classifier.</summary>
@@ -85,15 +92,21 @@ internal static class SupportGraph
         var (pairs, present) = (SupportVectorClassifier.Pairs(rows), Present(rows));
         var functions = pairs.Index().ToDictionary(pair => pair.Item, pair => pair.Index);
         var intercepts = file.Doubles(Intercepts);
-        var inFile = present.SelectMany((number, place) => file.Doubles(Name(place)).Chunk(present.Length).Select(coefficients => coefficients.Index()
-            .Where(other => other.Item != 0)
-            .Select(other => new SupportTerm(functions[Pair(number, present[other.Index])], other.Item))
-            .OrderBy(term => term.Function).ToArray()));
+        var inFile = present.SelectMany(
+            (number, place) => file.Doubles(Name(place)).Chunk(present.Length).Select(coefficients => coefficients.Index()
+                .Where(other => other.Item != 0)
+                .Select(other => new SupportTerm(functions[Pair(number, present[other.Index])], other.Item))
+                .OrderBy(term => term.Function).ToArray()));
         var (terms, vectors) = (new SupportTerm[order.Length][], new double[order.Length][]);
-        foreach (var (place, (term, vector)) in inFile.Zip(file.Doubles(Vectors).Chunk(features)).Index()) (terms[order[place]], vectors[order[place]]) = (term, vector);
+        foreach (var (place, (term, vector)) in inFile.Zip(file.Doubles(Vectors).Chunk(features)).Index())
+            (terms[order[place]], vectors[order[place]]) = (term, vector);
         return new SupportVectorClassifier(
             new SupportFunctions(
-                kernel, Rows(order.Length), vectors, terms, [.. pairs.Select(pair => intercepts[Array.IndexOf(present, pair.First) * present.Length + Array.IndexOf(present, pair.Second)])]),
+                kernel, Rows(order.Length), vectors, terms,
+                [
+                    .. pairs.Select(
+                        pair => intercepts[Array.IndexOf(present, pair.First) * present.Length + Array.IndexOf(present, pair.Second)]),
+                ]),
             rows);
     }
 
@@ -105,14 +118,17 @@ internal static class SupportGraph
     {
         var known = graph.AddConstant(Vectors, [.. vectors.SelectMany(vector => vector)], vectors.Length, vectors[0].Length);
         var products = graph.Add("Gemm", [features, known], OnnxAttribute.Of("transB", 1));
-        if (kernel.Kind == KernelKind.Linear) return products;
+        if (kernel.Kind == KernelKind.Linear)
+            return products;
         if (kernel.Kind == KernelKind.Poly)
         {
-            var sums = graph.Add("Add", [graph.Add("Mul", [products, graph.AddConstant([kernel.Gamma], 1)]), graph.AddConstant([kernel.Coef0], 1)]);
+            var sums = graph.Add(
+                "Add", [graph.Add("Mul", [products, graph.AddConstant([kernel.Gamma], 1)]), graph.AddConstant([kernel.Coef0], 1)]);
             return graph.Add("Pow", [sums, graph.AddConstant([(double)kernel.Degree], 1)]);
         }
 
-        var squares = graph.Add("ReduceSum", [graph.Add("Mul", [features, features]), graph.AddConstant([1L], 1)], OnnxAttribute.Of("keepdims", 1));
+        var squares = graph.Add(
+            "ReduceSum", [graph.Add("Mul", [features, features]), graph.AddConstant([1L], 1)], OnnxAttribute.Of("keepdims", 1));
         var own = graph.AddConstant([.. vectors.Select(vector => vector.Sum(value => value * value))], 1, vectors.Length);
         var distances = graph.Add("Sub", [graph.Add("Add", [squares, own]), graph.Add("Mul", [products, graph.AddConstant([2.0], 1)])]);
         return graph.Add("Exp", [graph.Add("Mul", [distances, graph.AddConstant([-kernel.Gamma], 1)])]);

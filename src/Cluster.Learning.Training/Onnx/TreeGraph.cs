@@ -38,9 +38,15 @@ internal static class TreeGraph
             OnnxAttribute.Of($"{prefix}_weights_as_tensor", leafCount, leaves.Select(leaf => leaf.Value)),
         ];
         var sums = isClassifier
-            ? graph.AddLearned("TreeEnsembleClassifier", compared, 2, [.. common, OnnxAttribute.Of("classlabels_int64s", [.. Enumerable.Range(0, outputs).Select(output => (long)output)])])
+            ? graph.AddLearned(
+                "TreeEnsembleClassifier",
+                compared,
+                2,
+                [.. common, OnnxAttribute.Of("classlabels_int64s", [.. Enumerable.Range(0, outputs).Select(output => (long)output)])])
             : graph.AddLearned("TreeEnsembleRegressor", compared, 1, [.. common, OnnxAttribute.Of("n_targets", outputs)]);
-        return graph.Add("Div", [graph.Add("Cast", [sums], OnnxAttribute.Of("to", (long)OnnxType.Double)), graph.AddConstant([(double)model.Trees.Length], 1)]);
+        return graph.Add(
+            "Div",
+            [graph.Add("Cast", [sums], OnnxAttribute.Of("to", (long)OnnxType.Double)), graph.AddConstant([(double)model.Trees.Length], 1)]);
     }
 
     /// <summary>Reads the trees of a file. How mixed their nodes were is not in it.</summary>
@@ -87,12 +93,14 @@ internal static class TreeGraph
         foreach (var leaf in Nodes(model).Where(node => node.IsLeaf))
         {
             var (values, outputs, all) = (leaf.Tree.Values, leaf.Tree.Outputs, 0.0);
-            for (var output = 0; output < outputs; output++) all += values[leaf.Number * outputs + output];
+            for (var output = 0; output < outputs; output++)
+                all += values[leaf.Number * outputs + output];
             for (var output = 0; output < outputs; output++)
             {
                 // Of two classes, ONNX Runtime takes a lone weight s for a margin, and answers [-s, s].
                 var value = values[leaf.Number * outputs + output];
-                if (outputs <= 2 || value != 0) yield return (leaf, output, model is TreeClassifier ? value / all : value);
+                if (outputs <= 2 || value != 0)
+                    yield return (leaf, output, model is TreeClassifier ? value / all : value);
             }
         }
     }

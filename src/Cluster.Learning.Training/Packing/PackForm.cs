@@ -26,15 +26,19 @@ internal abstract class PackForm
 
     private static PackForm Create(Type type)
     {
-        if (type == typeof(string)) return new TextForm();
+        if (type == typeof(string))
+            return new TextForm();
         if (type.IsArray)
         {
             var element = type.GetElementType()!;
             return IsPlain(element) ? Make(typeof(PlainArrayForm<>), element) : new ArrayForm(element);
         }
-        if (Nullable.GetUnderlyingType(type) is { } underlying) return new NullableForm(Of(underlying));
-        if (IsPlain(type)) return Make(typeof(PlainForm<>), type);
-        if (CollectionForm.For(type) is { } collection) return collection;
+        if (Nullable.GetUnderlyingType(type) is { } underlying)
+            return new NullableForm(Of(underlying));
+        if (IsPlain(type))
+            return Make(typeof(PlainForm<>), type);
+        if (CollectionForm.For(type) is { } collection)
+            return collection;
         return new ObjectForm(type);
     }
 
@@ -43,7 +47,8 @@ internal abstract class PackForm
     // Whether values are bytes without references.
     private static bool IsPlain(Type type) =>
         type.IsValueType && Nullable.GetUnderlyingType(type) is null
-        && !(bool)typeof(RuntimeHelpers).GetMethod(nameof(RuntimeHelpers.IsReferenceOrContainsReferences))!.MakeGenericMethod(type).Invoke(null, null)!;
+        && !(bool)typeof(RuntimeHelpers).GetMethod(nameof(RuntimeHelpers.IsReferenceOrContainsReferences))!.MakeGenericMethod(type).Invoke(
+            null, null)!;
 }
 
 internal sealed class TextForm : PackForm
@@ -51,7 +56,8 @@ internal sealed class TextForm : PackForm
     public override void Write(PackWriter writer, object? value)
     {
         writer.Write(value is not null);
-        if (value is string text) WriteText(writer, text);
+        if (value is string text)
+            WriteText(writer, text);
     }
 
     public override object? Read(PackReader reader) => reader.Byte() == 0 ? null : reader.Text();
@@ -74,13 +80,16 @@ internal sealed class NullableForm(PackForm underlying) : PackForm
     public override void Write(PackWriter writer, object? value)
     {
         writer.Write(value is not null);
-        if (value is not null) underlying.Write(writer, value);
+        if (value is not null)
+            underlying.Write(writer, value);
     }
 
     public override object? Read(PackReader reader) => reader.Byte() == 0 ? null : underlying.Read(reader);
 }
 
-/// <summary>Arrays of numbers and the like, of any rank. The features of a row are part of many records: an array that comes again is written once.</summary>
+/// <summary>
+/// Arrays of numbers and the like, of any rank. The features of a row are part of many records: an array that comes again is written once.
+/// </summary>
 internal sealed class PlainArrayForm<T> : PackForm
     where T : struct
 {
@@ -101,15 +110,18 @@ internal sealed class PlainArrayForm<T> : PackForm
             return;
         }
         writer.Write((byte)array.Rank);
-        for (var dimension = 0; dimension < array.Rank; dimension++) writer.Write(array.GetLength(dimension));
+        for (var dimension = 0; dimension < array.Rank; dimension++)
+            writer.Write(array.GetLength(dimension));
         writer.Write(MemoryMarshal.AsBytes(Elements(array)));
     }
 
     public override object? Read(PackReader reader)
     {
         var rank = reader.Byte();
-        if (rank == 0) return null;
-        if (rank == Repeated) return reader.Arrays[MemoryMarshal.Read<int>(reader.Take(sizeof(int)))];
+        if (rank == 0)
+            return null;
+        if (rank == Repeated)
+            return reader.Arrays[MemoryMarshal.Read<int>(reader.Take(sizeof(int)))];
         var (lengths, bytes) = (new int[rank], (long)Unsafe.SizeOf<T>());
         for (var dimension = 0; dimension < rank; dimension++)
         {
@@ -118,12 +130,14 @@ internal sealed class PlainArrayForm<T> : PackForm
         }
         var content = MemoryMarshal.Cast<byte, T>(reader.Take(bytes));
         var array = rank == 1 ? content.ToArray() : Array.CreateInstance(typeof(T), lengths);
-        if (rank > 1) content.CopyTo(Elements(array));
+        if (rank > 1)
+            content.CopyTo(Elements(array));
         reader.Arrays.Add(array);
         return array;
     }
 
-    private static Span<T> Elements(Array array) => MemoryMarshal.CreateSpan(ref Unsafe.As<byte, T>(ref MemoryMarshal.GetArrayDataReference(array)), array.Length);
+    private static Span<T> Elements(Array array) =>
+        MemoryMarshal.CreateSpan(ref Unsafe.As<byte, T>(ref MemoryMarshal.GetArrayDataReference(array)), array.Length);
 }
 
 /// <summary>Arrays of anything else.</summary>
@@ -132,18 +146,22 @@ internal sealed class ArrayForm(Type element) : PackForm
     public override void Write(PackWriter writer, object? value)
     {
         writer.Write(value is not null);
-        if (value is not Array array) return;
+        if (value is not Array array)
+            return;
         writer.Write(array.Length);
         var form = Of(element);
-        foreach (var item in array) form.Write(writer, item);
+        foreach (var item in array)
+            form.Write(writer, item);
     }
 
     public override object? Read(PackReader reader)
     {
-        if (reader.Byte() == 0) return null;
+        if (reader.Byte() == 0)
+            return null;
         var array = Array.CreateInstance(element, reader.Count());
         var form = Of(element);
-        for (var i = 0; i < array.Length; i++) array.SetValue(form.Read(reader), i);
+        for (var i = 0; i < array.Length; i++)
+            array.SetValue(form.Read(reader), i);
         return array;
     }
 }
@@ -156,17 +174,22 @@ internal sealed class CollectionForm(Type element, Func<object, object> toArray,
     /// <summary>The form of a collection, or null for another type.</summary>
     public static CollectionForm? For(Type type)
     {
-        if (!type.IsGenericType) return null;
+        if (!type.IsGenericType)
+            return null;
         var (definition, arguments) = (type.GetGenericTypeDefinition(), type.GetGenericArguments());
         var element = definition == typeof(Dictionary<,>) ? typeof(KeyValuePair<,>).MakeGenericType(arguments)
             : definition == typeof(List<>) || definition == typeof(HashSet<>) || definition == typeof(ImmutableList<>) ? arguments[0]
             : null;
-        if (element is null) return null;
+        if (element is null)
+            return null;
         var toArray = typeof(Enumerable).GetMethod(nameof(Enumerable.ToArray))!.MakeGenericMethod(element);
         var toList = definition == typeof(ImmutableList<>)
-            ? typeof(ImmutableList).GetMethods().Single(method => method.Name == nameof(ImmutableList.CreateRange) && method.GetParameters().Length == 1).MakeGenericMethod(element)
+            ? typeof(ImmutableList).GetMethods()
+                .Single(method => method.Name == nameof(ImmutableList.CreateRange) && method.GetParameters().Length == 1)
+                .MakeGenericMethod(element)
             : null;
-        return new CollectionForm(element, items => toArray.Invoke(null, [items])!, items => toList?.Invoke(null, [items]) ?? Activator.CreateInstance(type, items)!);
+        return new CollectionForm(element, items => toArray.Invoke(null, [items])!, items =>
+            toList?.Invoke(null, [items]) ?? Activator.CreateInstance(type, items)!);
     }
 
     public override void Write(PackWriter writer, object? value) => _array.Write(writer, value is null ? null : toArray(value));
@@ -195,30 +218,42 @@ internal sealed class ObjectForm(Type declared) : PackForm
         }
 
         var type = value.GetType();
-        var mark = value is IProcessLocal ? Mark.Local : value is IKept && writer.Kept is not null ? Mark.Kept : type == declared ? Mark.Declared : Mark.Other;
+        var mark = value is IProcessLocal ? Mark.Local
+            : value is IKept && writer.Kept is not null ? Mark.Kept
+            : type == declared ? Mark.Declared
+            : Mark.Other;
         writer.Write((byte)mark);
-        if (mark == Mark.Local) return;
-        if (mark == Mark.Other) WriteType(writer, type);
+        if (mark == Mark.Local)
+            return;
+        if (mark == Mark.Other)
+            WriteType(writer, type);
         if (mark == Mark.Kept)
         {
             var number = writer.Kept!.Of(value);
             writer.Write(number);
             writer.Write(number >= writer.Known);
-            if (number < writer.Known) return;
+            if (number < writer.Known)
+                return;
         }
-        foreach (var field in writer.Packer.FieldsOf(type)) Of(field.FieldType).Write(writer, field.GetValue(value));
+        foreach (var field in writer.Packer.FieldsOf(type))
+            Of(field.FieldType).Write(writer, field.GetValue(value));
     }
 
     public override object? Read(PackReader reader)
     {
         var mark = (Mark)reader.Byte();
-        if (mark == Mark.Null) return null;
+        if (mark == Mark.Null)
+            return null;
         var type = mark == Mark.Other ? ReadType(reader) : declared;
-        if (!declared.IsAssignableFrom(type)) throw new InvalidDataException($"The packed data have a {type} in the place of a {declared}.");
-        if (mark == Mark.Local) return reader.Local(type);
-        if (mark != Mark.Kept) return ReadFields(reader, type);
+        if (!declared.IsAssignableFrom(type))
+            throw new InvalidDataException($"The packed data have a {type} in the place of a {declared}.");
+        if (mark == Mark.Local)
+            return reader.Local(type);
+        if (mark != Mark.Kept)
+            return ReadFields(reader, type);
         var number = MemoryMarshal.Read<int>(reader.Take(sizeof(int)));
-        if (reader.Byte() != 0) reader.Kept[number] = ReadFields(reader, type);
+        if (reader.Byte() != 0)
+            reader.Kept[number] = ReadFields(reader, type);
         return reader.Kept.TryGetValue(number, out var kept) ? kept : throw new NotKeptException();
     }
 
@@ -226,7 +261,8 @@ internal sealed class ObjectForm(Type declared) : PackForm
     {
         var fields = reader.Packer.FieldsOf(type);
         var value = RuntimeHelpers.GetUninitializedObject(type);
-        foreach (var field in fields) field.SetValue(value, Of(field.FieldType).Read(reader));
+        foreach (var field in fields)
+            field.SetValue(value, Of(field.FieldType).Read(reader));
         return value;
     }
 
@@ -236,14 +272,16 @@ internal sealed class ObjectForm(Type declared) : PackForm
         var arguments = type.GetGenericArguments();
         WriteText(writer, (type.IsGenericType ? type.GetGenericTypeDefinition() : type).FullName!);
         writer.Write((byte)arguments.Length);
-        foreach (var argument in arguments) WriteType(writer, argument);
+        foreach (var argument in arguments)
+            WriteType(writer, argument);
     }
 
     private static Type ReadType(PackReader reader)
     {
         var name = reader.Text();
         var arguments = new Type[reader.Byte()];
-        for (var i = 0; i < arguments.Length; i++) arguments[i] = ReadType(reader);
+        for (var i = 0; i < arguments.Length; i++)
+            arguments[i] = ReadType(reader);
         var type = reader.Packer.Find(name);
         return arguments.Length == 0 ? type : type.MakeGenericType(arguments);
     }

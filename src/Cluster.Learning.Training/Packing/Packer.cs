@@ -48,7 +48,8 @@ internal sealed class Packer(Assembly host, params string[] hostNamespaces)
     public T FromBytes<T>(byte[] bytes, Func<Type, object>? local = null, Dictionary<int, object>? kept = null)
         where T : notnull
     {
-        if (bytes.Length < 16 || new Guid(bytes.AsSpan(0, 16)) != _version) throw new OtherVersionException();
+        if (bytes.Length < 16 || new Guid(bytes.AsSpan(0, 16)) != _version)
+            throw new OtherVersionException();
         var reader = new PackReader(this, bytes, 16, local ?? (type => Activator.CreateInstance(type)!), kept ?? []);
         return (T)PackForm.Of(typeof(T)).Read(reader)!;
     }
@@ -65,10 +66,12 @@ internal sealed class Packer(Assembly host, params string[] hostNamespaces)
 
     private FieldInfo[] FindFields(Type type)
     {
-        if (!Allows(type)) throw new NotSupportedException($"{type} is no plain data of a training and cannot be packed.");
+        if (!Allows(type))
+            throw new NotSupportedException($"{type} is no plain data of a training and cannot be packed.");
         var fields = new List<FieldInfo>();
         for (var part = type; part is not null && part != typeof(object) && part != typeof(ValueType); part = part.BaseType)
-            fields.AddRange(part.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly));
+            fields.AddRange(
+                part.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly));
         return [.. fields];
     }
 
@@ -96,7 +99,8 @@ internal sealed class KeptNumbers
     /// <summary>The number of an object, a new one if it has none.</summary>
     public int Of(object kept)
     {
-        if (_numbers.TryGetValue(kept, out var number)) return number;
+        if (_numbers.TryGetValue(kept, out var number))
+            return number;
         _numbers.Add(kept, _numbers.Count);
         return _numbers.Count - 1;
     }
@@ -143,7 +147,8 @@ internal sealed class PackReader(Packer packer, byte[] bytes, int position, Func
     /// <summary>The next bytes.</summary>
     public ReadOnlySpan<byte> Take(long length)
     {
-        if (length < 0 || length > bytes.Length - _position) throw new InvalidDataException("The packed data end too early.");
+        if (length < 0 || length > bytes.Length - _position)
+            throw new InvalidDataException("The packed data end too early.");
         var taken = bytes.AsSpan(_position, (int)length);
         _position += (int)length;
         return taken;

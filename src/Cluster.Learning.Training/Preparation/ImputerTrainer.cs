@@ -9,7 +9,9 @@ internal enum ImputerStrategy
     /// <summary>The middle one of the column's sorted values, or the mean of the middle two.</summary>
     Median,
 
-    /// <summary>The most frequent value, of several the smallest. Meant for columns with few distinct values: silos send all of them.</summary>
+    /// <summary>
+    /// The most frequent value, of several the smallest. Meant for columns with few distinct values: silos send all of them.
+    /// </summary>
     MostFrequent,
 
     /// <summary><see cref="ImputerTrainer.FillValue"/>.</summary>
@@ -36,7 +38,8 @@ internal sealed record ImputerTrainer
         {
             merged.CheckFinite();
             int[] empty = [.. merged.Columns.Index().Where(column => column.Item.Missing == merged.Rows).Select(column => column.Index)];
-            if (empty.Length > 0 && Options.Strategy != ImputerStrategy.Constant) throw new EmptyColumnsException(empty);
+            if (empty.Length > 0 && Options.Strategy != ImputerStrategy.Constant)
+                throw new EmptyColumnsException(empty);
             return Options.Strategy switch
             {
                 ImputerStrategy.Mean => new MeanPass([.. merged.Columns.Select(range => SliceFormat.For(range))]),
@@ -60,7 +63,8 @@ internal sealed record ImputerTrainer
         protected override ValueCounts ComputeBlock(FeatureBlock block) => ValueCounts.Of(block);
 
         protected override TrainingStep<FittedImputer> Next(ValueCounts merged) =>
-            new Trained<FittedImputer>(new FittedImputer([.. merged.Columns.Select(counts => counts.OrderByDescending(pair => pair.Value).ThenBy(pair => pair.Key).First().Key)]));
+            new Trained<FittedImputer>(new FittedImputer(
+                [.. merged.Columns.Select(counts => counts.OrderByDescending(pair => pair.Value).ThenBy(pair => pair.Key).First().Key)]));
     }
 }
 

@@ -1,7 +1,8 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// Finds the median of each column without sorting: each of eight passes fixes eight more bits of the middle value, by counting the values that share those found so far.
+/// Finds the median of each column without sorting: each of eight passes fixes eight more bits of the middle value, by counting the values
+/// that share those found so far.
 /// </summary>
 /// <param name="Middles">For each column the two middle values, which are the same place for an odd number of values.</param>
 /// <param name="Shift">The place of the bits that this pass finds.</param>
@@ -28,9 +29,11 @@ internal sealed record MedianPass(MedianPass.Sought[] Middles, int Shift) : Pass
             var prefix = Middles[i].Prefix;
             foreach (var value in block.Columns[i / 2])
             {
-                if (double.IsNaN(value)) continue;
+                if (double.IsNaN(value))
+                    continue;
                 var leading = ToOrdered(value) >> Shift;
-                if (leading >> DigitBits == prefix) counts[(i << DigitBits) + (int)(leading & ((1 << DigitBits) - 1))]++;
+                if (leading >> DigitBits == prefix)
+                    counts[(i << DigitBits) + (int)(leading & ((1 << DigitBits) - 1))]++;
             }
         }
         return new DigitCounts(counts);
@@ -43,10 +46,12 @@ internal sealed record MedianPass(MedianPass.Sought[] Middles, int Shift) : Pass
         for (var i = 0; i < next.Length; i++)
         {
             var (rank, digit) = (Middles[i].Rank, 0);
-            while (rank >= merged.Counts[(i << DigitBits) + digit]) rank -= merged.Counts[(i << DigitBits) + digit++];
+            while (rank >= merged.Counts[(i << DigitBits) + digit])
+                rank -= merged.Counts[(i << DigitBits) + digit++];
             next[i] = new Sought(Middles[i].Prefix << DigitBits | (uint)digit, rank);
         }
-        if (Shift > 0) return new MedianPass(next, Shift - DigitBits);
+        if (Shift > 0)
+            return new MedianPass(next, Shift - DigitBits);
 
         var medians = new double[next.Length / 2];
         for (var column = 0; column < medians.Length; column++)
@@ -65,7 +70,8 @@ internal sealed record MedianPass(MedianPass.Sought[] Middles, int Shift) : Pass
         return bits >> 63 == 0 ? bits | 1UL << 63 : ~bits;
     }
 
-    private static double FromOrdered(ulong ordered) => BitConverter.UInt64BitsToDouble(ordered >> 63 == 1 ? ordered & ~(1UL << 63) : ~ordered);
+    private static double FromOrdered(ulong ordered) =>
+        BitConverter.UInt64BitsToDouble(ordered >> 63 == 1 ? ordered & ~(1UL << 63) : ~ordered);
 }
 
 /// <summary>Counts that add up over blocks.</summary>
@@ -75,7 +81,8 @@ internal sealed record DigitCounts(long[] Counts) : Partial
     public override Partial Merge(Partial other)
     {
         var counts = ((DigitCounts)other).Counts;
-        for (var i = 0; i < Counts.Length; i++) Counts[i] += counts[i];
+        for (var i = 0; i < Counts.Length; i++)
+            Counts[i] += counts[i];
         return this;
     }
 }

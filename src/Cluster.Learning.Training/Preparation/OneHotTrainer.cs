@@ -1,8 +1,8 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// Replaces each column by one column for each of its values, which is 1 where the row has this value and else 0, as scikit-learn's <c>OneHotEncoder</c>.
-/// Missing values are refused: fill them first.
+/// Replaces each column by one column for each of its values, which is 1 where the row has this value and else 0, as scikit-learn's
+/// <c>OneHotEncoder</c>. Missing values are refused: fill them first.
 /// </summary>
 internal sealed record OneHotTrainer
 {
@@ -36,9 +36,11 @@ internal sealed record OneHotTrainer
             if (large >= 0)
             {
                 throw new InvalidOperationException(
-                    $"Column {large}, counted from 0, has {merged.Columns[large].Count} different values; one-hot encoding takes at most {MostCategories}.");
+                    $"Column {large}, counted from 0, has {merged.Columns[large].Count} different values; "
+                    + $"one-hot encoding takes at most {MostCategories}.");
             }
-            return new Trained<FittedEncoder>(new FittedEncoder([.. merged.Columns.Select(counts => counts.Keys.Order().ToArray())], IgnoreUnknown));
+            return new Trained<FittedEncoder>(
+                new FittedEncoder([.. merged.Columns.Select(counts => counts.Keys.Order().ToArray())], IgnoreUnknown));
         }
     }
 }
@@ -59,8 +61,10 @@ internal sealed record FittedEncoder(double[][] Categories, bool IgnoreUnknown) 
             for (var row = 0; row < columns[column].Length; row++)
             {
                 var category = Array.BinarySearch(Categories[column], columns[column][row]);
-                if (category >= 0) made[category][row] = 1;
-                else if (!IgnoreUnknown) throw new UnknownCategoryException(column, firstRow + row);
+                if (category >= 0)
+                    made[category][row] = 1;
+                else if (!IgnoreUnknown)
+                    throw new UnknownCategoryException(column, firstRow + row);
             }
             encoded.AddRange(made);
         }
@@ -71,7 +75,8 @@ internal sealed record FittedEncoder(double[][] Categories, bool IgnoreUnknown) 
 /// <summary>Thrown when a row has a category that did not occur in training, or has none.</summary>
 /// <param name="column">The place of the column among those that are encoded.</param>
 /// <param name="row">The number of the row over the whole table.</param>
-internal sealed class UnknownCategoryException(int column, long row) : Exception($"Column {column} has an unknown category in row {row}, both counted from 0.")
+internal sealed class UnknownCategoryException(int column, long row)
+    : Exception($"Column {column} has an unknown category in row {row}, both counted from 0.")
 {
     public int Column { get; } = column;
 

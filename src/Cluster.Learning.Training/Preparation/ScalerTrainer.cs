@@ -1,6 +1,9 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>Subtracts the mean of each column and divides by its standard deviation, as scikit-learn's <c>StandardScaler</c>. Missing values stay missing.</summary>
+/// <summary>
+/// Subtracts the mean of each column and divides by its standard deviation, as scikit-learn's <c>StandardScaler</c>. Missing values stay
+/// missing.
+/// </summary>
 internal sealed record ScalerTrainer
 {
     /// <summary>Whether to subtract the mean.</summary>
@@ -31,7 +34,8 @@ internal sealed record ScalerTrainer
         {
             var moments = ColumnMoments.From(merged, Formats);
             return new Trained<FittedScaler>(new FittedScaler(
-                [.. moments.Select(column => Options.WithMean ? column.Mean : 0)], [.. moments.Select(column => Options.WithDeviation ? Deviation(column) : 1)]));
+                [.. moments.Select(column => Options.WithMean ? column.Mean : 0)],
+                [.. moments.Select(column => Options.WithDeviation ? Deviation(column) : 1)]));
         }
 
         // Scikit-learn's test for columns that vary by rounding only: they are not divided.

@@ -12,7 +12,8 @@ internal sealed record ValueCounts(Dictionary<double, long>[] Columns) : Partial
             counts[column] = [];
             foreach (var value in block.Columns[column])
             {
-                if (double.IsNaN(value)) continue;
+                if (double.IsNaN(value))
+                    continue;
                 // Zeros of both signs are one value; adding zero makes them positive.
                 counts[column][value + 0.0] = counts[column].GetValueOrDefault(value) + 1;
             }
@@ -25,7 +26,8 @@ internal sealed record ValueCounts(Dictionary<double, long>[] Columns) : Partial
     {
         foreach (var (mine, theirs) in Columns.Zip(((ValueCounts)other).Columns))
         {
-            foreach (var (value, count) in theirs) mine[value] = mine.GetValueOrDefault(value) + count;
+            foreach (var (value, count) in theirs)
+                mine[value] = mine.GetValueOrDefault(value) + count;
         }
         return this;
     }

@@ -26,7 +26,8 @@ internal sealed class MersenneTwister
     /// <summary>The next 32 random bits.</summary>
     public uint NextUInt32()
     {
-        if (_next == Length) Refill();
+        if (_next == Length)
+            Refill();
         var bits = _state[_next++];
         bits ^= bits >> 11;
         bits ^= (bits << 7) & 0x9D2C5680u;
@@ -39,7 +40,8 @@ internal sealed class MersenneTwister
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bound);
         var largest = (ulong)(bound - 1);
-        if (largest == 0) return 0;
+        if (largest == 0)
+            return 0;
 
         // Draws of as many bits as the largest number has, until one is small enough.
         var mask = ulong.MaxValue >> BitOperations.LeadingZeroCount(largest);
@@ -47,8 +49,10 @@ internal sealed class MersenneTwister
         {
             var drawn = NextUInt32() & mask;
             // numpy draws the upper half first, and only where the bound needs it.
-            if (largest > uint.MaxValue) drawn = (((ulong)(uint)drawn << 32) | NextUInt32()) & mask;
-            if (drawn <= largest) return (long)drawn;
+            if (largest > uint.MaxValue)
+                drawn = (((ulong)(uint)drawn << 32) | NextUInt32()) & mask;
+            if (drawn <= largest)
+                return (long)drawn;
         }
     }
 
@@ -56,7 +60,8 @@ internal sealed class MersenneTwister
     public int[] Permutation(int count)
     {
         var numbers = new int[count];
-        for (var i = 0; i < count; i++) numbers[i] = i;
+        for (var i = 0; i < count; i++)
+            numbers[i] = i;
         for (var i = count - 1; i > 0; i--)
         {
             var other = (int)NextBelow(i + 1L);

@@ -12,14 +12,18 @@ internal sealed record FeatureBlock(long FirstRow, double[][] Columns, double[] 
     /// <summary>Number of rows in this block.</summary>
     public int Rows => Target.Length;
 
-    /// <summary>The rows in groups that stay in the processor's cache, or one group in <paramref name="sample"/>. They are counted over the whole table: a sample holds the same rows however it is cut.</summary>
+    /// <summary>
+    /// The rows in groups that stay in the processor's cache, or one group in <paramref name="sample"/>. They are counted over the whole
+    /// table: a sample holds the same rows however it is cut.
+    /// </summary>
     public IEnumerable<(int Start, int Rows)> Groups(int sample = 1)
     {
         for (int start = 0, rows; start < Rows; start += rows)
         {
             var (group, place) = Math.DivRem(FirstRow + start, SlicedColumns.Rows);
             rows = Math.Min(SlicedColumns.Rows - (int)place, Rows - start);
-            if (group % sample == 0) yield return (start, rows);
+            if (group % sample == 0)
+                yield return (start, rows);
         }
     }
 }

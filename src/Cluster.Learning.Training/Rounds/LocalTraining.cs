@@ -13,7 +13,8 @@ internal static class LocalTraining
     public static TModel Run<TModel>(
         TrainingStep<TModel> step, IReadOnlyCollection<FeatureBlock> blocks, int threads = 1, CancellationToken cancellationToken = default)
     {
-        if (blocks.Count == 0) throw new ArgumentException("The table has no blocks.", nameof(blocks));
+        if (blocks.Count == 0)
+            throw new ArgumentException("The table has no blocks.", nameof(blocks));
         var options = new ParallelOptions { MaxDegreeOfParallelism = threads, CancellationToken = cancellationToken };
         while (step is Pass<TModel> pass)
         {
@@ -31,7 +32,8 @@ internal static class LocalTraining
             Parallel.ForEach(blocks, options, block =>
             {
                 var partial = pass.Compute(block);
-                lock (gate) merged = merged is null ? partial : merged.Merge(partial);
+                lock (gate)
+                    merged = merged is null ? partial : merged.Merge(partial);
             });
         }
         catch (AggregateException error)

@@ -1,10 +1,12 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// A training as its driver sees it: either another <see cref="Pass{TModel}"/> over the table is needed, or the model is <see cref="Trained{TModel}"/>.
+/// A training as its driver sees it: either another <see cref="Pass{TModel}"/> over the table is needed, or the model is
+/// <see cref="Trained{TModel}"/>.
 /// </summary>
 /// <remarks>
-/// A step is plain, immutable data and holds all that the rest of the training needs. So a pass may be repeated, and whoever has the newest step can go on from it.
+/// A step is plain, immutable data and holds all that the rest of the training needs. So a pass may be repeated, and whoever has the newest
+/// step can go on from it.
 /// </remarks>
 internal abstract record TrainingStep<TModel> : TrainingStep;
 
@@ -18,7 +20,9 @@ internal abstract record TrainingStep
 /// <summary>The end of a training.</summary>
 internal sealed record Trained<TModel>(TModel Model) : TrainingStep<TModel>;
 
-/// <summary>One pass over all blocks: silos compute a partial result for each block and merge them in any order; the driver completes the pass.</summary>
+/// <summary>
+/// One pass over all blocks: silos compute a partial result for each block and merge them in any order; the driver completes the pass.
+/// </summary>
 internal abstract record Pass<TModel> : TrainingStep<TModel>
 {
     /// <summary>Computes the partial result of one block, which depends on nothing but this pass and the block's rows.</summary>
@@ -49,7 +53,8 @@ internal abstract record Pass<TModel, TPartial> : Pass<TModel>
 internal abstract record Partial
 {
     /// <summary>
-    /// The result for the blocks of both. Merging is exact: neither order nor grouping changes a bit. It may reuse the memory of this instance.
+    /// The result for the blocks of both. Merging is exact: neither order nor grouping changes a bit. It may reuse the memory of this
+    /// instance.
     /// </summary>
     public abstract Partial Merge(Partial other);
 }

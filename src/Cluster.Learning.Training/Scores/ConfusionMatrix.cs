@@ -45,9 +45,11 @@ internal sealed class ConfusionMatrix
     /// <param name="classes">Number of classes; all numbers are below it.</param>
     public static ConfusionMatrix Of(ReadOnlySpan<int> truth, ReadOnlySpan<int> predicted, int classes)
     {
-        if (truth.Length != predicted.Length) throw new ArgumentException($"There are {truth.Length} rows but {predicted.Length} predictions.", nameof(predicted));
+        if (truth.Length != predicted.Length)
+            throw new ArgumentException($"There are {truth.Length} rows but {predicted.Length} predictions.", nameof(predicted));
         var counts = new long[classes, classes];
-        for (var row = 0; row < truth.Length; row++) counts[truth[row], predicted[row]]++;
+        for (var row = 0; row < truth.Length; row++)
+            counts[truth[row], predicted[row]]++;
         return new ConfusionMatrix(counts);
     }
 
@@ -57,7 +59,8 @@ internal sealed class ConfusionMatrix
         var counts = (long[,])_counts.Clone();
         for (var truth = 0; truth < Classes; truth++)
         {
-            for (var predicted = 0; predicted < Classes; predicted++) counts[truth, predicted] += other[truth, predicted];
+            for (var predicted = 0; predicted < Classes; predicted++)
+                counts[truth, predicted] += other[truth, predicted];
         }
         return new ConfusionMatrix(counts);
     }
@@ -68,11 +71,13 @@ internal sealed class ConfusionMatrix
     /// <summary>The scores of all classes that occur among rows or predictions.</summary>
     public ClassScores Score(Average average)
     {
-        if (average == Average.Micro) return Score(Right, Rows, Rows);
+        if (average == Average.Micro)
+            return Score(Right, Rows, Rows);
         var (precision, recall, f1, weights) = (0.0, 0.0, 0.0, 0L);
         for (var number = 0; number < Classes; number++)
         {
-            if (RowsOf(number) + PredictedAs(number) == 0) continue;
+            if (RowsOf(number) + PredictedAs(number) == 0)
+                continue;
             var (weight, scores) = (average == Average.Macro ? 1 : RowsOf(number), Score(number));
             precision += scores.Precision * weight;
             recall += scores.Recall * weight;

@@ -19,7 +19,8 @@ internal sealed class RegressionScore
     public double MeanAbsoluteError => _errors.Mean(_rows);
 
     /// <summary>
-    /// The share of the target's variance that the predictions explain: 1 at best, 0 for predicting the mean. If the target does not vary, 1 without errors and else 0.
+    /// The share of the target's variance that the predictions explain: 1 at best, 0 for predicting the mean. If the target does not vary,
+    /// 1 without errors and else 0.
     /// </summary>
     public double R2
     {
@@ -29,7 +30,8 @@ internal sealed class RegressionScore
             var sum = _truths.ToBigInteger();
             var variation = (_rows * _squaredTruths.ToBigInteger() << 1074) - sum * sum;
             var errors = _rows * _squaredErrors.ToBigInteger() << 1074;
-            if (variation.Sign <= 0) return errors.IsZero ? 1 : 0;
+            if (variation.Sign <= 0)
+                return errors.IsZero ? 1 : 0;
             var unit = (int)Math.Max(variation.GetBitLength(), errors.GetBitLength());
             return 1 - (DoubleDouble.From(errors, -unit) / DoubleDouble.From(variation, -unit)).High;
         }
@@ -38,7 +40,8 @@ internal sealed class RegressionScore
     /// <summary>Adds the predictions of some rows.</summary>
     public RegressionScore Add(ReadOnlySpan<double> truth, ReadOnlySpan<double> predicted)
     {
-        if (truth.Length != predicted.Length) throw new ArgumentException($"There are {truth.Length} rows but {predicted.Length} predictions.", nameof(predicted));
+        if (truth.Length != predicted.Length)
+            throw new ArgumentException($"There are {truth.Length} rows but {predicted.Length} predictions.", nameof(predicted));
         for (var row = 0; row < truth.Length; row++)
         {
             var error = truth[row] - predicted[row];

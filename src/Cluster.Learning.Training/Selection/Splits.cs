@@ -11,13 +11,17 @@ internal static class Splits
     /// <summary>Divides rows into two parts: <c>train_test_split</c>.</summary>
     /// <param name="rows">Number of rows of the table.</param>
     /// <param name="seed">The <c>random_state</c>; null to test with the last rows (<c>shuffle=False</c>).</param>
-    /// <param name="testSize">Below 1 the share of rows to test with, else their number. By default what <paramref name="trainSize"/> leaves, or a quarter.</param>
+    /// <param name="testSize">
+    /// Below 1 the share of rows to test with, else their number. By default what <paramref name="trainSize"/> leaves, or a quarter.
+    /// </param>
     /// <param name="trainSize">Below 1 the share of rows to train on, else their number. By default all other rows.</param>
     /// <param name="classes">If given, both parts have as much of each class as the table: <c>stratify</c>.</param>
-    public static RowSplit TrainTest(int rows, uint? seed, double? testSize = null, double? trainSize = null, IReadOnlyList<int>? classes = null)
+    public static RowSplit TrainTest(
+        int rows, uint? seed, double? testSize = null, double? trainSize = null, IReadOnlyList<int>? classes = null)
     {
         var (train, test) = Sizes(rows, testSize, trainSize);
-        if (seed is not { } state) return new RowSplit([.. Enumerable.Range(0, train)], [.. Enumerable.Range(train, test)]);
+        if (seed is not { } state)
+            return new RowSplit([.. Enumerable.Range(0, train)], [.. Enumerable.Range(train, test)]);
         var random = new MersenneTwister(state);
         return classes is null ? Shuffled(random, rows, train, test) : Stratified(random, rows, train, test, classes);
     }
@@ -29,7 +33,8 @@ internal static class Splits
         var (train, test) = Sizes(rows, testSize ?? (trainSize is null ? 0.1 : null), trainSize);
         var random = new MersenneTwister(seed);
         var splits = new RowSplit[count];
-        for (var i = 0; i < count; i++) splits[i] = Shuffled(random, rows, train, test);
+        for (var i = 0; i < count; i++)
+            splits[i] = Shuffled(random, rows, train, test);
         return splits;
     }
 
@@ -43,17 +48,21 @@ internal static class Splits
         for (var fold = 0; fold < folds; fold++)
         {
             // The first folds take a row more each if the rows do not come out even.
-            for (var end = next + rows / folds + (fold < rows % folds ? 1 : 0); next < end; next++) foldOf[order[next]] = fold;
+            for (var end = next + rows / folds + (fold < rows % folds ? 1 : 0); next < end; next++)
+                foldOf[order[next]] = fold;
         }
         return FromFolds(foldOf, folds);
     }
 
-    /// <summary>Divides rows into folds with as much of each class as the table has: <c>StratifiedKFold</c>, with <c>shuffle</c> if there is a seed.</summary>
+    /// <summary>
+    /// Divides rows into folds with as much of each class as the table has: <c>StratifiedKFold</c>, with <c>shuffle</c> if there is a seed.
+    /// </summary>
     public static RowSplit[] StratifiedFolds(IReadOnlyList<int> classes, int folds = 5, uint? seed = null)
     {
         CheckFolds(classes.Count, folds);
         // Classes count in the order in which they first occur.
-        var rowsOf = classes.Select((number, row) => (number, row)).GroupBy(pair => pair.number, pair => pair.row).Select(group => group.ToArray()).ToArray();
+        var rowsOf = classes.Select((number, row) => (number, row)).GroupBy(pair => pair.number, pair => pair.row)
+            .Select(group => group.ToArray()).ToArray();
         if (rowsOf.All(rows => rows.Length < folds))
             throw new ArgumentException($"No class has as many rows as there are folds ({folds}). Use fewer folds.", nameof(folds));
 
@@ -66,30 +75,38 @@ internal static class Splits
             var dealt = Enumerable.Range(first, rows.Length).Select(place => place % folds).Order().ToArray();
             first += rows.Length;
             var order = random?.Permutation(rows.Length);
-            for (var i = 0; i < rows.Length; i++) foldOf[rows[i]] = dealt[order?[i] ?? i];
+            for (var i = 0; i < rows.Length; i++)
+                foldOf[rows[i]] = dealt[order?[i] ?? i];
         }
         return FromFolds(foldOf, folds);
     }
 
     private static void CheckFolds(int rows, int folds)
     {
-        if (folds < 2 || folds > rows) throw new ArgumentOutOfRangeException(nameof(folds), folds, $"{rows} rows can be divided into 2 to {rows} folds.");
+        if (folds < 2 || folds > rows)
+            throw new ArgumentOutOfRangeException(nameof(folds), folds, $"{rows} rows can be divided into 2 to {rows} folds.");
     }
 
     private static RowSplit[] FromFolds(int[] foldOf, int folds)
     {
         var rows = Enumerable.Range(0, foldOf.Length);
-        return [.. Enumerable.Range(0, folds).Select(fold => new RowSplit([.. rows.Where(row => foldOf[row] != fold)], [.. rows.Where(row => foldOf[row] == fold)]))];
+        return
+        [
+            .. Enumerable.Range(0, folds)
+                .Select(fold => new RowSplit([.. rows.Where(row => foldOf[row] != fold)], [.. rows.Where(row => foldOf[row] == fold)])),
+        ];
     }
 
     private static (int Train, int Test) Sizes(int rows, double? testSize, double? trainSize)
     {
-        if (testSize is null && trainSize is null) testSize = 0.25;
+        if (testSize is null && trainSize is null)
+            testSize = 0.25;
         var test = testSize is { } forTest ? Size(rows, forTest, Math.Ceiling, nameof(testSize)) : (int?)null;
         var train = trainSize is { } forTrain ? Size(rows, forTrain, Math.Floor, nameof(trainSize)) : rows - test!.Value;
         test ??= rows - train;
         if (train < 1 || test < 1 || train + test.Value > rows)
-            throw new ArgumentException($"{rows} rows cannot be divided into {train} to train on and {test} to test with. Both need at least one.");
+            throw new ArgumentException(
+                $"{rows} rows cannot be divided into {train} to train on and {test} to test with. Both need at least one.");
         return (train, test.Value);
     }
 
@@ -106,13 +123,17 @@ internal static class Splits
 
     private static RowSplit Stratified(MersenneTwister random, int rows, int train, int test, IReadOnlyList<int> classes)
     {
-        if (classes.Count != rows) throw new ArgumentException($"There are {classes.Count} classes for {rows} rows.", nameof(classes));
+        if (classes.Count != rows)
+            throw new ArgumentException($"There are {classes.Count} classes for {rows} rows.", nameof(classes));
         var rowsOf = classes.Select((number, row) => (number, row)).GroupBy(pair => pair.number, pair => pair.row)
             .OrderBy(group => group.Key).Select(group => group.ToArray()).ToArray();
         if (rowsOf.Min(group => group.Length) < 2)
-            throw new ArgumentException("A class has one row only, which cannot be in both parts. Leave it out, or split without classes.", nameof(classes));
+            throw new ArgumentException(
+                "A class has one row only, which cannot be in both parts. Leave it out, or split without classes.", nameof(classes));
         if (Math.Min(train, test) < rowsOf.Length)
-            throw new ArgumentException($"With {rowsOf.Length} classes, both parts need at least {rowsOf.Length} rows; they have {train} and {test}.", nameof(classes));
+            throw new ArgumentException(
+                $"With {rowsOf.Length} classes, both parts need at least {rowsOf.Length} rows; they have {train} and {test}.",
+                nameof(classes));
 
         var forTrain = Share([.. rowsOf.Select(group => group.Length)], train, random);
         var forTest = Share([.. rowsOf.Select((group, i) => group.Length - forTrain[i])], test, random);
@@ -127,7 +148,8 @@ internal static class Splits
         return new RowSplit(mixedTrain, [.. random.Permutation(test).Select(place => testRows[place])]);
     }
 
-    // Shares out a number of rows in proportion to the classes' rows. What rounding down leaves goes to the largest remainders, equal ones by lot.
+    // Shares out a number of rows in proportion to the classes' rows. What rounding down leaves goes to the largest remainders, equal ones
+    // by lot.
     private static int[] Share(int[] counts, int rows, MersenneTwister random)
     {
         var total = counts.Sum();
@@ -136,7 +158,8 @@ internal static class Splits
         var left = rows - shares.Sum();
         foreach (var equal in Enumerable.Range(0, counts.Length).GroupBy(i => exact[i] - shares[i]).OrderByDescending(group => group.Key))
         {
-            if (left == 0) break;
+            if (left == 0)
+                break;
             var candidates = equal.ToArray();
             foreach (var place in random.Permutation(candidates.Length).Take(left))
             {

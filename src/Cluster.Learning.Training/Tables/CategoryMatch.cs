@@ -14,7 +14,8 @@ internal sealed partial class CategoryMatch
         foreach (var (index, category) in known.Index())
         {
             _exact[category] = index;
-            if (Meaning(category) is { } meaning && !_meant.TryAdd(meaning, index)) _meant[meaning] = -1;
+            if (Meaning(category) is { } meaning && !_meant.TryAdd(meaning, index))
+                _meant[meaning] = -1;
         }
     }
 

@@ -23,14 +23,17 @@ internal sealed class ColumnCounter(CsvSettings settings)
     {
         var isMissing = settings.IsMissing(field);
         Survey.See(isMissing ? default : field, line);
-        if (isMissing) _missing++;
-        else if (_values is not null) AddValue(field);
+        if (isMissing)
+            _missing++;
+        else if (_values is not null)
+            AddValue(field);
     }
 
     private void AddValue(ReadOnlySpan<byte> field)
     {
         _values!.GetAlternateLookup<ReadOnlySpan<char>>().Add(Decode(field, stackalloc char[ShortField]));
-        if (_values.Count > ColumnProfile.MostCategories) _values = null;
+        if (_values.Count > ColumnProfile.MostCategories)
+            _values = null;
     }
 }
 

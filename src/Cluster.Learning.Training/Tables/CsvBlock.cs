@@ -19,7 +19,8 @@ internal sealed record CsvBlock(Stream Text, string Path, CsvDialect Dialect, Cs
         var reader = Open();
         for (var row = 0; row < Rows; row++)
         {
-            if (!reader.Read()) throw Changed();
+            if (!reader.Read())
+                throw Changed();
             for (var column = 0; column < columns.Length; column++)
             {
                 columns[column].See(column < reader.Count ? reader[column] : default, reader.Line);
@@ -36,11 +37,14 @@ internal sealed record CsvBlock(Stream Text, string Path, CsvDialect Dialect, Cs
         var reader = Open();
         for (var row = 0; row < Rows; row++)
         {
-            if (!reader.Read()) throw Changed();
+            if (!reader.Read())
+                throw Changed();
             for (var column = 0; column < columns.Length; column++)
             {
-                if (values[column].Length == 0) continue;
-                if (!loaders[column].TryRead(column < reader.Count ? reader[column] : default, out values[column][row])) throw Changed();
+                if (values[column].Length == 0)
+                    continue;
+                if (!loaders[column].TryRead(column < reader.Count ? reader[column] : default, out values[column][row]))
+                    throw Changed();
             }
         }
         return values;

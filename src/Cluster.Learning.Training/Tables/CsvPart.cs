@@ -13,7 +13,8 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
     private const int LongestLabel = 32;
 
     /// <summary>
-    /// Cuts a text into parts. It is read from its beginning, since only who has read all quotes before a line break knows whether a row ends there.
+    /// Cuts a text into parts. It is read from its beginning, since only who has read all quotes before a line break knows whether a row
+    /// ends there.
     /// </summary>
     /// <param name="text">The text from <paramref name="start"/> on.</param>
     /// <param name="path">The file, for messages.</param>
@@ -56,9 +57,11 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
             }
 
             var first = 0;
-            while (reader[first].IsEmpty) first++;
+            while (reader[first].IsEmpty)
+                first++;
             (labelLength, lastLine) = (reader[first].TryCopyTo(label) ? reader[first].Length : 0, reader.Line);
-            if (part.Rows == 0) part = new CsvPart(start.Offset + reader.Start, reader.Line, 0);
+            if (part.Rows == 0)
+                part = new CsvPart(start.Offset + reader.Start, reader.Line, 0);
             part = part with { Rows = checked(part.Rows + 1) };
             if (bytes is not null && (part.Rows == MostRows || start.Offset + reader.End - part.Offset >= bytes))
             {
@@ -67,8 +70,10 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
                 part = default;
             }
         }
-        if (part.Rows > 0) parts.Add(part);
-        if (TotalsRow.Is(label[..labelLength])) warnings.Add($"{TotalsRow.Warning(path, lastLine)} Remove it from the file.");
+        if (part.Rows > 0)
+            parts.Add(part);
+        if (TotalsRow.Is(label[..labelLength]))
+            warnings.Add($"{TotalsRow.Warning(path, lastLine)} Remove it from the file.");
         return parts;
     }
 }

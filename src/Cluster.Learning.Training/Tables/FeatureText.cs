@@ -14,8 +14,10 @@ internal readonly record struct FeatureText(bool IsDate, bool DecimalComma, bool
     {
         var (value, numbers) = (text.Trim(), new CsvNumbers(null, ','));
         number = double.NaN;
-        if (MissingValues.Contains(value) || (!numbers.IsAmbiguous(value) && numbers.TryParse(value, out number, out _))) return true;
-        if (DateText.Parse(value, null) is not { } date) return false;
+        if (MissingValues.Contains(value) || (!numbers.IsAmbiguous(value) && numbers.TryParse(value, out number, out _)))
+            return true;
+        if (DateText.Parse(value, null) is not { } date)
+            return false;
         number = Days(date.ToDateTime());
         return true;
     }
@@ -27,7 +29,8 @@ internal readonly record struct FeatureText(bool IsDate, bool DecimalComma, bool
     private bool TryReadOther(ReadOnlySpan<byte> field, out double number)
     {
         number = double.NaN;
-        if (MissingValues.Contains(field)) return true;
+        if (MissingValues.Contains(field))
+            return true;
         if (MissingValues.IsNotFinite(field))
         {
             number = field[0] == '-' ? double.NegativeInfinity : double.PositiveInfinity;
@@ -35,8 +38,10 @@ internal readonly record struct FeatureText(bool IsDate, bool DecimalComma, bool
         }
 
         var text = Encoding.UTF8.GetString(field);
-        if (!IsDate) return new CsvNumbers(DecimalComma, ';').TryParse(text, out number, out _);
-        if (DateText.Parse(text, DayFirst) is not { } date) return false;
+        if (!IsDate)
+            return new CsvNumbers(DecimalComma, ';').TryParse(text, out number, out _);
+        if (DateText.Parse(text, DayFirst) is not { } date)
+            return false;
         number = Days(date.ToDateTime());
         return true;
     }

@@ -58,13 +58,15 @@ internal sealed class SourceColumns
     private static ColumnSurvey Merge(IEnumerable<ColumnSurvey> surveys)
     {
         var all = new ColumnSurvey();
-        foreach (var survey in surveys) all.Merge(survey);
+        foreach (var survey in surveys)
+            all.Merge(survey);
         return all;
     }
 
     private static bool IsMostlyNumbers(HashSet<string>? values)
     {
-        if (values is null) return true;
+        if (values is null)
+            return true;
         var numbers = values.Count(value => NumberText.IsNumber(Encoding.UTF8.GetBytes(value)));
         return numbers >= ManyNumbers * (values.Count - numbers);
     }
@@ -83,7 +85,8 @@ internal sealed class SourceColumns
             return new SourceColumn(name, SourceColumnKind.RowNames, 0, [], profile.Values?.Count);
         }
 
-        if (profile.Values is { Count: 0 }) return new SourceColumn(name, SourceColumnKind.Empty, profile.Missing, [], 0);
+        if (profile.Values is { Count: 0 })
+            return new SourceColumn(name, SourceColumnKind.Empty, profile.Missing, [], 0);
         if (_settings.Categories?.Contains(name) == true)
         {
             return profile.Values is not null ? Categories(name, profile) : throw new TableException(
@@ -91,12 +94,14 @@ internal sealed class SourceColumns
         }
 
         var all = Merge(_surveys.Select(file => file[index]));
-        if (FindDoubt(index, all) is var (doubt, path)) return Doubtful(name, profile, all, doubt, path);
+        if (FindDoubt(index, all) is var (doubt, path))
+            return Doubtful(name, profile, all, doubt, path);
         if (all.Numbers > 0 && all.NoNumber is null && _forms.All(file => file[index].Kind != ValueKind.Text))
         {
             var isId = _forms.Any(file => file[index].Kind == ValueKind.Id) || (all.Seen.HasFlag(ColumnSurvey.Traits.BeyondDouble)
                 && _forms.All(file => file[index].Kind != ValueKind.Number));
-            if (!isId) return Numbers(null);
+            if (!isId)
+                return Numbers(null);
             return profile.Values is not null ? Categories(name, profile) : Numbers(
                 $"Column '{name}' looks like ids, with leading zeros or very many digits. It has too many for categories, "
                 + "and is read as numbers. Drop it unless it is a quantity.");

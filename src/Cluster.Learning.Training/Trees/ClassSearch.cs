@@ -44,7 +44,8 @@ internal sealed class ClassSearch : SplitSearch
         if ((long)Distinct * count > Array.MaxLength)
         {
             throw new InvalidOperationException(
-                $"A column has {Distinct:N0} distinct values and the target {count:N0} classes, too many to count together. Round the values of that column.");
+                $"A column has {Distinct:N0} distinct values and the target {count:N0} classes, too many to count together. "
+                + $"Round the values of that column.");
         }
 
         _criterion = criterion;
@@ -54,7 +55,8 @@ internal sealed class ClassSearch : SplitSearch
         _atRank = new int[Distinct * count];
         _aside = new int[classes.Length];
         _ofRows = new (int, int)[classes.Length];
-        if (count == 2 && criterion == ClassCriterion.Gini && smallestLeaf == 1) _allRanks = [.. Enumerable.Range(0, Distinct)];
+        if (count == 2 && criterion == ClassCriterion.Gini && smallestLeaf == 1)
+            _allRanks = [.. Enumerable.Range(0, Distinct)];
         _node = new long[count];
         _left = new long[count];
         _right = new long[count];
@@ -77,12 +79,14 @@ internal sealed class ClassSearch : SplitSearch
     {
         Count(rows, _node);
         _weight = 0;
-        foreach (var count in _node) _weight += count;
+        foreach (var count in _node)
+            _weight += count;
     }
 
     public override void Value(Span<double> value)
     {
-        for (var i = 0; i < value.Length; i++) value[i] = _node[i];
+        for (var i = 0; i < value.Length; i++)
+            value[i] = _node[i];
     }
 
     // Both sides keep their order, so that columns are read from front to back.
@@ -91,7 +95,8 @@ internal sealed class ClassSearch : SplitSearch
         var (aside, left, right) = (_aside, 0, 0);
 
         // Without a branch, which could not be foreseen. The sign of a row says its side.
-        foreach (ref var row in rows) row |= (leftRank - ranks[row]) & int.MinValue;
+        foreach (ref var row in rows)
+            row |= (leftRank - ranks[row]) & int.MinValue;
         foreach (var marked in rows)
         {
             var isLeft = ~marked >>> 31;
@@ -118,7 +123,8 @@ internal sealed class ClassSearch : SplitSearch
     /// <summary>With two classes and the default settings, the same split is found without a call or a division for most ranks.</summary>
     public override bool Try(int feature, RankedColumn column, Span<int> rows, ref Split best)
     {
-        if (_allRanks is null) return base.Try(feature, column, rows, ref best);
+        if (_allRanks is null)
+            return base.Try(feature, column, rows, ref best);
         Add(rows, column.Ranks);
         var ranks = rows.Length >= 2 * column.Values.Length ? _allRanks.AsSpan(0, column.Values.Length) : RanksOf(rows, column.Ranks);
         var (first, last) = (-1, -1);
@@ -128,7 +134,8 @@ internal sealed class ClassSearch : SplitSearch
         foreach (var rank in ranks)
         {
             var (moreZeros, moreOnes) = (atRank[2 * rank], atRank[2 * rank + 1]);
-            if ((moreZeros | moreOnes) == 0) continue;
+            if ((moreZeros | moreOnes) == 0)
+                continue;
             atRank[2 * rank] = atRank[2 * rank + 1] = 0;
             var (rightZeros, rightOnes) = (allZeros - zeros, allOnes - ones);
             var (left, right) = (zeros + ones, rightZeros + rightOnes);
@@ -137,13 +144,15 @@ internal sealed class ClassSearch : SplitSearch
                 first = rank;
             }
             else if (zeros * ones * right + rightZeros * rightOnes * left <= bar * left * right
-                && GiniGain(left, zeros * zeros + ones * ones, right, rightZeros * rightZeros + rightOnes * rightOnes) is var exact && exact > gain && AreApart(column, last, rank))
+                && GiniGain(left, zeros * zeros + ones * ones, right, rightZeros * rightZeros + rightOnes * rightOnes) is var exact
+                && exact > gain && AreApart(column, last, rank))
             {
                 (gain, lower, higher, bar) = (exact, last, rank, BarOf(exact));
             }
             (zeros, ones, last) = (zeros + moreZeros, ones + moreOnes, rank);
         }
-        if (lower >= 0) best = Between(feature, column, lower, higher, gain);
+        if (lower >= 0)
+            best = Between(feature, column, lower, higher, gain);
         return AreApart(column, first, last);
     }
 
@@ -153,7 +162,8 @@ internal sealed class ClassSearch : SplitSearch
         var (atRank, count) = (_atRank, _count);
         var ofRows = _ofRows.AsSpan(0, rows.Length);
         var cells = _aside.AsSpan(0, rows.Length);
-        for (var i = 0; i < cells.Length; i++) cells[i] = ranks[rows[i]] * count + ofRows[i].Class;
+        for (var i = 0; i < cells.Length; i++)
+            cells[i] = ranks[rows[i]] * count + ofRows[i].Class;
 
         // Places are found ahead of the stores, so that no load from the column waits for one.
         for (; cells.Length >= 4 && ofRows.Length >= 4; cells = cells[4..], ofRows = ofRows[4..])
@@ -164,7 +174,8 @@ internal sealed class ClassSearch : SplitSearch
             atRank[c] += ofRows[2].Weight;
             atRank[d] += ofRows[3].Weight;
         }
-        for (var i = 0; i < cells.Length; i++) atRank[cells[i]] += ofRows[i].Weight;
+        for (var i = 0; i < cells.Length; i++)
+            atRank[cells[i]] += ofRows[i].Weight;
 
         _leftWeight = _leftSquares = _rightSquares = 0;
         for (var i = 0; i < count; i++)
@@ -210,7 +221,8 @@ internal sealed class ClassSearch : SplitSearch
     private static double GiniGain(double left, double leftSquares, double right, double rightSquares) =>
         -right * (1 - rightSquares / (right * right)) - left * (1 - leftSquares / (left * left));
 
-    // A gain is -2 times the sum over both sides of zeros * ones / weight. The margin is far above its rounding, so no better split is passed over.
+    // A gain is -2 times the sum over both sides of zeros * ones / weight. The margin is far above its rounding, so no better split is
+    // passed over.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private double BarOf(double gain) => _weight * 1e-12 - gain / 2;
 
@@ -225,8 +237,11 @@ internal sealed class ClassSearch : SplitSearch
             all += weight;
             ones += number * weight;
         }
-        if (_count == 2) (counts[0], counts[1]) = (all - ones, ones);
-        else foreach (var (number, weight) in ofRows) counts[number] += weight;
+        if (_count == 2)
+            (counts[0], counts[1]) = (all - ones, ones);
+        else
+            foreach (var (number, weight) in ofRows)
+                counts[number] += weight;
     }
 
     private double ImpurityOf(long[] counts, long weight)
@@ -235,13 +250,15 @@ internal sealed class ClassSearch : SplitSearch
         if (_criterion == ClassCriterion.Gini)
         {
             var squares = 0.0;
-            foreach (var count in counts) squares += (double)count * count;
+            foreach (var count in counts)
+                squares += (double)count * count;
             return 1 - squares / (all * all);
         }
         var entropy = 0.0;
         foreach (var count in counts)
         {
-            if (count == 0) continue;
+            if (count == 0)
+                continue;
             var share = count / all;
             entropy -= share * Logarithm.OfTwo(share);
         }

@@ -24,7 +24,8 @@ internal sealed record ForestClassifierTrainer : ForestTraining<TreeClassifier>
     public ClassCriterion Criterion { get; init; }
 
     /// <summary>Grows the trees.</summary>
-    public override TreeClassifier Fit(RankedTable table, CancellationToken cancellation = default) => new(GrowAll(table, cancellation), table.Columns.Length);
+    public override TreeClassifier Fit(RankedTable table, CancellationToken cancellation = default) =>
+        new(GrowAll(table, cancellation), table.Columns.Length);
 
     protected override SplitSearch Search(TreeRows rows, double[] target) => ClassSearch.For(rows, target, Criterion, MinSamplesLeaf);
 }
@@ -32,7 +33,9 @@ internal sealed record ForestClassifierTrainer : ForestTraining<TreeClassifier>
 /// <summary>Trees that predict classes.</summary>
 internal sealed record TreeClassifier(DecisionTree[] Trees, int Features) : TreeModel(Trees, Features)
 {
-    /// <summary>For each class number, the probability of each row to belong to it: the mean share of the class in the leaves that the row ends in.</summary>
+    /// <summary>
+    /// For each class number, the probability of each row to belong to it: the mean share of the class in the leaves that the row ends in.
+    /// </summary>
     public double[][] PredictProbabilities(FeatureBlock block) => Average(block);
 
     /// <summary>The most probable class of each row; the first of equally probable ones.</summary>
@@ -52,7 +55,9 @@ internal sealed record TreeClassifier(DecisionTree[] Trees, int Features) : Tree
     protected override void Add(ReadOnlySpan<double> leaf, Span<double> sums)
     {
         var all = 0.0;
-        foreach (var weight in leaf) all += weight;
-        for (var i = 0; i < sums.Length; i++) sums[i] += leaf[i] / all;
+        foreach (var weight in leaf)
+            all += weight;
+        for (var i = 0; i < sums.Length; i++)
+            sums[i] += leaf[i] / all;
     }
 }

@@ -1,7 +1,8 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// A grown tree. Node 0 is the root, and a node's left child follows it. A row goes left where its value, in single precision, is at most the threshold.
+/// A grown tree. Node 0 is the root, and a node's left child follows it. A row goes left where its value, in single precision, is at most
+/// the threshold.
 /// </summary>
 /// <param name="Features">The feature that each node compares, or -1 for a leaf.</param>
 /// <param name="Thresholds">What it is compared with.</param>
@@ -10,7 +11,8 @@ namespace Cluster.Learning.Training;
 /// <param name="Impurities">How mixed each node's rows are.</param>
 /// <param name="Weights">The sum of weights of each node's rows.</param>
 /// <param name="Depth">The number of comparisons on the longest way to a leaf.</param>
-internal sealed record DecisionTree(int[] Features, double[] Thresholds, int[] Right, double[] Values, double[] Impurities, long[] Weights, int Depth)
+internal sealed record DecisionTree(
+    int[] Features, double[] Thresholds, int[] Right, double[] Values, double[] Impurities, long[] Weights, int Depth)
 {
     /// <summary>How many nodes the tree has, leaves included.</summary>
     public int Nodes => Features.Length;
@@ -22,19 +24,24 @@ internal sealed record DecisionTree(int[] Features, double[] Thresholds, int[] R
     public ReadOnlySpan<double> Leaf(ReadOnlySpan<float> row)
     {
         var node = 0;
-        while (Features[node] is var feature and >= 0) node = row[feature] <= Thresholds[node] ? node + 1 : Right[node];
+        while (Features[node] is var feature and >= 0)
+            node = row[feature] <= Thresholds[node] ? node + 1 : Right[node];
         return Values.AsSpan(node * Outputs, Outputs);
     }
 
-    /// <summary>The share of each feature in making nodes less mixed. The shares add up to 1, or are all 0 for a tree without splits.</summary>
+    /// <summary>
+    /// The share of each feature in making nodes less mixed. The shares add up to 1, or are all 0 for a tree without splits.
+    /// </summary>
     public double[] Importances(int features)
     {
         var importances = new double[features];
         for (var node = 0; node < Nodes; node++)
         {
-            if (Features[node] < 0) continue;
+            if (Features[node] < 0)
+                continue;
             var (left, right) = (node + 1, Right[node]);
-            importances[Features[node]] += Weights[node] * Impurities[node] - Weights[left] * Impurities[left] - Weights[right] * Impurities[right];
+            importances[Features[node]] += Weights[node] * Impurities[node] - Weights[left] * Impurities[left]
+                - Weights[right] * Impurities[right];
         }
         Normalise(importances);
         return importances;
@@ -44,8 +51,11 @@ internal sealed record DecisionTree(int[] Features, double[] Thresholds, int[] R
     public static void Normalise(Span<double> numbers)
     {
         var sum = 0.0;
-        foreach (var number in numbers) sum += number;
-        if (sum <= 0) return;
-        foreach (ref var number in numbers) number /= sum;
+        foreach (var number in numbers)
+            sum += number;
+        if (sum <= 0)
+            return;
+        foreach (ref var number in numbers)
+            number /= sum;
     }
 }

@@ -1,12 +1,12 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// The features that a tree tries at a node, in the random order of scikit-learn 1.2. The order decides between splits of equal gain, and which features
-/// are tried at all where only some are.
+/// The features that a tree tries at a node, in the random order of scikit-learn 1.2. The order decides between splits of equal gain, and
+/// which features are tried at all where only some are.
 /// </summary>
 /// <remarks>
-/// A feature that has one value in a node has one value in all nodes below. Such features are not tried again, but they are still drawn and use up random
-/// numbers, so they are kept at the front of the order.
+/// A feature that has one value in a node has one value in all nodes below. Such features are not tried again, but they are still drawn and
+/// use up random numbers, so they are kept at the front of the order.
 /// </remarks>
 internal sealed class FeatureOrder
 {
@@ -74,7 +74,9 @@ internal sealed class FeatureOrder
     /// <summary>The feature drawn last has several values in this node.</summary>
     public void WasTried() => Swap(_position, --_open);
 
-    /// <summary>Ends the node. Its siblings and children need the features that were constant before in the order in which they were found.</summary>
+    /// <summary>
+    /// Ends the node. Its siblings and children need the features that were constant before in the order in which they were found.
+    /// </summary>
     public void End()
     {
         Array.Copy(_constants, _features, _known);
@@ -83,7 +85,8 @@ internal sealed class FeatureOrder
 
     private int Draw(int from, int below)
     {
-        if (_random == 0) _random = 1;
+        if (_random == 0)
+            _random = 1;
         _random ^= _random << 13;
         _random ^= _random >> 17;
         _random ^= _random << 5;

@@ -15,7 +15,8 @@ internal abstract record ForestTraining<TModel> : TreeTraining<TModel>
     {
         var random = new MersenneTwister(ChooseRandomState());
         var states = new uint[NEstimators];
-        foreach (ref var state in states.AsSpan()) state = (uint)random.NextBelow(int.MaxValue);
+        foreach (ref var state in states.AsSpan())
+            state = (uint)random.NextBelow(int.MaxValue);
         return states;
     }
 
@@ -24,7 +25,8 @@ internal abstract record ForestTraining<TModel> : TreeTraining<TModel>
     {
         var random = new MersenneTwister(randomState);
         var weights = new int[table.Rows];
-        for (var i = 0; i < table.Rows; i++) weights[random.NextBelow(table.Rows)]++;
+        for (var i = 0; i < table.Rows; i++)
+            weights[random.NextBelow(table.Rows)]++;
         var rows = new TreeRows(table.Columns, weights);
         return Grow(rows, Search(rows, table.Target), randomState, cancellation);
     }
@@ -33,7 +35,8 @@ internal abstract record ForestTraining<TModel> : TreeTraining<TModel>
     public override void CheckSettings()
     {
         base.CheckSettings();
-        if (NEstimators < 1) throw new InvalidOperationException($"{nameof(NEstimators)} is {NEstimators}; a forest needs at least one tree.");
+        if (NEstimators < 1)
+            throw new InvalidOperationException($"{nameof(NEstimators)} is {NEstimators}; a forest needs at least one tree.");
     }
 
     /// <summary>Grows all trees on the processors of this machine.</summary>

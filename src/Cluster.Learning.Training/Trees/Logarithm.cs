@@ -1,8 +1,8 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// A logarithm with the same bits on every processor and operating system, which <see cref="Math.Log(double)"/> does not promise: silos must agree which of two
-/// splits is better.
+/// A logarithm with the same bits on every processor and operating system, which <see cref="Math.Log(double)"/> does not promise: silos
+/// must agree which of two splits is better.
 /// </summary>
 internal static class Logarithm
 {
@@ -33,7 +33,8 @@ internal static class Logarithm
 
         var square = high * high;
         var series = 1.0 / 25;
-        for (var odd = 23; odd >= 3; odd -= 2) series = Math.FusedMultiplyAdd(series, square, 1.0 / odd);
+        for (var odd = 23; odd >= 3; odd -= 2)
+            series = Math.FusedMultiplyAdd(series, square, 1.0 / odd);
         series *= square * high;
 
         // The large parts are added with the rounding error kept.

@@ -2,7 +2,8 @@ namespace Cluster.Learning.Training;
 
 /// <summary>Finds splits whose sides are as close to their mean as possible (squared error).</summary>
 /// <remarks>
-/// Sums of targets are rounded, so their order matters. It is that of scikit-learn, and does not depend on how the table is cut into blocks.
+/// Sums of targets are rounded, so their order matters. It is that of scikit-learn, and does not depend on how the table is cut into
+/// blocks.
 /// </remarks>
 internal sealed class MeanSearch : SplitSearch
 {
@@ -80,8 +81,10 @@ internal sealed class MeanSearch : SplitSearch
         _position = left;
         SumLeft();
         var squares = 0.0;
-        foreach (var row in rows[..left]) squares += _weights[row] * _targets[row] * _targets[row];
-        return new Children(_leftWeight, Variance(squares, _leftSum, _leftWeight), Variance(_squares - squares, _sum - _leftSum, _weight - _leftWeight));
+        foreach (var row in rows[..left])
+            squares += _weights[row] * _targets[row] * _targets[row];
+        return new Children(
+            _leftWeight, Variance(squares, _leftSum, _leftWeight), Variance(_squares - squares, _sum - _leftSum, _weight - _leftWeight));
     }
 
     protected override void Arrange(Span<int> rows, int[] ranks, ReadOnlySpan<int> present)
@@ -89,13 +92,16 @@ internal sealed class MeanSearch : SplitSearch
         if (present.Length == rows.Length)
         {
             // All ranks differ, so there is one order.
-            foreach (var row in rows) _rowAtRank[ranks[row]] = row;
-            for (var i = 0; i < rows.Length; i++) rows[i] = _rowAtRank[present[i]];
+            foreach (var row in rows)
+                _rowAtRank[ranks[row]] = row;
+            for (var i = 0; i < rows.Length; i++)
+                rows[i] = _rowAtRank[present[i]];
             present.CopyTo(_sortedRanks);
         }
         else
         {
-            for (var i = 0; i < rows.Length; i++) _sortedRanks[i] = ranks[rows[i]];
+            for (var i = 0; i < rows.Length; i++)
+                _sortedRanks[i] = ranks[rows[i]];
             RowSort.Sort(_sortedRanks.AsSpan(0, rows.Length), rows);
         }
     }
@@ -110,7 +116,8 @@ internal sealed class MeanSearch : SplitSearch
 
     protected override void MoveLeft(int rank)
     {
-        while (_position < _count && _sortedRanks[_position] == rank) _position++;
+        while (_position < _count && _sortedRanks[_position] == rank)
+            _position++;
     }
 
     protected override double Gain()
@@ -120,17 +127,20 @@ internal sealed class MeanSearch : SplitSearch
         return _leftSum * _leftSum / _leftWeight + right * right / (_weight - _leftWeight);
     }
 
-    // Scikit-learn adds rows to the last sum, or takes them off the sum of all, whichever is less work. The results are rounded differently.
+    // Scikit-learn adds rows to the last sum, or takes them off the sum of all, whichever is less work. The results are rounded
+    // differently.
     private void SumLeft()
     {
         if (_position - _summed <= _count - _position)
         {
-            for (var i = _summed; i < _position; i++) Add(_sorted[i], 1);
+            for (var i = _summed; i < _position; i++)
+                Add(_sorted[i], 1);
         }
         else
         {
             (_leftWeight, _leftSum) = (_weight, _sum);
-            for (var i = _count - 1; i >= _position; i--) Add(_sorted[i], -1);
+            for (var i = _count - 1; i >= _position; i--)
+                Add(_sorted[i], -1);
         }
         _summed = _position;
     }

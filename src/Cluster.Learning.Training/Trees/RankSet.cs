@@ -4,7 +4,8 @@ using System.Runtime.Intrinsics;
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// A set of ranks that gives them back in ascending order. Its two levels of bits make a node cost about as much as it has rows, however many ranks exist.
+/// A set of ranks that gives them back in ascending order. Its two levels of bits make a node cost about as much as it has rows, however
+/// many ranks exist.
 /// </summary>
 internal sealed class RankSet(int ranks)
 {
@@ -22,7 +23,8 @@ internal sealed class RankSet(int ranks)
         for (; !rows.IsEmpty; rows = rows[Math.Min(rows.Length, _gathered.Length)..])
         {
             var some = _gathered.AsSpan(0, Math.Min(rows.Length, _gathered.Length));
-            for (var i = 0; i < some.Length; i++) some[i] = ranks[rows[i]];
+            for (var i = 0; i < some.Length; i++)
+                some[i] = ranks[rows[i]];
             Add(some);
         }
     }
@@ -31,7 +33,8 @@ internal sealed class RankSet(int ranks)
     {
         if (_marks is { } marks)
         {
-            foreach (var rank in ranks) marks[rank] = byte.MaxValue;
+            foreach (var rank in ranks)
+                marks[rank] = byte.MaxValue;
             return;
         }
 
@@ -51,7 +54,8 @@ internal sealed class RankSet(int ranks)
         {
             for (var first = 0; first < marks.Length; first += Vector256<byte>.Count)
             {
-                for (var bits = Vector256.Create(marks, first).ExtractMostSignificantBits(); bits != 0; bits &= bits - 1) ranks[count++] = first + BitOperations.TrailingZeroCount(bits);
+                for (var bits = Vector256.Create(marks, first).ExtractMostSignificantBits(); bits != 0; bits &= bits - 1)
+                    ranks[count++] = first + BitOperations.TrailingZeroCount(bits);
                 Vector256<byte>.Zero.CopyTo(marks, first);
             }
             return count;
@@ -62,7 +66,8 @@ internal sealed class RankSet(int ranks)
             for (var words = _words[i]; words != 0; words &= words - 1)
             {
                 var word = (i << 6) + BitOperations.TrailingZeroCount(words);
-                for (var bits = _bits[word]; bits != 0; bits &= bits - 1) ranks[count++] = (word << 6) + BitOperations.TrailingZeroCount(bits);
+                for (var bits = _bits[word]; bits != 0; bits &= bits - 1)
+                    ranks[count++] = (word << 6) + BitOperations.TrailingZeroCount(bits);
                 _bits[word] = 0;
             }
             _words[i] = 0;

@@ -1,8 +1,8 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// A feature as trees read it: its distinct values in ascending order, and for each row the place of its value among them. Values are of single precision as
-/// in scikit-learn.
+/// A feature as trees read it: its distinct values in ascending order, and for each row the place of its value among them. Values are of
+/// single precision as in scikit-learn.
 /// </summary>
 /// <param name="Values">The distinct values; of groups of values the highest of each.</param>
 /// <param name="Ranks">For each row the place of its value.</param>
@@ -13,9 +13,11 @@ internal sealed record RankedColumn(float[] Values, int[] Ranks, float[]? Lowest
     /// <param name="most">The most groups.</param>
     public RankedColumn Group(int most)
     {
-        if (Values.Length <= most) return this;
+        if (Values.Length <= most)
+            return this;
         var rows = new int[Values.Length];
-        foreach (var rank in Ranks) rows[rank]++;
+        foreach (var rank in Ranks)
+            rows[rank]++;
         var (groups, highest, lowest) = (new int[Values.Length], new List<float>(), new List<float>());
         var (before, last) = (0L, -1L);
         for (var rank = 0; rank < rows.Length; rank++)
@@ -51,9 +53,12 @@ internal sealed record RankedColumn(float[] Values, int[] Ranks, float[]? Lowest
     {
         var merged = new float[one.Length + other.Length];
         int next = 0, i = 0, j = 0;
-        while (i < one.Length && j < other.Length) merged[next++] = one[i] <= other[j] ? one[i++] : other[j++];
-        while (i < one.Length) merged[next++] = one[i++];
-        while (j < other.Length) merged[next++] = other[j++];
+        while (i < one.Length && j < other.Length)
+            merged[next++] = one[i] <= other[j] ? one[i++] : other[j++];
+        while (i < one.Length)
+            merged[next++] = one[i++];
+        while (j < other.Length)
+            merged[next++] = other[j++];
         return WithoutRepeats(merged);
     }
 
@@ -61,7 +66,8 @@ internal sealed record RankedColumn(float[] Values, int[] Ranks, float[]? Lowest
     public static int[] Rank(ReadOnlySpan<float> block, float[] distinct)
     {
         var ranks = new int[block.Length];
-        for (var i = 0; i < block.Length; i++) ranks[i] = Array.BinarySearch(distinct, block[i]);
+        for (var i = 0; i < block.Length; i++)
+            ranks[i] = Array.BinarySearch(distinct, block[i]);
         return ranks;
     }
 
@@ -77,7 +83,8 @@ internal sealed record RankedColumn(float[] Values, int[] Ranks, float[]? Lowest
             if (range.Rows > 0 && !(float.IsFinite(smallest) && float.IsFinite(largest)))
             {
                 throw new InvalidOperationException(
-                    $"Column {column} has numbers beyond {float.MaxValue:g2}. Trees compare numbers of single precision; divide the column by a large number.");
+                    $"Column {column} has numbers beyond {float.MaxValue:g2}. Trees compare numbers of single precision; "
+                    + $"divide the column by a large number.");
             }
         }
     }

@@ -12,12 +12,14 @@ internal sealed record RankedTable(RankedColumn[] Columns, double[] Target) : IK
     public static TrainingStep<RankedTable> Start() => new TableTraining().Start();
 
     /// <summary>The table with the values of each feature in at most so many groups; null for as many as there are.</summary>
-    public RankedTable Group(int? most) => most is { } groups ? this with { Columns = [.. Columns.Select(column => column.Group(groups))] } : this;
+    public RankedTable Group(int? most) =>
+        most is { } groups ? this with { Columns = [.. Columns.Select(column => column.Group(groups))] } : this;
 
     /// <summary>The table with its rows in another order.</summary>
     /// <param name="rows">For each new place the row that goes there.</param>
     public RankedTable Take(int[] rows) => new(
-        [.. Columns.Select(column => column with { Ranks = Array.ConvertAll(rows, row => column.Ranks[row]) })], Array.ConvertAll(rows, row => Target[row]));
+        [.. Columns.Select(column => column with { Ranks = Array.ConvertAll(rows, row => column.Ranks[row]) })],
+        Array.ConvertAll(rows, row => Target[row]));
 
     private sealed record TableTraining : RankedTraining<RankedTable>
     {
@@ -25,7 +27,9 @@ internal sealed record RankedTable(RankedColumn[] Columns, double[] Target) : IK
     }
 }
 
-/// <summary>A training that needs the whole table: a pass finds the distinct values of all columns, a second one replaces values by their ranks.</summary>
+/// <summary>
+/// A training that needs the whole table: a pass finds the distinct values of all columns, a second one replaces values by their ranks.
+/// </summary>
 internal abstract record RankedTraining<TModel>
 {
     /// <summary>The most groups of values of a feature. Null: every value counts.</summary>
@@ -72,8 +76,10 @@ internal abstract record RankedTraining<TModel>
         protected override TrainingStep<TModel> Next(RankedBlocks merged)
         {
             var blocks = merged.Blocks.OrderBy(block => block.FirstRow).ToArray();
-            var columns = Distinct.Select((distinct, column) => new RankedColumn(distinct, [.. blocks.SelectMany(block => block.Ranks[column])]));
-            return new Trained<TModel>(Options.Fit(new RankedTable([.. columns], [.. blocks.SelectMany(block => block.Target)]).Group(Options.MaxBins)));
+            var columns = Distinct.Select(
+                (distinct, column) => new RankedColumn(distinct, [.. blocks.SelectMany(block => block.Ranks[column])]));
+            return new Trained<TModel>(
+                Options.Fit(new RankedTable([.. columns], [.. blocks.SelectMany(block => block.Target)]).Group(Options.MaxBins)));
         }
     }
 

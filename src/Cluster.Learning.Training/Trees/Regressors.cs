@@ -16,7 +16,8 @@ internal sealed record TreeRegressorTrainer : TreeTraining<TreeRegressor>
 internal sealed record ForestRegressorTrainer : ForestTraining<TreeRegressor>
 {
     /// <summary>Grows the trees.</summary>
-    public override TreeRegressor Fit(RankedTable table, CancellationToken cancellation = default) => new(GrowAll(table, cancellation), table.Columns.Length);
+    public override TreeRegressor Fit(RankedTable table, CancellationToken cancellation = default) =>
+        new(GrowAll(table, cancellation), table.Columns.Length);
 
     protected override SplitSearch Search(TreeRows rows, double[] target) => new MeanSearch(rows, target, MinSamplesLeaf);
 }

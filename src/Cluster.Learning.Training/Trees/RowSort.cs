@@ -1,15 +1,16 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// Sorts rows by rank, and leaves rows of equal rank in the order in which scikit-learn's quicksort leaves them. Sums of targets are taken in that
-/// order, and their rounding decides between splits that are equally good.
+/// Sorts rows by rank, and leaves rows of equal rank in the order in which scikit-learn's quicksort leaves them. Sums of targets are taken
+/// in that order, and their rounding decides between splits that are equally good.
 /// </summary>
 internal static class RowSort
 {
     /// <summary>Sorts the ranks, and the rows with them.</summary>
     public static void Sort(Span<int> ranks, Span<int> rows)
     {
-        if (rows.Length > 1) Sort(ranks, rows, 2 * int.Log2(rows.Length));
+        if (rows.Length > 1)
+            Sort(ranks, rows, 2 * int.Log2(rows.Length));
     }
 
     private static void Sort(Span<int> ranks, Span<int> rows, int depth)
@@ -44,7 +45,8 @@ internal static class RowSort
 
     private static void HeapSort(Span<int> ranks, Span<int> rows)
     {
-        for (var root = rows.Length / 2 - 1; root >= 0; root--) Sink(ranks, rows, root);
+        for (var root = rows.Length / 2 - 1; root >= 0; root--)
+            Sink(ranks, rows, root);
         for (var last = rows.Length - 1; last > 0; last--)
         {
             Swap(ranks, rows, 0, last);
@@ -60,7 +62,8 @@ internal static class RowSort
             for (var child = 2 * root + 1; child <= 2 * root + 2 && child < heap.Length; child++)
                 if (heap[child] > heap[largest])
                     largest = child;
-            if (largest == root) return;
+            if (largest == root)
+                return;
             Swap(heap, rows, root, largest);
             root = largest;
         }

@@ -2,7 +2,9 @@ using System.Runtime.CompilerServices;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>A way to divide the rows of a node: those whose value of <paramref name="Feature"/> is at most <paramref name="Threshold"/> go left.</summary>
+/// <summary>
+/// A way to divide the rows of a node: those whose value of <paramref name="Feature"/> is at most <paramref name="Threshold"/> go left.
+/// </summary>
 /// <param name="Feature">The feature, or -1 when no split was found.</param>
 /// <param name="LeftRank">The rank of the largest value that goes left.</param>
 /// <param name="Threshold">The middle between that value and the next.</param>
@@ -30,7 +32,8 @@ internal sealed record TreeRows(RankedColumn[] Columns, int[] Weights)
 }
 
 /// <summary>
-/// Finds the best split of a node. Sums are taken and rounded as in scikit-learn, where rounding decides between splits that are equally good.
+/// Finds the best split of a node. Sums are taken and rounded as in scikit-learn, where rounding decides between splits that are equally
+/// good.
 /// </summary>
 internal abstract class SplitSearch
 {
@@ -48,7 +51,8 @@ internal abstract class SplitSearch
         _set = new RankSet(Distinct);
         _present = new int[Distinct];
         _smallestLeaf = smallestLeaf;
-        if (smallestLeaf > 1) _rowsAtRank = new int[Distinct];
+        if (smallestLeaf > 1)
+            _rowsAtRank = new int[Distinct];
     }
 
     /// <summary>The largest number of distinct values of a feature.</summary>
@@ -75,7 +79,9 @@ internal abstract class SplitSearch
     /// <summary>What the children of the node are like, if its first <paramref name="left"/> rows go left.</summary>
     public abstract Children Divide(ReadOnlySpan<int> rows, int left);
 
-    /// <summary>Compares all splits by one feature with <paramref name="best"/>, which is replaced by a better one only, never by an equal one.</summary>
+    /// <summary>
+    /// Compares all splits by one feature with <paramref name="best"/>, which is replaced by a better one only, never by an equal one.
+    /// </summary>
     /// <remarks>It may change the order of rows.</remarks>
     /// <returns>False if the rows of the node have one value.</returns>
     public virtual bool Try(int feature, RankedColumn column, Span<int> rows, ref Split best)
@@ -83,7 +89,8 @@ internal abstract class SplitSearch
         var ranks = column.Ranks;
         var present = RanksOf(rows, ranks);
         Arrange(rows, ranks, present);
-        if (!AreApart(column, present[0], present[^1])) return false;
+        if (!AreApart(column, present[0], present[^1]))
+            return false;
 
         Add(rows, ranks);
         if (_rowsAtRank is { } rowsAtRank)
@@ -98,10 +105,12 @@ internal abstract class SplitSearch
             if (i > 0 && AreApart(column, present[i - 1], rank) && leavesAreLarge)
             {
                 var gain = Gain();
-                if (gain > best.Gain) best = Between(feature, column, present[i - 1], rank, gain);
+                if (gain > best.Gain)
+                    best = Between(feature, column, present[i - 1], rank, gain);
             }
             MoveLeft(rank);
-            if (_rowsAtRank is null) continue;
+            if (_rowsAtRank is null)
+                continue;
             left += _rowsAtRank[rank];
             _rowsAtRank[rank] = 0;
         }
@@ -109,7 +118,8 @@ internal abstract class SplitSearch
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    protected static bool AreApart(RankedColumn column, int lower, int higher) => (column.Lowest ?? column.Values)[higher] > column.Values[lower] + SmallestGap;
+    protected static bool AreApart(RankedColumn column, int lower, int higher) =>
+        (column.Lowest ?? column.Values)[higher] > column.Values[lower] + SmallestGap;
 
     protected static Split Between(int feature, RankedColumn column, int lower, int higher, double gain) =>
         new(feature, lower, column.Values[lower] / 2.0 + (column.Lowest ?? column.Values)[higher] / 2.0, gain);

@@ -5,7 +5,9 @@ namespace Cluster.Learning.Training;
 /// <summary>When a tree stops growing, and how many features it tries at a node.</summary>
 internal readonly record struct TreeLimits(int MaxDepth, int MinSamplesSplit, int MinSamplesLeaf, int Features);
 
-/// <summary>Grows one tree, node by node from the left, as scikit-learn 1.2 does: each node's random numbers follow those of the node before.</summary>
+/// <summary>
+/// Grows one tree, node by node from the left, as scikit-learn 1.2 does: each node's random numbers follow those of the node before.
+/// </summary>
 internal sealed class TreeGrower
 {
     /// <summary>Nodes with less impurity are leaves, as in scikit-learn.</summary>
@@ -47,7 +49,8 @@ internal sealed class TreeGrower
             cancellation.ThrowIfCancellationRequested();
             var rows = _rows.AsSpan(node.From, node.To - node.From);
             var id = _features.Count;
-            if (node.RightOf >= 0) _right[node.RightOf] = id;
+            if (node.RightOf >= 0)
+                _right[node.RightOf] = id;
             depth = Math.Max(depth, node.Depth);
 
             _search.Begin(rows);
@@ -63,7 +66,8 @@ internal sealed class TreeGrower
                 {
                     left = _search.Partition(rows, _table.Columns[split.Feature].Ranks, split.LeftRank);
                     children = _search.Divide(rows, left);
-                    if (Improvement(impurity, children, id == 0 ? _search.Weight : _weights[0]) + Epsilon < 0) split = Split.None;
+                    if (Improvement(impurity, children, id == 0 ? _search.Weight : _weights[0]) + Epsilon < 0)
+                        split = Split.None;
                 }
             }
 
@@ -75,7 +79,8 @@ internal sealed class TreeGrower
             CollectionsMarshal.SetCount(_values, _values.Count + _search.Outputs);
             _search.Value(CollectionsMarshal.AsSpan(_values)[^_search.Outputs..]);
 
-            if (split.Feature < 0) continue;
+            if (split.Feature < 0)
+                continue;
             open.Push(new Node(node.From + left, node.To, node.Depth + 1, id, _order.Constants, children.RightImpurity));
             open.Push(new Node(node.From, node.From + left, node.Depth + 1, -1, _order.Constants, children.LeftImpurity));
         }

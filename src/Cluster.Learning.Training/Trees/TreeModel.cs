@@ -12,7 +12,8 @@ internal abstract record TreeModel(DecisionTree[] Trees, int Features)
         foreach (var tree in Trees)
         {
             var importances = tree.Importances(Features);
-            for (var i = 0; i < Features; i++) mean[i] += importances[i] / Trees.Length;
+            for (var i = 0; i < Features; i++)
+                mean[i] += importances[i] / Trees.Length;
         }
         DecisionTree.Normalise(mean);
         return mean;
@@ -22,7 +23,8 @@ internal abstract record TreeModel(DecisionTree[] Trees, int Features)
     protected double[][] Average(FeatureBlock block)
     {
         if (block.Columns.Length != Features)
-            throw new ArgumentException($"The model was trained on {Features} columns; these rows have {block.Columns.Length}.", nameof(block));
+            throw new ArgumentException(
+                $"The model was trained on {Features} columns; these rows have {block.Columns.Length}.", nameof(block));
         if (block.Rows > 0)
         {
             var range = TableRange.Of(block);
@@ -32,15 +34,19 @@ internal abstract record TreeModel(DecisionTree[] Trees, int Features)
 
         var columns = block.Columns.Select(RankedColumn.ToSingle).ToArray();
         var means = new double[Trees[0].Outputs][];
-        foreach (ref var mean in means.AsSpan()) mean = new double[block.Rows];
+        foreach (ref var mean in means.AsSpan())
+            mean = new double[block.Rows];
         var row = new float[Features];
         var sums = new double[means.Length];
         for (var i = 0; i < block.Rows; i++)
         {
-            for (var column = 0; column < Features; column++) row[column] = columns[column][i];
+            for (var column = 0; column < Features; column++)
+                row[column] = columns[column][i];
             Array.Clear(sums);
-            foreach (var tree in Trees) Add(tree.Leaf(row), sums);
-            for (var output = 0; output < sums.Length; output++) means[output][i] = sums[output] / Trees.Length;
+            foreach (var tree in Trees)
+                Add(tree.Leaf(row), sums);
+            for (var output = 0; output < sums.Length; output++)
+                means[output][i] = sums[output] / Trees.Length;
         }
         return means;
     }

@@ -26,15 +26,20 @@ internal abstract record TreeTraining<TModel> : RankedTraining<TModel>
 
     /// <summary>Grows a tree with the random numbers of <paramref name="randomState"/>.</summary>
     protected DecisionTree Grow(TreeRows rows, SplitSearch search, uint randomState, CancellationToken cancellation) =>
-        TreeGrower.Grow(rows, search, Limits(rows.Columns.Length), (uint)new MersenneTwister(randomState).NextBelow(int.MaxValue), cancellation);
+        TreeGrower.Grow(
+            rows, search, Limits(rows.Columns.Length), (uint)new MersenneTwister(randomState).NextBelow(int.MaxValue), cancellation);
 
     /// <inheritdoc/>
     public override void CheckSettings()
     {
-        if (MaxDepth < 1) throw new InvalidOperationException($"{nameof(MaxDepth)} is {MaxDepth}; it must be at least 1, or null for no limit.");
-        if (MinSamplesSplit < 2) throw new InvalidOperationException($"{nameof(MinSamplesSplit)} is {MinSamplesSplit}; it must be at least 2.");
-        if (MaxBins < 2) throw new InvalidOperationException($"{nameof(MaxBins)} is {MaxBins}; it must be at least 2, or null for no limit.");
-        if (MinSamplesLeaf < 1) throw new InvalidOperationException($"{nameof(MinSamplesLeaf)} is {MinSamplesLeaf}; it must be at least 1.");
+        if (MaxDepth < 1)
+            throw new InvalidOperationException($"{nameof(MaxDepth)} is {MaxDepth}; it must be at least 1, or null for no limit.");
+        if (MinSamplesSplit < 2)
+            throw new InvalidOperationException($"{nameof(MinSamplesSplit)} is {MinSamplesSplit}; it must be at least 2.");
+        if (MaxBins < 2)
+            throw new InvalidOperationException($"{nameof(MaxBins)} is {MaxBins}; it must be at least 2, or null for no limit.");
+        if (MinSamplesLeaf < 1)
+            throw new InvalidOperationException($"{nameof(MinSamplesLeaf)} is {MinSamplesLeaf}; it must be at least 1.");
     }
 
     private TreeLimits Limits(int features) => new(MaxDepth ?? int.MaxValue, MinSamplesSplit, MinSamplesLeaf, MaxFeatures.Of(features));

@@ -25,8 +25,10 @@ internal readonly record struct Kernel(KernelKind Kind, double Gamma, int Degree
     /// <summary>Computes the kernel of one group of rows with one group of points: for each point the values of all rows.</summary>
     public void Compute(KernelRows rows, int rowGroup, KernelPoints points, int pointGroup, Span<double> tile)
     {
-        for (var lane = 0; lane < KernelRows.Lanes; lane += 2 * Vector<double>.Count) ComputeLanes(rows, rowGroup, points, pointGroup, lane, tile);
-        if (Kind == KernelKind.Rbf) Exponential.Of(tile[..Tile]);
+        for (var lane = 0; lane < KernelRows.Lanes; lane += 2 * Vector<double>.Count)
+            ComputeLanes(rows, rowGroup, points, pointGroup, lane, tile);
+        if (Kind == KernelKind.Rbf)
+            Exponential.Of(tile[..Tile]);
     }
 
     /// <summary>The kernel of a row with itself, from the sum of its squares.</summary>
@@ -80,14 +82,17 @@ internal readonly record struct Kernel(KernelKind Kind, double Gamma, int Degree
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Vector<double> Shape(Vector<double> product, Vector<double> rowSquares, double pointSquares)
     {
-        if (Kind == KernelKind.Rbf) return (rowSquares + Vector.Create(pointSquares) - product - product) * Vector.Create(-Gamma);
-        if (Kind == KernelKind.Linear) return product;
+        if (Kind == KernelKind.Rbf)
+            return (rowSquares + Vector.Create(pointSquares) - product - product) * Vector.Create(-Gamma);
+        if (Kind == KernelKind.Linear)
+            return product;
 
         var factor = Vector.FusedMultiplyAdd(product, Vector.Create(Gamma), Vector.Create(Coef0));
         var power = Vector<double>.One;
         for (var degree = Degree; degree > 0; degree >>= 1)
         {
-            if ((degree & 1) != 0) power *= factor;
+            if ((degree & 1) != 0)
+                power *= factor;
             factor *= factor;
         }
         return power;

@@ -5,8 +5,8 @@ using System.Runtime.Intrinsics;
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// What a process keeps of a training beside its blocks: the outputs of their rows after the changes so far. It may be lost at any time, and is then
-/// computed again. It is no part of a pass that is sent to another process, which begins with an empty one.
+/// What a process keeps of a training beside its blocks: the outputs of their rows after the changes so far. It may be lost at any time,
+/// and is then computed again. It is no part of a pass that is sent to another process, which begins with an empty one.
 /// </summary>
 internal sealed class SupportBlocks : IProcessLocal
 {
@@ -43,7 +43,8 @@ internal sealed class SupportBlock(FeatureBlock block)
                     falling.Add(-rows.Falling(i, conditions.Epsilon), rows.Numbers[i], side, i);
                 }
             }
-            var working = problem.Working.SelectMany(row => sides.Select(side => (Side: side, Index: Array.BinarySearch(side.Numbers, row))));
+            var working = problem.Working.SelectMany(
+                row => sides.Select(side => (Side: side, Index: Array.BinarySearch(side.Numbers, row))));
             return new SupportCandidates(
                 problem.Wanted,
                 [.. rising.Take().Select(worst => new SupportCandidate(worst.Value, sides[worst.Side].Row(worst.Index)))],
@@ -66,7 +67,8 @@ internal sealed class SupportBlock(FeatureBlock block)
                     var (rising, falling) = (side.Rising(i, conditions.Epsilon), side.Falling(i, conditions.Epsilon));
                     least = Math.Max(least, rising);
                     most = Math.Min(most, falling);
-                    if (side.IsFree(i)) free.Add(new SupportIntercept(side.Numbers[i], rising));
+                    if (side.IsFree(i))
+                        free.Add(new SupportIntercept(side.Numbers[i], rising));
                 }
             }
             return new SupportIntercepts(least, most, [.. free]);
@@ -87,7 +89,8 @@ internal sealed class SupportBlock(FeatureBlock block)
     // The rows of a class are packed once for all problems of that class.
     private RowsOfClass Rows(int? number)
     {
-        if (_classes.TryGetValue(number ?? -1, out var rows)) return rows;
+        if (_classes.TryGetValue(number ?? -1, out var rows))
+            return rows;
         return _classes[number ?? -1] = new RowsOfClass(block, number);
     }
 
@@ -111,9 +114,11 @@ internal sealed class SupportBlock(FeatureBlock block)
         /// <summary>The features of a row. The same rows are asked for again and again.</summary>
         public double[] Features(int i)
         {
-            if (_features[i] is { } known) return known;
+            if (_features[i] is { } known)
+                return known;
             var features = new double[_block.Columns.Length];
-            for (var column = 0; column < features.Length; column++) features[column] = _block.Columns[column][Positions[i]];
+            for (var column = 0; column < features.Length; column++)
+                features[column] = _block.Columns[column][Positions[i]];
             return _features[i] = features;
         }
     }
@@ -147,7 +152,8 @@ internal sealed class SupportBlock(FeatureBlock block)
                 for (var point = 0; point < change.Steps.Length; point++)
                 {
                     var place = point % KernelPoints.Lanes;
-                    if (place == 0) kernel.Compute(rows.Packed, rowGroup, points, point / KernelPoints.Lanes, tile);
+                    if (place == 0)
+                        kernel.Compute(rows.Packed, rowGroup, points, point / KernelPoints.Lanes, tile);
                     ref var kernels = ref MemoryMarshal.GetReference(tile[(place * KernelRows.Lanes)..]);
                     var step = Vector512.Create(change.Steps[point]);
                     first = Vector512.FusedMultiplyAdd(step, Vector512.LoadUnsafe(ref kernels), first);
@@ -175,10 +181,12 @@ internal sealed class SupportBlock(FeatureBlock block)
         public void Add(double value, long row, int side, int index)
         {
             var found = new Found(value, row, side, index);
-            if (found.CompareTo(_last) >= 0) return;
+            if (found.CompareTo(_last) >= 0)
+                return;
             _rows.Add(found);
             // Sorting now and then costs less than keeping them in order.
-            if (_rows.Count < 2 * most) return;
+            if (_rows.Count < 2 * most)
+                return;
             _last = Take()[^1];
         }
 
@@ -186,7 +194,8 @@ internal sealed class SupportBlock(FeatureBlock block)
         public List<Found> Take()
         {
             _rows.Sort();
-            if (_rows.Count > most) _rows.RemoveRange(most, _rows.Count - most);
+            if (_rows.Count > most)
+                _rows.RemoveRange(most, _rows.Count - most);
             return _rows;
         }
     }
@@ -206,5 +215,6 @@ internal readonly record struct SupportIntercept(long Row, double Value);
 /// <param name="Free">The rows that ask for one value, since their coefficient is at no bound.</param>
 internal sealed record SupportIntercepts(double Least, double Most, SupportIntercept[] Free)
 {
-    public SupportIntercepts Merge(SupportIntercepts other) => new(Math.Max(Least, other.Least), Math.Min(Most, other.Most), [.. Free, .. other.Free]);
+    public SupportIntercepts Merge(SupportIntercepts other) =>
+        new(Math.Max(Least, other.Least), Math.Min(Most, other.Most), [.. Free, .. other.Free]);
 }

@@ -23,7 +23,8 @@ internal sealed record SupportFunctions(Kernel Kernel, long[] Rows, double[][] V
             {
                 for (var i = 0; i < change.Rows.Length; i++)
                 {
-                    if (!vectors.TryGetValue(change.Rows[i], out var vector)) vector = vectors[change.Rows[i]] = (change.Features[i], []);
+                    if (!vectors.TryGetValue(change.Rows[i], out var vector))
+                        vector = vectors[change.Rows[i]] = (change.Features[i], []);
                     vector.Terms[function] = change.Coefficients[i];
                 }
             }
@@ -34,7 +35,8 @@ internal sealed record SupportFunctions(Kernel Kernel, long[] Rows, double[][] V
         foreach (var (row, vector) in vectors)
         {
             SupportTerm[] used = [.. vector.Terms.Where(term => term.Value != 0).Select(term => new SupportTerm(term.Key, term.Value))];
-            if (used.Length == 0) continue;
+            if (used.Length == 0)
+                continue;
             rows.Add(row);
             features.Add(vector.Features);
             terms.Add(used);
@@ -46,7 +48,8 @@ internal sealed record SupportFunctions(Kernel Kernel, long[] Rows, double[][] V
     public double[][] Compute(FeatureBlock block)
     {
         if (Vectors.Length > 0 && block.Columns.Length != Vectors[0].Length)
-            throw new ArgumentException($"The model was trained on {Vectors[0].Length} columns; these rows have {block.Columns.Length}.", nameof(block));
+            throw new ArgumentException(
+                $"The model was trained on {Vectors[0].Length} columns; these rows have {block.Columns.Length}.", nameof(block));
         TableRange.Of(block).CheckFeatures();
 
         var results = Intercepts.Select(_ => new double[block.Rows]).ToArray();
@@ -59,7 +62,8 @@ internal sealed record SupportFunctions(Kernel Kernel, long[] Rows, double[][] V
             for (var vector = 0; vector < Vectors.Length; vector++)
             {
                 var place = vector % KernelPoints.Lanes;
-                if (place == 0) Kernel.Compute(rows, group, _points, vector / KernelPoints.Lanes, tile);
+                if (place == 0)
+                    Kernel.Compute(rows, group, _points, vector / KernelPoints.Lanes, tile);
                 ref var kernels = ref MemoryMarshal.GetReference(tile[(place * KernelRows.Lanes)..]);
                 var (first, last) = (Vector512.LoadUnsafe(ref kernels), Vector512.LoadUnsafe(ref kernels, 8));
                 foreach (var term in Terms[vector])

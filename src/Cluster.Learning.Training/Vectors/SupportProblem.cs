@@ -17,8 +17,8 @@ internal readonly record struct SupportSide(int? Class, double? Target, double L
 internal sealed record SupportChange(long[] Rows, double[][] Features, double[] Coefficients, double[] Steps) : IKept;
 
 /// <summary>
-/// One function that is being learned: a pair of classes, or a regression. It holds every change so far, so a silo that lost its outputs computes
-/// them again, with the same bits.
+/// One function that is being learned: a pair of classes, or a regression. It holds every change so far, so a silo that lost its outputs
+/// computes them again, with the same bits.
 /// </summary>
 /// <param name="Sides">The rows that take part.</param>
 /// <param name="Rows">How many there are.</param>
@@ -39,12 +39,15 @@ internal sealed record SupportProblem(SupportSide[] Sides, long Rows)
     /// <summary>Whether the conditions of an optimum are met.</summary>
     public bool IsSolved { get; init; }
 
-    /// <summary>Problems with up to so many rows are solved in one round. Of many classes each pair is such a problem, and rounds would cost more than the solution.</summary>
+    /// <summary>
+    /// Problems with up to so many rows are solved in one round. Of many classes each pair is such a problem, and rounds would cost more
+    /// than the solution.
+    /// </summary>
     private const int MostTogether = 1536;
 
     /// <summary>
-    /// How many rows are solved at once. A problem that takes many rounds has many coefficients at no bound (C is large), which settle only when most of them
-    /// are solved together.
+    /// How many rows are solved at once. A problem that takes many rounds has many coefficients at no bound (C is large), which settle only
+    /// when most of them are solved together.
     /// </summary>
     public int Size => Rows <= MostTogether ? (int)Rows : 512 << Math.Min(Changes.Count / 16, 3);
 
@@ -55,12 +58,14 @@ internal sealed record SupportProblem(SupportSide[] Sides, long Rows)
     public SupportProblem Next(SupportCandidates candidates, SupportConditions conditions)
     {
         var violation = candidates.Rising is [var first, ..] && candidates.Falling is [var last, ..] ? first.Value + last.Value : 0;
-        if (violation < conditions.Tolerance) return this with { IsSolved = true };
+        if (violation < conditions.Tolerance)
+            return this with { IsSolved = true };
 
         if (Changes.Count >= MostRounds)
         {
             throw new InvalidOperationException(
-                $"The training is {violation:g2} from an optimum after {MostRounds:N0} rounds. Standardise the columns, or use a smaller C or a larger Tol.");
+                $"The training is {violation:g2} from an optimum after {MostRounds:N0} rounds. "
+                + $"Standardise the columns, or use a smaller C or a larger Tol.");
         }
 
         var working = Choose(candidates);
@@ -71,13 +76,20 @@ internal sealed record SupportProblem(SupportSide[] Sides, long Rows)
 
         var changed = Enumerable.Range(0, rows.Length).Where(i => coefficients[i] != rows[i].Coefficient).ToArray();
         // Where rounding leaves nothing to gain, the solution is as good as numbers of this size allow.
-        if (changed.Length == 0) return this with { IsSolved = true };
+        if (changed.Length == 0)
+            return this with { IsSolved = true };
         var change = new SupportChange(
             [.. changed.Select(i => rows[i].Row)],
             [.. changed.Select(i => rows[i].Features)],
             [.. changed.Select(i => coefficients[i])],
             [.. changed.Select(i => coefficients[i] - rows[i].Coefficient)]);
-        return this with { Changes = Changes.Add(change), Working = [.. working.Select(row => row.Row)], Violation = violation, IsSolved = isSettled && rows.Length == Rows };
+        return this with
+        {
+            Changes = Changes.Add(change),
+            Working = [.. working.Select(row => row.Row)],
+            Violation = violation,
+            IsSolved = isSettled && rows.Length == Rows,
+        };
     }
 
     private List<SupportRow> Choose(SupportCandidates candidates)
@@ -94,8 +106,10 @@ internal sealed record SupportProblem(SupportSide[] Sides, long Rows)
         {
             foreach (var row in rows)
             {
-                if (chosen.Count == most) return;
-                if (numbers.Add(row.Row)) chosen.Add(row);
+                if (chosen.Count == most)
+                    return;
+                if (numbers.Add(row.Row))
+                    chosen.Add(row);
             }
         }
 
@@ -103,8 +117,10 @@ internal sealed record SupportProblem(SupportSide[] Sides, long Rows)
         {
             for (var i = 0; i < Math.Max(candidates.Rising.Length, candidates.Falling.Length); i++)
             {
-                if (i < candidates.Rising.Length) yield return candidates.Rising[i].Row;
-                if (i < candidates.Falling.Length) yield return candidates.Falling[i].Row;
+                if (i < candidates.Rising.Length)
+                    yield return candidates.Rising[i].Row;
+                if (i < candidates.Falling.Length)
+                    yield return candidates.Falling[i].Row;
             }
         }
     }

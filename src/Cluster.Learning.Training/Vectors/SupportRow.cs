@@ -7,8 +7,8 @@ namespace Cluster.Learning.Training;
 internal readonly record struct SupportConditions(Kernel Kernel, double Epsilon, double Tolerance);
 
 /// <summary>
-/// A row in one problem of support vectors: minimise half the squared length of the function, with the sum of coefficients 0 and each one within its bounds.
-/// A class is learned as the target 1 or -1 with coefficients on that side of 0.
+/// A row in one problem of support vectors: minimise half the squared length of the function, with the sum of coefficients 0 and each one
+/// within its bounds. A class is learned as the target 1 or -1 with coefficients on that side of 0.
 /// </summary>
 /// <param name="Row">Its number in the table.</param>
 /// <param name="Features">Its features.</param>
@@ -17,11 +17,12 @@ internal readonly record struct SupportConditions(Kernel Kernel, double Epsilon,
 /// <param name="Highest">The upper bound of the coefficient, at least 0.</param>
 /// <param name="Coefficient">The coefficient now.</param>
 /// <param name="Output">What the function gives now, without its intercept.</param>
-internal sealed record SupportRow(long Row, double[] Features, double Target, double Lowest, double Highest, double Coefficient, double Output)
+internal sealed record SupportRow(
+    long Row, double[] Features, double Target, double Lowest, double Highest, double Coefficient, double Output)
 {
     /// <summary>
-    /// How much the objective falls when the coefficient rises a little; negative infinity where it may not rise. In an optimum no row can gain more by
-    /// rising than another loses by falling.
+    /// How much the objective falls when the coefficient rises a little; negative infinity where it may not rise. In an optimum no row can
+    /// gain more by rising than another loses by falling.
     /// </summary>
     public static double Rising(double target, double output, double coefficient, double highest, double epsilon) =>
         coefficient >= highest ? double.NegativeInfinity : target - output - (coefficient >= 0 ? epsilon : -epsilon);

@@ -1,12 +1,14 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// What classifiers and regressors with support vectors have in common. Names, defaults and meaning are those of scikit-learn's <c>SVC</c> and <c>SVR</c>.
+/// What classifiers and regressors with support vectors have in common. Names, defaults and meaning are those of scikit-learn's <c>SVC</c>
+/// and <c>SVR</c>.
 /// </summary>
 /// <remarks>
-/// Every row keeps its own output, and nothing is added up over rows, so the model does not depend on where rows lie. In each round the driver solves the
-/// problem for the rows that violate the conditions of an optimum most, and blocks add the changes to their outputs. Time grows with the square of the
-/// number of rows. Until the training ends, the features of all rows are kept a second time, in the order in which kernels read them.
+/// Every row keeps its own output, and nothing is added up over rows, so the model does not depend on where rows lie. In each round the
+/// driver solves the problem for the rows that violate the conditions of an optimum most, and blocks add the changes to their outputs. Time
+/// grows with the square of the number of rows. Until the training ends, the features of all rows are kept a second time, in the order in
+/// which kernels read them.
 /// </remarks>
 internal abstract record SupportVectorTraining<TModel>
 {
@@ -17,7 +19,8 @@ internal abstract record SupportVectorTraining<TModel>
     public KernelKind Kernel { get; init; }
 
     /// <summary>
-    /// The parameter of the RBF and polynomial kernels. Null, scikit-learn's "scale": 1 / (number of features * variance of all their values).
+    /// The parameter of the RBF and polynomial kernels. Null, scikit-learn's "scale": 1 / (number of features * variance of all their
+    /// values).
     /// </summary>
     public double? Gamma { get; init; }
 
@@ -45,7 +48,9 @@ internal abstract record SupportVectorTraining<TModel>
     /// <summary>Errors up to this one cost nothing.</summary>
     protected abstract double FreeError { get; }
 
-    /// <summary>Throws if the target is none that this estimator can learn, and returns the number of classes, or 0 for a regression.</summary>
+    /// <summary>
+    /// Throws if the target is none that this estimator can learn, and returns the number of classes, or 0 for a regression.
+    /// </summary>
     protected abstract int CountClasses(ColumnRange target);
 
     /// <summary>The functions to learn.</summary>
@@ -58,7 +63,8 @@ internal abstract record SupportVectorTraining<TModel>
     /// <summary>Throws an exception that names a setting, unless it is right.</summary>
     private static void Require(bool isRight, string name, object? value, string allowed)
     {
-        if (!isRight) throw new InvalidOperationException($"{name} is {value}; it must be {allowed}.");
+        if (!isRight)
+            throw new InvalidOperationException($"{name} is {value}; it must be {allowed}.");
     }
 
     private sealed record RangePass(SupportVectorTraining<TModel> Options) : Pass<TModel, TableRange>
@@ -79,7 +85,8 @@ internal abstract record SupportVectorTraining<TModel>
         protected override TableSums ComputeBlock(FeatureBlock block)
         {
             var rows = new ExactSum[Math.Max(Classes, 1)];
-            foreach (var target in block.Target) rows[Classes == 0 ? 0 : (int)target] += ExactSum.Shifted(1, 0);
+            foreach (var target in block.Target)
+                rows[Classes == 0 ? 0 : (int)target] += ExactSum.Shifted(1, 0);
             return new TableSums([.. rows, .. ColumnMoments.Compute(block, Formats).Sums]);
         }
 
@@ -88,7 +95,8 @@ internal abstract record SupportVectorTraining<TModel>
             var rows = merged.Sums[..Math.Max(Classes, 1)].Select(count => (long)count.Low).ToArray();
             var variance = Variance(ColumnMoments.From(new TableSums(merged.Sums[rows.Length..]), Formats));
             var gamma = Options.Gamma ?? (variance == 0 ? 1 : 1 / (Formats.Length * variance));
-            var conditions = new SupportConditions(new Kernel(Options.Kernel, gamma, Options.Degree, Options.Coef0), Options.FreeError, Options.Tol);
+            var conditions = new SupportConditions(
+                new Kernel(Options.Kernel, gamma, Options.Degree, Options.Coef0), Options.FreeError, Options.Tol);
             return new CandidatesPass(Options, rows, conditions, Options.Problems(rows), new SupportBlocks());
         }
 
@@ -106,17 +114,20 @@ internal abstract record SupportVectorTraining<TModel>
         : Pass<TModel, Candidates>
     {
         /// <inheritdoc/>
-        public override double? Distance => Problems.Max(problem => problem.IsSolved ? 0 : problem.Violation) is var worst && double.IsFinite(worst) ? worst : null;
+        public override double? Distance =>
+            Problems.Max(problem => problem.IsSolved ? 0 : problem.Violation) is var worst && double.IsFinite(worst) ? worst : null;
 
         protected override Candidates ComputeBlock(FeatureBlock block)
         {
             var rows = Blocks.Of(block);
-            return new Candidates([.. Problems.Select((problem, number) => problem.IsSolved ? null : rows.Candidates(number, problem, Conditions))]);
+            return new Candidates(
+                [.. Problems.Select((problem, number) => problem.IsSolved ? null : rows.Candidates(number, problem, Conditions))]);
         }
 
         protected override TrainingStep<TModel> Next(Candidates merged)
         {
-            var problems = Workers.Compute(Problems.Length, i => merged.Problems[i] is { } candidates ? Problems[i].Next(candidates, Conditions) : Problems[i]);
+            var problems = Workers.Compute(
+                Problems.Length, i => merged.Problems[i] is { } candidates ? Problems[i].Next(candidates, Conditions) : Problems[i]);
             return problems.All(problem => problem.IsSolved)
                 ? new InterceptPass(Options, Rows, Conditions, problems, Blocks)
                 : this with { Problems = problems };
@@ -134,25 +145,30 @@ internal abstract record SupportVectorTraining<TModel>
         }
 
         protected override TrainingStep<TModel> Next(Intercepts merged) =>
-            new Trained<TModel>(Options.Complete(SupportFunctions.From(Conditions.Kernel, Problems, [.. merged.Problems.Select(Intercept)]), Rows));
+            new Trained<TModel>(
+                Options.Complete(SupportFunctions.From(Conditions.Kernel, Problems, [.. merged.Problems.Select(Intercept)]), Rows));
 
         // The mean, in the order of rows. Where no coefficient is free, the middle of what the others allow.
         private static double Intercept(SupportIntercepts intercepts)
         {
-            if (intercepts.Free.Length == 0) return (intercepts.Least + intercepts.Most) / 2;
+            if (intercepts.Free.Length == 0)
+                return (intercepts.Least + intercepts.Most) / 2;
             var sum = 0.0;
-            foreach (var intercept in intercepts.Free.OrderBy(intercept => intercept.Row)) sum += intercept.Value;
+            foreach (var intercept in intercepts.Free.OrderBy(intercept => intercept.Row))
+                sum += intercept.Value;
             return sum / intercepts.Free.Length;
         }
     }
 
     private sealed record Candidates(SupportCandidates?[] Problems) : Partial
     {
-        public override Partial Merge(Partial other) => new Candidates([.. Problems.Zip(((Candidates)other).Problems, (one, two) => one?.Merge(two!))]);
+        public override Partial Merge(Partial other) =>
+            new Candidates([.. Problems.Zip(((Candidates)other).Problems, (one, two) => one?.Merge(two!))]);
     }
 
     private sealed record Intercepts(SupportIntercepts[] Problems) : Partial
     {
-        public override Partial Merge(Partial other) => new Intercepts([.. Problems.Zip(((Intercepts)other).Problems, (one, two) => one.Merge(two))]);
+        public override Partial Merge(Partial other) =>
+            new Intercepts([.. Problems.Zip(((Intercepts)other).Problems, (one, two) => one.Merge(two))]);
     }
 }

@@ -1,6 +1,8 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>Separates classes with support vectors, one function for each pair of classes. The labels are those of scikit-learn's <c>SVC</c>.</summary>
+/// <summary>
+/// Separates classes with support vectors, one function for each pair of classes. The labels are those of scikit-learn's <c>SVC</c>.
+/// </summary>
 internal sealed record SvcTrainer : SupportVectorTraining<SupportVectorClassifier>
 {
     /// <summary>The most classes. Each pair of them is a problem of its own.</summary>
@@ -9,7 +11,8 @@ internal sealed record SvcTrainer : SupportVectorTraining<SupportVectorClassifie
     protected override double FreeError => 0;
 
     protected override int CountClasses(ColumnRange target) =>
-        !target.IsWhole || target.Smallest < 0 ? throw new InvalidOperationException("The target of a classifier must hold class numbers: 0, 1, 2 and so on.")
+        !target.IsWhole || target.Smallest < 0
+            ? throw new InvalidOperationException("The target of a classifier must hold class numbers: 0, 1, 2 and so on.")
         : target.Largest >= MostClasses ? throw new InvalidOperationException(
             $"The target has class numbers up to {target.Largest}; SVC takes at most {MostClasses} classes. Use SVR to predict a quantity.")
         : (int)target.Largest + 1;
@@ -17,7 +20,8 @@ internal sealed record SvcTrainer : SupportVectorTraining<SupportVectorClassifie
     protected override SupportProblem[] Problems(long[] rows)
     {
         var pairs = SupportVectorClassifier.Pairs(rows);
-        if (pairs.Length == 0) throw new OneClassException(Array.FindIndex(rows, count => count > 0));
+        if (pairs.Length == 0)
+            throw new OneClassException(Array.FindIndex(rows, count => count > 0));
         return
         [
             .. pairs.Select(pair => new SupportProblem(
@@ -52,7 +56,8 @@ internal sealed record SupportVectorClassifier(SupportFunctions Functions, long[
         for (var row = 0; row < classes.Length; row++)
         {
             Array.Clear(votes);
-            for (var pair = 0; pair < pairs.Length; pair++) votes[values[pair][row] > 0 ? pairs[pair].First : pairs[pair].Second]++;
+            for (var pair = 0; pair < pairs.Length; pair++)
+                votes[values[pair][row] > 0 ? pairs[pair].First : pairs[pair].Second]++;
             classes[row] = Array.IndexOf(votes, votes.Max());
         }
         return classes;

@@ -6,8 +6,9 @@ namespace Cluster.Learning.Training;
 
 /// <summary>Solves the problem of support vectors for a few rows, while the coefficients of all others stay.</summary>
 /// <remarks>
-/// Each step moves two coefficients by the same amount: that of the row that gains most when its coefficient rises, and of the row whose fall then gains
-/// most. These are the steps of LIBSVM, in its order of ties, so that small problems end with nearly the coefficients of scikit-learn.
+/// Each step moves two coefficients by the same amount: that of the row that gains most when its coefficient rises, and of the row whose
+/// fall then gains most. These are the steps of LIBSVM, in its order of ties, so that small problems end with nearly the coefficients of
+/// scikit-learn.
 /// </remarks>
 internal sealed class WorkingSet : IDisposable
 {
@@ -79,7 +80,8 @@ internal sealed class WorkingSet : IDisposable
             var up = FindRising(out var highest);
             var upKernels = Kernels(up);
             var down = FindFalling(highest, _own[up], upKernels, out var lowest);
-            if (down < 0 || highest - lowest < tolerance) return true;
+            if (down < 0 || highest - lowest < tolerance)
+                return true;
 
             var curvature = Math.Max(_own[up] + _own[down] - 2 * upKernels[down], SmallestCurvature);
             var change = (highest - _missing[down] - _fall[down]) / curvature;
@@ -141,9 +143,11 @@ internal sealed class WorkingSet : IDisposable
             least = Vector512.MinNative(least, loss);
             var difference = Vector512.MaxNative(Vector512.Create(highest) - loss, Vector512<double>.Zero);
             var both = Vector512.LoadUnsafe(ref kernel, i);
-            var curvature = Vector512.MaxNative(Vector512.Create(own) + Vector512.LoadUnsafe(ref others, i) - both - both, Vector512.Create(SmallestCurvature));
+            var curvature = Vector512.MaxNative(
+                Vector512.Create(own) + Vector512.LoadUnsafe(ref others, i) - both - both, Vector512.Create(SmallestCurvature));
             var squared = difference * difference;
-            var isBetter = Vector512.GreaterThan(difference, Vector512<double>.Zero) & Vector512.GreaterThanOrEqual(squared * divisor, square * curvature);
+            var isBetter = Vector512.GreaterThan(difference, Vector512<double>.Zero) & Vector512.GreaterThanOrEqual(
+                squared * divisor, square * curvature);
             square = Vector512.ConditionalSelect(isBetter, squared, square);
             divisor = Vector512.ConditionalSelect(isBetter, curvature, divisor);
             places = Vector512.ConditionalSelect(isBetter.AsInt64(), place, places);
@@ -152,7 +156,8 @@ internal sealed class WorkingSet : IDisposable
         Span<double> lanes = stackalloc double[8];
         least.CopyTo(lanes);
         lowest = lanes[0];
-        foreach (var value in lanes) lowest = Math.Min(lowest, value);
+        foreach (var value in lanes)
+            lowest = Math.Min(lowest, value);
         return Last(square / divisor, places, out _);
     }
 
@@ -196,7 +201,8 @@ internal sealed class WorkingSet : IDisposable
                 _conditions.Kernel.Compute(_packed, rows, _points, group, tile);
                 for (var point = 0; point < KernelPoints.Lanes; point++)
                 {
-                    var target = _kernels.AsSpan((group * KernelPoints.Lanes + point) * _stride + rows * KernelRows.Lanes, KernelRows.Lanes);
+                    var target = _kernels.AsSpan(
+                        (group * KernelPoints.Lanes + point) * _stride + rows * KernelRows.Lanes, KernelRows.Lanes);
                     tile.Slice(point * KernelRows.Lanes, KernelRows.Lanes).CopyTo(target);
                 }
             }

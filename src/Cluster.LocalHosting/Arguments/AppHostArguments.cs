@@ -38,7 +38,9 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
 {
     private const string Silos = "silos";
 
-    /// <summary>The configuration key of the range in which the load decides how many silos run; it has no value when the load does not.</summary>
+    /// <summary>
+    /// The configuration key of the range in which the load decides how many silos run; it has no value when the load does not.
+    /// </summary>
     private const string Scaling = "scaling";
 
     /// <summary>Parses <paramref name="args"/>. A switch may be given a value too (<c>--no-tour=true</c>).</summary>
@@ -90,16 +92,19 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
         .Build();
 
     /// <summary>
-    /// Empties the connection strings of a shell that has the variables of <c>cluster env</c>: they name the servers of that cluster, which are started anew or are gone.
+    /// Empties the connection strings of a shell that has the variables of <c>cluster env</c>: they name the servers of that cluster, which
+    /// are started anew or are gone.
     /// </summary>
-    public static IEnumerable<KeyValuePair<string, string?>> OfAnotherCluster(IConfiguration environment) => string.IsNullOrEmpty(environment["CLUSTER_DATA"])
-        ? []
-        : [.. environment.GetSection("ConnectionStrings").GetChildren().Select(given => KeyValuePair.Create(given.Path, (string?)""))];
+    public static IEnumerable<KeyValuePair<string, string?>> OfAnotherCluster(IConfiguration environment) =>
+        string.IsNullOrEmpty(environment["CLUSTER_DATA"])
+            ? []
+            : [.. environment.GetSection("ConnectionStrings").GetChildren().Select(given => KeyValuePair.Create(given.Path, (string?)""))];
 
     /// <summary>The silos to start with, and the whole range where one is given.</summary>
     private static (string? First, string? Range) Range(AppHostOption option, string? value) =>
         value?.Split("..") is not [var fewest, var most] ? (value, null)
-        : int.Parse(Checked(option, option.Name, fewest), CultureInfo.InvariantCulture) <= int.Parse(Checked(option, option.Name, most), CultureInfo.InvariantCulture) ? (fewest, value)
+        : int.Parse(Checked(option, option.Name, fewest), CultureInfo.InvariantCulture) <= int.Parse(
+            Checked(option, option.Name, most), CultureInfo.InvariantCulture) ? (fewest, value)
         : throw new AppHostArgumentException($"--{option.Name} {value} has the smaller number last. Use --{option.Name} {most}..{fewest}.");
 
     private static string Checked(AppHostOption? option, string name, string value) =>
@@ -142,5 +147,6 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
         }
     }
 
-    private static bool IsOn(Dictionary<string, string?> values, string name) => values.GetValueOrDefault(name) is { } value && bool.Parse(value);
+    private static bool IsOn(Dictionary<string, string?> values, string name) =>
+        values.GetValueOrDefault(name) is { } value && bool.Parse(value);
 }

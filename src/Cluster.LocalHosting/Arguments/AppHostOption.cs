@@ -34,7 +34,9 @@ internal static class HelpText
 {
     public static string Create()
     {
-        var start = Environment.GetEnvironmentVariable(CommandText.Variable) is { Length: > 0 } command ? $"{command} up" : "dotnet run --project AppHost --";
+        var start = Environment.GetEnvironmentVariable(CommandText.Variable) is { Length: > 0 } command
+            ? $"{command} up"
+            : "dotnet run --project AppHost --";
         var options = new StringBuilder();
         foreach (var option in AppHostOption.All)
         {

@@ -70,7 +70,8 @@ public sealed class ControlClient : IDisposable
         SendAsync<IReadOnlyList<ResourceStatus>>(HttpMethod.Get, "api/resources", null, cancellationToken);
 
     /// <summary>All resources now and at each change, until the AppHost ends or the caller cancels.</summary>
-    public async IAsyncEnumerable<IReadOnlyList<ResourceStatus>> WatchAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<IReadOnlyList<ResourceStatus>> WatchAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         await foreach (var line in StreamAsync<IReadOnlyList<ResourceStatus>>("api/resources/watch", cancellationToken))
         {
@@ -79,9 +80,10 @@ public sealed class ControlClient : IDisposable
     }
 
     /// <summary>The last lines of a resource's or a group's log and, with <paramref name="follow"/>, those that come.</summary>
-    public IAsyncEnumerable<LogLine> GetLogsAsync(string name, int tail = 200, bool follow = false, CancellationToken cancellationToken = default) =>
-        StreamAsync<LogLine>(
-            $"api/resources/{Uri.EscapeDataString(name)}/logs?tail={tail}&follow={(follow ? "true" : "false")}", cancellationToken);
+    public IAsyncEnumerable<LogLine> GetLogsAsync(
+        string name, int tail = 200, bool follow = false, CancellationToken cancellationToken = default) =>
+            StreamAsync<LogLine>(
+                $"api/resources/{Uri.EscapeDataString(name)}/logs?tail={tail}&follow={(follow ? "true" : "false")}", cancellationToken);
 
     /// <summary>Starts a stopped resource.</summary>
     public Task StartAsync(string name, CancellationToken cancellationToken = default) => PostAsync(name, "start", cancellationToken);
@@ -92,7 +94,9 @@ public sealed class ControlClient : IDisposable
     /// <summary>Stops a resource and starts it again.</summary>
     public Task RestartAsync(string name, CancellationToken cancellationToken = default) => PostAsync(name, "restart", cancellationToken);
 
-    /// <summary>Scales a group of replicas; those taken away drain first. Returns once the change is accepted; watch the resources to see it done.</summary>
+    /// <summary>
+    /// Scales a group of replicas; those taken away drain first. Returns once the change is accepted; watch the resources to see it done.
+    /// </summary>
     public Task<IReadOnlyList<ResourceStatus>> ScaleAsync(string group, int count, CancellationToken cancellationToken = default) =>
         SendAsync<IReadOnlyList<ResourceStatus>>(
             HttpMethod.Put, $"api/resources/{Uri.EscapeDataString(group)}/replicas", new { count }, cancellationToken);

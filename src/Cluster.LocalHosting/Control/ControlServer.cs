@@ -69,9 +69,11 @@ internal sealed class ControlServer : IAsyncDisposable
         (int Status, string Detail)? problem = null;
         try
         {
-            if (!CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(context.Request.Headers.Authorization.ToString()), _authorization))
+            if (!CryptographicOperations.FixedTimeEquals(
+                Encoding.UTF8.GetBytes(context.Request.Headers.Authorization.ToString()), _authorization))
             {
-                throw new RequestRefusedException(401, "The token is missing or wrong. Send the one in .cluster/apphost.json as a bearer token.");
+                throw new RequestRefusedException(
+                    401, "The token is missing or wrong. Send the one in .cluster/apphost.json as a bearer token.");
             }
 
             await next(context);
@@ -135,7 +137,9 @@ internal sealed class ControlServer : IAsyncDisposable
         }
 
         var names = _application.NamesOf(name);
-        return SendAsync(context, ended => follow ? _application.Logs.FollowAsync(names, tail, ended) : _application.Logs.Tail(names, tail).ToAsyncEnumerable());
+        return SendAsync(
+            context,
+            ended => follow ? _application.Logs.FollowAsync(names, tail, ended) : _application.Logs.Tail(names, tail).ToAsyncEnumerable());
     }
 
     /// <summary>Sends each item at once, as a line of JSON, until the caller leaves or the AppHost stops.</summary>
@@ -147,7 +151,8 @@ internal sealed class ControlServer : IAsyncDisposable
         await context.Response.Body.FlushAsync(ended.Token);
         await foreach (var item in items(ended.Token))
         {
-            await context.Response.Body.WriteAsync((byte[])[.. JsonSerializer.SerializeToUtf8Bytes(item, JsonSerializerOptions.Web), (byte)'\n'], ended.Token);
+            await context.Response.Body.WriteAsync(
+                (byte[])[.. JsonSerializer.SerializeToUtf8Bytes(item, JsonSerializerOptions.Web), (byte)'\n'], ended.Token);
             await context.Response.Body.FlushAsync(ended.Token);
         }
     }

@@ -2,7 +2,10 @@ using Cluster.LocalHosting.Logs;
 
 namespace Cluster.LocalHosting.Control;
 
-/// <summary>What the control API and the console show and change: an application of some engine. Names are those of <see cref="ResourceStatus"/>, or of a group.</summary>
+/// <summary>
+/// What the control API and the console show and change: an application of some engine. Names are those of <see cref="ResourceStatus"/>, or
+/// of a group.
+/// </summary>
 internal interface IControlledApplication
 {
     /// <summary>All resources, in the order of the application, replicas by number.</summary>
@@ -46,7 +49,9 @@ internal interface IControlledApplication
     /// <summary>Stops the whole application, soon.</summary>
     void RequestShutdown();
 
-    /// <summary>A test for the names of the processes that a name stands for: one, the replicas of a group, or the AppHost itself.</summary>
+    /// <summary>
+    /// A test for the names of the processes that a name stands for: one, the replicas of a group, or the AppHost itself.
+    /// </summary>
     /// <exception cref="RequestRefusedException">There is no such resource.</exception>
     Func<string, bool> NamesOf(string name);
 }

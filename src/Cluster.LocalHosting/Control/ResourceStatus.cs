@@ -8,7 +8,9 @@ namespace Cluster.LocalHosting.Control;
 /// <param name="Group">The resource it is a replica of (<c>silo</c> for <c>silo-1</c>), or its own name.</param>
 /// <param name="State">Where it stands.</param>
 /// <param name="Reason">Why it is unhealthy, waits or failed, in one line, or null.</param>
-/// <param name="Source">What serves it, in one line: <c>redis-server 7.0.15 on this machine</c>, <c>embedded SQLite</c>, a project's name.</param>
+/// <param name="Source">
+/// What serves it, in one line: <c>redis-server 7.0.15 on this machine</c>, <c>embedded SQLite</c>, a project's name.
+/// </param>
 /// <param name="Endpoints">Addresses, such as <c>http://127.0.0.1:5012</c>.</param>
 /// <param name="ProcessId">Its process, or null when it has none.</param>
 /// <param name="StartedAt">When the process started (UTC), or null.</param>

@@ -10,7 +10,8 @@ namespace Cluster.LocalHosting.Engine;
 /// <param name="port">Where it serves.</param>
 /// <param name="variables">Its environment, asked for at each start.</param>
 /// <param name="http">Asks for its health.</param>
-internal sealed class ClusterProgram(string assembly, int? port, Func<Dictionary<string, string>> variables, HttpClient http) : ResourceDriver
+internal sealed class ClusterProgram(string assembly, int? port, Func<Dictionary<string, string>> variables, HttpClient http)
+    : ResourceDriver
 {
     public override string Type => "project";
 
@@ -21,7 +22,8 @@ internal sealed class ClusterProgram(string assembly, int? port, Func<Dictionary
     public override bool RunsToCompletion => port is null;
 
     public override Task<ProcessSpec?> PrepareAsync(CancellationToken cancellationToken) =>
-        Task.FromResult<ProcessSpec?>(new ProcessSpec(DotnetHost.Find(), ["exec", assembly], variables(), Path.GetDirectoryName(assembly)!));
+        Task.FromResult<ProcessSpec?>(
+            new ProcessSpec(DotnetHost.Find(), ["exec", assembly], variables(), Path.GetDirectoryName(assembly)!));
 
     public override async Task<HealthReport> CheckAsync(CancellationToken cancellationToken)
     {
@@ -48,7 +50,9 @@ internal sealed class ClusterProgram(string assembly, int? port, Func<Dictionary
         }
     }
 
-    /// <summary>What the entries of a health report that are not healthy say, or null when all are, or when the answer is no report.</summary>
+    /// <summary>
+    /// What the entries of a health report that are not healthy say, or null when all are, or when the answer is no report.
+    /// </summary>
     private static async Task<string?> ReasonAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
         try
@@ -56,8 +60,11 @@ internal sealed class ClusterProgram(string assembly, int? port, Func<Dictionary
             var report = response.Content.Headers.ContentType?.MediaType == "application/json"
                 ? await response.Content.ReadFromJsonAsync<Report>(cancellationToken)
                 : null;
-            var reasons = report?.Entries?.Where(entry => entry.Value.Status != "Healthy").Select(entry => entry.Value.Description is { Length: > 0 } text ? text : entry.Key);
-            return report?.Status is null or "Healthy" ? null : string.Join("; ", reasons ?? []) is { Length: > 0 } all ? all : report.Status;
+            var reasons = report?.Entries?.Where(entry => entry.Value.Status != "Healthy")
+                .Select(entry => entry.Value.Description is { Length: > 0 } text ? text : entry.Key);
+            return report?.Status is null or "Healthy" ? null
+                : string.Join("; ", reasons ?? []) is { Length: > 0 } all ? all
+                : report.Status;
         }
         catch (JsonException)
         {

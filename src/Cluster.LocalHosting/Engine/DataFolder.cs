@@ -91,7 +91,9 @@ internal sealed class DataFolder : IDisposable
         }
         catch (IOException e)
         {
-            var holder = ControlClient.FindIn(path) is { } control ? $" (process {control.ProcessId}, since {control.StartedAt.ToLocalTime():t})" : "";
+            var holder = ControlClient.FindIn(path) is { } control
+                ? $" (process {control.ProcessId}, since {control.StartedAt.ToLocalTime():t})"
+                : "";
             throw new CannotStartException(
                 $"Another AppHost is using {path}{holder}. "
                 + $"Stop it (Ctrl+C in its terminal, or: {CommandText.OfAppHost(path)} down), or choose another folder with --data DIR.",

@@ -79,7 +79,8 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
 
     public IReadOnlyList<ResourceStatus> Statuses => [.. Supervisors.Select(s => s.Status)];
 
-    public IReadOnlyList<(string Name, string Address)> ExternalEndpoints => [("Dashboard", Supervisors.Single(s => s.Status.Name == Dashboard).Status.Endpoints[0])];
+    public IReadOnlyList<(string Name, string Address)> ExternalEndpoints =>
+        [("Dashboard", Supervisors.Single(s => s.Status.Name == Dashboard).Status.Endpoints[0])];
 
     /// <summary>Completes when someone asked over the control API that the cluster stop.</summary>
     public Task ShutdownRequested => _shutdown.Task;
@@ -135,7 +136,8 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
             AddSilo(number);
         }
 
-        var dashboard = new ClusterProgram(_programs.Dashboard, port, () => _topology.DashboardVariables(port, _configuration["scaling"]), _http);
+        var dashboard = new ClusterProgram(
+            _programs.Dashboard, port, () => _topology.DashboardVariables(port, _configuration["scaling"]), _http);
         Add(Stage.Dashboard, Dashboard, dashboard);
         if (!_configuration.GetValue("no-tour", false))
         {
@@ -212,7 +214,9 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
             throw new RequestRefusedException(400, $"'{group}' has no replicas. Those that have: {Silo}.");
         }
 
-        _silos = count is >= 1 and <= MostSilos ? count : throw new RequestRefusedException(400, $"'{group}' cannot have {count} replicas. Use 1 to {MostSilos}.");
+        _silos = count is >= 1 and <= MostSilos
+            ? count
+            : throw new RequestRefusedException(400, $"'{group}' cannot have {count} replicas. Use 1 to {MostSilos}.");
         _ = ScaleAsync();
     }
 
@@ -259,7 +263,8 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
     {
         var name = $"{Silo}-{number}";
         var (port, siloPort, gatewayPort) = (_ports.Take(), _ports.Take(), _ports.Take());
-        return Add(Stage.Silos, name, new ClusterProgram(_programs.Silo, port, () => _topology!.SiloVariables(name, port, siloPort, gatewayPort), _http));
+        return Add(Stage.Silos, name, new ClusterProgram(
+            _programs.Silo, port, () => _topology!.SiloVariables(name, port, siloPort, gatewayPort), _http));
     }
 
     private Supervisor Add(Stage stage, string name, ResourceDriver driver)
@@ -280,14 +285,19 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
     {
         lock (_lock)
         {
-            var awaited = _resources.Where(r => r.Stage < stage).Select(r => r.Supervisor.Status).FirstOrDefault(s => s.State != ResourceState.Running);
-            return awaited is null ? null : $"waits for {awaited.Name}{(awaited.State == ResourceState.FailedToStart ? ", which could not be started" : "")}";
+            var awaited = _resources.Where(r => r.Stage < stage).Select(r => r.Supervisor.Status)
+                .FirstOrDefault(s => s.State != ResourceState.Running);
+            return awaited is null
+                ? null
+                : $"waits for {awaited.Name}{(awaited.State == ResourceState.FailedToStart ? ", which could not be started" : "")}";
         }
     }
 
-    private List<Supervisor> Named(string name) => Supervisors.Where(s => s.Status.Name == name || s.Status.Group == name).ToList() is { Count: > 0 } named
-        ? named
-        : throw new RequestRefusedException(404, $"There is no resource '{name}'. There are: {string.Join(", ", Statuses.Select(s => s.Name))}.");
+    private List<Supervisor> Named(string name) =>
+        Supervisors.Where(s => s.Status.Name == name || s.Status.Group == name).ToList() is { Count: > 0 } named
+            ? named
+            : throw new RequestRefusedException(
+                404, $"There is no resource '{name}'. There are: {string.Join(", ", Statuses.Select(s => s.Name))}.");
 
     private void ThrowIfStopping()
     {

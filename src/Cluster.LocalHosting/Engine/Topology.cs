@@ -14,7 +14,8 @@ internal sealed record ClusterPrograms(string Silo, string Dashboard, string Tou
 }
 
 /// <summary>
-/// What each program of the cluster is given: the variables that Aspire would give it, so that it cannot tell who started it, and besides them how to reach the engine.
+/// What each program of the cluster is given: the variables that Aspire would give it, so that it cannot tell who started it, and besides
+/// them how to reach the engine.
 /// </summary>
 /// <param name="control">How to reach the engine.</param>
 /// <param name="membership">Serves the resource <c>redis</c>: membership and reminders.</param>
@@ -26,7 +27,10 @@ internal sealed class Topology(
 {
     private const string ServiceId = "cluster-platform";
 
-    /// <summary>In each run a cluster of its own, whose silos need not wait for dead ones of an earlier run; what grains keep belongs to the service.</summary>
+    /// <summary>
+    /// In each run a cluster of its own, whose silos need not wait for dead ones of an earlier run; what grains keep belongs to the
+    /// service.
+    /// </summary>
     private readonly string _clusterId = $"cluster-{Guid.NewGuid():N}";
 
     /// <summary>What a client outside needs, as configuration.</summary>
@@ -109,7 +113,10 @@ internal sealed class Topology(
         ["ConnectionStrings__redis"] = membership.ConnectionString,
     };
 
-    /// <summary>What makes a program a silo of the cluster, whoever hosts it: also storage, and the code that each silo must have. Its name and ports are its own.</summary>
+    /// <summary>
+    /// What makes a program a silo of the cluster, whoever hosts it: also storage, and the code that each silo must have. Its name and
+    /// ports are its own.
+    /// </summary>
     private Dictionary<string, string> MemberVariables() => new(ClientVariables().Concat(sagas))
     {
         ["Orleans__Endpoints__AdvertisedIPAddress"] = "127.0.0.1",

@@ -6,7 +6,9 @@ using Cluster.LocalHosting.Control;
 
 namespace Cluster.LocalHosting.Logs;
 
-/// <summary>The logs of all resources: a file for each, the last lines of each in memory, and those that come for whoever follows.</summary>
+/// <summary>
+/// The logs of all resources: a file for each, the last lines of each in memory, and those that come for whoever follows.
+/// </summary>
 internal sealed partial class LogStore : IDisposable
 {
     /// <summary>The name under which an AppHost writes what it does itself.</summary>
@@ -170,7 +172,12 @@ internal sealed partial class LogStore : IDisposable
             File.Move(file, Path.ChangeExtension(file, ".1.log"), overwrite: true);
         }
 
-        return new StreamWriter(new FileStream(file, FileMode.CreateNew, FileAccess.Write, FileShare.Read | FileShare.Delete), new UTF8Encoding(false)) { AutoFlush = true, NewLine = "\n" };
+        return new StreamWriter(
+            new FileStream(file, FileMode.CreateNew, FileAccess.Write, FileShare.Read | FileShare.Delete), new UTF8Encoding(false))
+        {
+            AutoFlush = true,
+            NewLine = "\n",
+        };
     }
 
     private sealed class Log

@@ -6,12 +6,14 @@ using Cluster.LocalHosting.Servers;
 namespace Cluster.LocalHosting.Processes;
 
 /// <summary>
-/// A running child in a session of its own: Ctrl+C at the terminal reaches the engine alone, which then stops its children in order, and what a child leaves in its
-/// group can be ended with it.
+/// A running child in a session of its own: Ctrl+C at the terminal reaches the engine alone, which then stops its children in order, and
+/// what a child leaves in its group can be ended with it.
 /// </summary>
 internal sealed class ChildProcess
 {
-    /// <summary>Becomes the leader of a session and then the program that follows, under the same process id. macOS has no setsid, but Perl.</summary>
+    /// <summary>
+    /// Becomes the leader of a session and then the program that follows, under the same process id. macOS has no setsid, but Perl.
+    /// </summary>
     private static readonly string[] InNewSession = MachineServers.FindExecutable("setsid") is { } setsid
         ? [setsid]
         : ["/usr/bin/perl", "-MPOSIX=setsid", "-e", "setsid(); exec { $ARGV[0] } @ARGV or die qq($ARGV[0]: $!\\n);"];
@@ -29,7 +31,9 @@ internal sealed class ChildProcess
 
     public int Id { get; }
 
-    /// <summary>Completes with the exit code when the process has ended and its output was read; 128 and the signal when one ended it.</summary>
+    /// <summary>
+    /// Completes with the exit code when the process has ended and its output was read; 128 and the signal when one ended it.
+    /// </summary>
     public Task<int> Ended { get; }
 
     /// <summary>Starts a process. Its output is handed over by line; true stands for standard error.</summary>

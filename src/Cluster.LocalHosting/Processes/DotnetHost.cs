@@ -8,7 +8,10 @@ internal static class DotnetHost
 {
     private static readonly string Name = OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet";
 
-    /// <summary>The <c>dotnet</c> executable of the running runtime, in the PATH or not; beside a runtime that has none, as in a self-contained program, that of the machine.</summary>
+    /// <summary>
+    /// The <c>dotnet</c> executable of the running runtime, in the PATH or not; beside a runtime that has none, as in a self-contained
+    /// program, that of the machine.
+    /// </summary>
     /// <exception cref="CannotStartException">There is neither.</exception>
     public static string Find()
     {

@@ -1,8 +1,8 @@
 namespace Cluster.LocalHosting.Processes;
 
 /// <summary>
-/// A process that does nothing for as long as the engine lives. It reads from a pipe of the engine's, which the system closes when the engine dies, however it dies,
-/// and then ends all that the engine had started. A guardian that is killed itself is replaced.
+/// A process that does nothing for as long as the engine lives. It reads from a pipe of the engine's, which the system closes when the
+/// engine dies, however it dies, and then ends all that the engine had started. A guardian that is killed itself is replaced.
 /// </summary>
 internal sealed class Guardian : IAsyncDisposable
 {
@@ -18,7 +18,10 @@ internal sealed class Guardian : IAsyncDisposable
     public Guardian(RunRecord record)
     {
         _program = new ProcessSpec(
-            DotnetHost.Find(), ["exec", typeof(Guardian).Assembly.Location, Argument, record.FilePath, record.Run], ProcessEnvironment.Inherited(), "/");
+            DotnetHost.Find(),
+            ["exec", typeof(Guardian).Assembly.Location, Argument, record.FilePath, record.Run],
+            ProcessEnvironment.Inherited(),
+            "/");
         _process = Launch();
         _watch = ReplaceWhenKilledAsync();
     }

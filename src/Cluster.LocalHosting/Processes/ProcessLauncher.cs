@@ -1,6 +1,8 @@
 namespace Cluster.LocalHosting.Processes;
 
-/// <summary>Starts processes. With a record, each is on it and carries the run's mark; without one, nobody ends them when this process is killed.</summary>
+/// <summary>
+/// Starts processes. With a record, each is on it and carries the run's mark; without one, nobody ends them when this process is killed.
+/// </summary>
 internal sealed class ProcessLauncher(RunRecord? record = null)
 {
     public ChildProcess Start(ProcessSpec spec, Action<bool, string> onLine)

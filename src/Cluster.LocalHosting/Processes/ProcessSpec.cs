@@ -7,14 +7,17 @@ namespace Cluster.LocalHosting.Processes;
 /// <param name="Arguments">Without the executable itself.</param>
 /// <param name="Environment">The whole environment; nothing is inherited beside it.</param>
 /// <param name="WorkingDirectory">An absolute path.</param>
-internal sealed record ProcessSpec(string Path, IReadOnlyList<string> Arguments, IReadOnlyDictionary<string, string> Environment, string WorkingDirectory);
+internal sealed record ProcessSpec(
+    string Path, IReadOnlyList<string> Arguments, IReadOnlyDictionary<string, string> Environment, string WorkingDirectory);
 
 internal static class ProcessEnvironment
 {
     private static readonly string[] OfThisProcessOnly =
         ["ASPNETCORE_URLS", "ASPNETCORE_HTTP_PORTS", "ASPNETCORE_HTTPS_PORTS", "DOTNET_LAUNCH_PROFILE", RunRecord.Variable];
 
-    /// <summary>The variables of this process, without those that speak of its own hosting; with the one by which .NET tools find their runtime.</summary>
+    /// <summary>
+    /// The variables of this process, without those that speak of its own hosting; with the one by which .NET tools find their runtime.
+    /// </summary>
     public static Dictionary<string, string> Inherited()
     {
         var variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()

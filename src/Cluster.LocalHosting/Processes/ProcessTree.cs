@@ -24,15 +24,23 @@ internal static class ProcessTree
     }
 
     /// <summary>
-    /// All processes whose environment, as it was when they started, holds <c>name=value</c>; this one is left out. None on macOS, which does not show it.
+    /// All processes whose environment, as it was when they started, holds <c>name=value</c>; this one is left out. None on macOS, which
+    /// does not show it.
     /// </summary>
     public static IReadOnlyList<int> FindByEnvironment(string name, string value)
     {
         var entry = Encoding.UTF8.GetBytes($"\0{name}={value}\0");
-        return [.. Process.GetProcesses().Select(process => process.Id).Where(id => id != Environment.ProcessId && Read(id, "environ").AsSpan().IndexOf(entry) >= 0)];
+        return
+        [
+            .. Process.GetProcesses().Select(process => process.Id)
+                .Where(id => id != Environment.ProcessId && Read(id, "environ").AsSpan().IndexOf(entry) >= 0),
+        ];
     }
 
-    /// <summary>When a process started, as the system counts it, or null when there is none. On Linux that is since the start of the machine, which no change of its clock moves.</summary>
+    /// <summary>
+    /// When a process started, as the system counts it, or null when there is none. On Linux that is since the start of the machine, which
+    /// no change of its clock moves.
+    /// </summary>
     public static string? StartOf(int id)
     {
         if (OperatingSystem.IsLinux())
@@ -53,7 +61,10 @@ internal static class ProcessTree
         }
     }
 
-    /// <summary>A file of <c>/proc</c> after a zero byte, as between the entries of an environment; empty for a process that ended meanwhile or that belongs to someone else.</summary>
+    /// <summary>
+    /// A file of <c>/proc</c> after a zero byte, as between the entries of an environment; empty for a process that ended meanwhile or that
+    /// belongs to someone else.
+    /// </summary>
     private static byte[] Read(int id, string file)
     {
         try

@@ -3,9 +3,9 @@ using System.Security.Cryptography;
 namespace Cluster.LocalHosting.Processes;
 
 /// <summary>
-/// The processes of a run, on disk for whoever finds the engine dead and ends them: its guardian, or the next engine over the folder. A process is known by its id
-/// and the moment it started, since ids are given out again; one that was started in the engine's last moment, before it was written down, by the run's mark in its
-/// environment.
+/// The processes of a run, on disk for whoever finds the engine dead and ends them: its guardian, or the next engine over the folder. A
+/// process is known by its id and the moment it started, since ids are given out again; one that was started in the engine's last moment,
+/// before it was written down, by the run's mark in its environment.
 /// </summary>
 internal sealed class RunRecord
 {

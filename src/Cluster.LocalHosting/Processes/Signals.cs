@@ -12,7 +12,8 @@ internal static partial class Signals
     public const int Terminate = 15;
 
     /// <summary>
-    /// Sends a signal to a process, or to a whole group when <paramref name="id"/> is negative. That it has just ended is no failure: then there is nobody left to tell.
+    /// Sends a signal to a process, or to a whole group when <paramref name="id"/> is negative. That it has just ended is no failure: then
+    /// there is nobody left to tell.
     /// </summary>
     public static void Send(int id, int signal) => _ = SendSignal(id, signal);
 

@@ -38,7 +38,8 @@ internal sealed partial class MachineServers(ProcessLauncher launcher)
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Where(Path.IsPathFullyQualified).Concat(UsualFolders);
 
     /// <summary>A program on PATH or in the usual folders, as an absolute path, or null.</summary>
-    public static string? FindExecutable(string name) => SearchPath.Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
+    public static string? FindExecutable(string name) =>
+        SearchPath.Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);
 
     /// <summary>The first of the named programs that is found and runs, or null.</summary>
     public async Task<ServerProgram?> FindAsync(IEnumerable<string> names, CancellationToken cancellationToken)
@@ -58,7 +59,8 @@ internal sealed partial class MachineServers(ProcessLauncher launcher)
     public async Task<IReadOnlyList<PostgresInstallation>> FindPostgresAsync(CancellationToken cancellationToken)
     {
         var found = new List<PostgresInstallation>();
-        foreach (var folder in SearchPath.Concat(PostgresFolders.SelectMany(Expand)).Where(f => File.Exists(Path.Combine(f, "initdb"))).Distinct())
+        foreach (var folder in SearchPath.Concat(PostgresFolders.SelectMany(Expand)).Where(f => File.Exists(Path.Combine(f, "initdb")))
+            .Distinct())
         {
             if (await VersionOfAsync(Path.Combine(folder, "postgres"), cancellationToken) is { } version)
             {
@@ -70,14 +72,16 @@ internal sealed partial class MachineServers(ProcessLauncher launcher)
     }
 
     private static IEnumerable<string> Expand(string pattern) => pattern.Split('/', StringSplitOptions.RemoveEmptyEntries).Aggregate(
-        (IEnumerable<string>)["/"], (folders, part) => folders.Where(Directory.Exists).SelectMany(folder => Directory.EnumerateDirectories(folder, part)));
+        (IEnumerable<string>)["/"],
+        (folders, part) => folders.Where(Directory.Exists).SelectMany(folder => Directory.EnumerateDirectories(folder, part)));
 
     /// <summary>The version that <c>--version</c> tells, or null when the program does not run.</summary>
     private async Task<string?> VersionOfAsync(string path, CancellationToken cancellationToken)
     {
         try
         {
-            var (exitCode, output) = await launcher.CaptureAsync(new ProcessSpec(path, ["--version"], ProcessEnvironment.Inherited(), "/"), cancellationToken);
+            var (exitCode, output) = await launcher.CaptureAsync(
+                new ProcessSpec(path, ["--version"], ProcessEnvironment.Inherited(), "/"), cancellationToken);
             return exitCode == 0 && VersionNumber().Match(output) is { Success: true } version ? version.Value : null;
         }
         catch (CannotStartException)

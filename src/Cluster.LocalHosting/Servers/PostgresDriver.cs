@@ -5,10 +5,17 @@ using Npgsql;
 namespace Cluster.LocalHosting.Servers;
 
 /// <summary>A PostgreSQL server, given by a connection string; healthy when it answers a query.</summary>
-internal class PostgresDriver(string connectionString, string source) : StorageDriver("postgres", source, connectionString, "PostgresDatabase")
+internal class PostgresDriver(string connectionString, string source)
+    : StorageDriver("postgres", source, connectionString, "PostgresDatabase")
 {
     private readonly NpgsqlDataSource _database = NpgsqlDataSource.Create(
-        new NpgsqlConnectionStringBuilder(connectionString) { Timeout = 3, CommandTimeout = 5, MaxPoolSize = 1, ApplicationName = "apphost" });
+        new NpgsqlConnectionStringBuilder(connectionString)
+        {
+            Timeout = 3,
+            CommandTimeout = 5,
+            MaxPoolSize = 1,
+            ApplicationName = "apphost",
+        });
 
     public override IReadOnlyList<string> Endpoints
     {
@@ -41,7 +48,9 @@ internal class PostgresDriver(string connectionString, string source) : StorageD
     }
 }
 
-/// <summary>PostgreSQL of this machine, run privately: on loopback without a Unix socket, with a password of its own, its data in the data folder.</summary>
+/// <summary>
+/// PostgreSQL of this machine, run privately: on loopback without a Unix socket, with a password of its own, its data in the data folder.
+/// </summary>
 internal sealed class LocalPostgresDriver(PostgresInstallation installation, string folder, string password, int port)
     : PostgresDriver(
         $"Host=127.0.0.1;Port={port};Username={PostgresInstallation.Superuser};Password={password};Database=postgres",
@@ -55,18 +64,19 @@ internal sealed class LocalPostgresDriver(PostgresInstallation installation, str
 
     public override TimeSpan StopTimeout => TimeSpan.FromSeconds(20);
 
-    public override Task<ProcessSpec?> PrepareAsync(CancellationToken cancellationToken) => Task.FromResult<ProcessSpec?>(installation.Command(
-        "postgres",
-        [
-            "-D", folder,
-            "-c", "listen_addresses=127.0.0.1",
-            "-c", $"port={port}",
-            "-c", "unix_socket_directories=",
+    public override Task<ProcessSpec?> PrepareAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<ProcessSpec?>(installation.Command(
+            "postgres",
+            [
+                "-D", folder,
+                "-c", "listen_addresses=127.0.0.1",
+                "-c", $"port={port}",
+                "-c", "unix_socket_directories=",
 
-            // As arguments they hold for data that was made without them, too.
-            .. Settings,
-        ],
-        folder));
+                // As arguments they hold for data that was made without them, too.
+                .. Settings,
+            ],
+            folder));
 }
 
 /// <summary>A database on a PostgreSQL server, made when it is not there.</summary>
@@ -103,10 +113,14 @@ internal sealed class DatabaseDriver(PostgresDriver server, string name, string 
         options.Database ??= "postgres";
         await using var connection = new NpgsqlConnection(options.ConnectionString);
         await connection.OpenAsync(cancellationToken);
-        await using var exists = new NpgsqlCommand("select 1 from pg_database where datname = $1", connection) { Parameters = { new() { Value = name } } };
+        await using var exists = new NpgsqlCommand("select 1 from pg_database where datname = $1", connection)
+        {
+            Parameters = { new() { Value = name } },
+        };
         if (await exists.ExecuteScalarAsync(cancellationToken) is null)
         {
-            await using var create = new NpgsqlCommand($"create database \"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"", connection);
+            await using var create = new NpgsqlCommand(
+                $"create database \"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"", connection);
             await create.ExecuteNonQueryAsync(cancellationToken);
         }
     }

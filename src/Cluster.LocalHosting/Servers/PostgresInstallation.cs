@@ -6,7 +6,9 @@ namespace Cluster.LocalHosting.Servers;
 /// <summary>PostgreSQL's programs found on this machine.</summary>
 /// <param name="Folder">Where they are.</param>
 /// <param name="Version">As they say themselves.</param>
-/// <param name="Account">The unprivileged user under whom they run when this process is root, which PostgreSQL refuses to run as; else null.</param>
+/// <param name="Account">
+/// The unprivileged user under whom they run when this process is root, which PostgreSQL refuses to run as; else null.
+/// </param>
 internal sealed record PostgresInstallation(string Folder, string Version, PostgresAccount? Account)
 {
     public const string Superuser = "cluster";
@@ -37,7 +39,8 @@ internal sealed record PostgresInstallation(string Folder, string Version, Postg
         if (Account is not null)
         {
             var parent = Path.GetDirectoryName(folder)!;
-            await RunAsync(new ProcessSpec(Account.Setpriv, [.. Account.Prefix, "/bin/sh", "-c", "cd \"$1\"", "sh", parent], ProcessEnvironment.Inherited(), "/"));
+            await RunAsync(new ProcessSpec(
+                Account.Setpriv, [.. Account.Prefix, "/bin/sh", "-c", "cd \"$1\"", "sh", parent], ProcessEnvironment.Inherited(), "/"));
         }
 
         if (VersionOf(folder) is not null)
@@ -60,10 +63,13 @@ internal sealed record PostgresInstallation(string Folder, string Version, Postg
         await OwnerOnlyFile.WriteAsync(secret, password, cancellationToken);
         if (Account is not null)
         {
-            await RunAsync(new ProcessSpec(MachineServers.FindExecutable("chown")!, [$"{Account.User}:{Account.Group}", draft, secret], ProcessEnvironment.Inherited(), "/"));
+            await RunAsync(new ProcessSpec(
+                MachineServers.FindExecutable("chown")!, [$"{Account.User}:{Account.Group}", draft, secret], ProcessEnvironment.Inherited(),
+                "/"));
         }
 
-        await RunAsync(Command("initdb", ["-D", draft, "-U", Superuser, "--auth=scram-sha-256", $"--pwfile={secret}", "-E", "UTF8", "--no-locale"], "/"));
+        await RunAsync(Command(
+            "initdb", ["-D", draft, "-U", Superuser, "--auth=scram-sha-256", $"--pwfile={secret}", "-E", "UTF8", "--no-locale"], "/"));
         Directory.Move(draft, folder);
         return password;
 
@@ -98,7 +104,8 @@ internal sealed record PostgresAccount(string Name, string User, string Group, s
     public static PostgresAccount Find()
     {
         var accounts = File.ReadLines("/etc/passwd").Select(line => line.Split(':')).Where(fields => fields.Length > 3).ToList();
-        return MachineServers.FindExecutable("setpriv") is { } setpriv && (accounts.Find(a => a[0] == "postgres") ?? accounts.Find(a => a[0] == "nobody")) is { } found
+        return MachineServers.FindExecutable("setpriv") is { } setpriv
+            && (accounts.Find(a => a[0] == "postgres") ?? accounts.Find(a => a[0] == "nobody")) is { } found
             ? new PostgresAccount(found[0], found[2], found[3], setpriv)
             : throw new CannotStartException(
                 "PostgreSQL refuses to run as root. Switching users needs setpriv (from util-linux) and a user named postgres or nobody. "

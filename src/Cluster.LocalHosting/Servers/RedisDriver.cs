@@ -12,7 +12,10 @@ internal class RedisDriver(string connectionString, string source) : StorageDriv
     private ConnectionMultiplexer? _connection;
 
     public override IReadOnlyList<string> Endpoints =>
-        [.. ConfigurationOptions.Parse(ConnectionString).EndPoints.Select(e => e.ToString()!.Replace("Unspecified/", "", StringComparison.Ordinal))];
+        [
+            .. ConfigurationOptions.Parse(ConnectionString).EndPoints
+                .Select(e => e.ToString()!.Replace("Unspecified/", "", StringComparison.Ordinal)),
+        ];
 
     public override async Task<HealthReport> CheckAsync(CancellationToken cancellationToken)
     {
@@ -25,7 +28,9 @@ internal class RedisDriver(string connectionString, string source) : StorageDriv
         catch (Exception e) when (e is RedisException or TimeoutException)
         {
             // The library's own message is a paragraph.
-            return HealthReport.Unhealthy($"does not answer PING at {string.Join(", ", Endpoints)} ({(e as RedisConnectionException)?.FailureType.ToString() ?? e.Message})");
+            return HealthReport.Unhealthy(
+                $"does not answer PING at {string.Join(", ", Endpoints)} "
+                + $"({(e as RedisConnectionException)?.FailureType.ToString() ?? e.Message})");
         }
     }
 
@@ -49,7 +54,10 @@ internal class RedisDriver(string connectionString, string source) : StorageDriv
     }
 }
 
-/// <summary>redis-server, valkey-server or garnet-server of this machine, run privately: on loopback, with a password of this run, its data in the data folder.</summary>
+/// <summary>
+/// redis-server, valkey-server or garnet-server of this machine, run privately: on loopback, with a password of this run, its data in the
+/// data folder.
+/// </summary>
 internal sealed class LocalRedisDriver(ServerProgram program, string folder, int port, string password)
     : RedisDriver($"127.0.0.1:{port},password={password}", $"{program} on this machine")
 {

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Configuration;
 namespace Cluster.LocalHosting.Servers;
 
 /// <summary>
-/// Picks what serves membership and grains: a server that a connection string names, else what the command line asks for, else SQLite. A data folder stays with
-/// the stores that it began with; an option that asks for another one is refused.
+/// Picks what serves membership and grains: a server that a connection string names, else what the command line asks for, else SQLite. A
+/// data folder stays with the stores that it began with; an option that asks for another one is refused.
 /// </summary>
 internal sealed class ServerSelection(IConfiguration configuration, AppHostOptions options, ProcessLauncher launcher, PortAllocator ports)
 {
@@ -23,8 +23,8 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
     private readonly MachineServers _machine = new(launcher);
 
     /// <summary>
-    /// Whether Redis and PostgreSQL run in containers, because that was asked for or because the folder began so. Who asks has to start them; no other method
-    /// selects anything then.
+    /// Whether Redis and PostgreSQL run in containers, because that was asked for or because the folder began so. Who asks has to start
+    /// them; no other method selects anything then.
     /// </summary>
     /// <exception cref="CannotStartException">Containers are asked for, and the folder began with something else.</exception>
     public bool SelectContainers()
@@ -49,7 +49,8 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
     {
         if (Given(Redis) is not null)
         {
-            return Keep(Redis, Redis, GivenBy(Redis, (connection, source) => new RedisDriver(connection, source), "StackExchange.Redis", "127.0.0.1:6379,password=secret"));
+            return Keep(Redis, Redis, GivenBy(Redis, (connection, source) => new RedisDriver(connection, source), "StackExchange.Redis",
+                "127.0.0.1:6379,password=secret"));
         }
 
         var (kind, reason) = Choose(Redis, options.Garnet ? StoreKind.Garnet : StoreKind.Redis);
@@ -63,7 +64,8 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
                             reason,
                             "the .NET tool garnet-server",
                             "Install it with 'dotnet tool install --global garnet-server' (a 116 MB download)")
-                    : await _machine.FindAsync(["redis-server", "valkey-server"], cancellationToken) ?? throw Missing(Redis, reason, "Redis (redis-server or valkey-server)"),
+                    : await _machine.FindAsync(["redis-server", "valkey-server"], cancellationToken)
+                        ?? throw Missing(Redis, reason, "Redis (redis-server or valkey-server)"),
                 FolderOf(Redis),
                 ports.Take());
         _stores.Set(Redis, new KeptStore(kind));
@@ -104,7 +106,8 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
     private string FolderOf(string resource) => Path.Combine(options.DataFolder, resource);
 
     private PostgresDriver GivenPostgres(string name) =>
-        GivenBy(name, (connection, source) => new PostgresDriver(connection, source), "Npgsql", "Host=db;Username=me;Password=secret;Database=grains");
+        GivenBy(name, (connection, source) => new PostgresDriver(connection, source), "Npgsql",
+            "Host=db;Username=me;Password=secret;Database=grains");
 
     private T GivenBy<T>(string name, Func<string, string, T> create, string library, string example)
         where T : StorageDriver
@@ -126,7 +129,8 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
     /// <summary>Records that a server serves a resource which the connection string <paramref name="name"/> gave.</summary>
     private StorageDriver Keep(string resource, string name, StorageDriver given)
     {
-        // A folder without a record may have come to a given server from a private one that is still there; registers in SQLite, though, are nowhere else.
+        // A folder without a record may have come to a given server from a private one that is still there; registers in SQLite, though,
+        // are nowhere else.
         if (_stores.IsWritten || (resource == Postgres && _stores.Of(resource)?.Kind == StoreKind.Sqlite))
         {
             ThrowIfElsewhere(resource, StoreKind.Given, KeyOf(name));
@@ -192,14 +196,17 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
     {
         // Going on with an empty embedded store would look like the loss of all data.
         var version = PostgresInstallation.VersionOf(FolderOf(Postgres));
-        var installation = (await _machine.FindPostgresAsync(cancellationToken)).FirstOrDefault(i => version is null || i.MajorVersion == version)
+        var installation = (await _machine.FindPostgresAsync(cancellationToken))
+            .FirstOrDefault(i => version is null || i.MajorVersion == version)
             ?? throw Missing(Postgres, reason, $"PostgreSQL {version}".TrimEnd());
         installation = installation with { Account = Environment.IsPrivilegedProcess ? PostgresAccount.Find() : null };
-        return new LocalPostgresDriver(installation, FolderOf(Postgres), await installation.OpenAsync(FolderOf(Postgres), launcher, cancellationToken), ports.Take());
+        return new LocalPostgresDriver(
+            installation, FolderOf(Postgres), await installation.OpenAsync(FolderOf(Postgres), launcher, cancellationToken), ports.Take());
     }
 
-    private CannotStartException Missing(string resource, string option, string server, string install = "Install it") => new(_stores.Of(resource) is null
-        ? $"{option} needs {server}, which is not installed. {install}, or omit the option to use SQLite."
-        : $"{FolderOf(resource)} contains data for {server}, which is not installed. "
-            + $"{install}, or start over in another folder with --data DIR.");
+    private CannotStartException Missing(string resource, string option, string server, string install = "Install it") =>
+        new(_stores.Of(resource) is null
+            ? $"{option} needs {server}, which is not installed. {install}, or omit the option to use SQLite."
+            : $"{FolderOf(resource)} contains data for {server}, which is not installed. "
+                + $"{install}, or start over in another folder with --data DIR.");
 }

@@ -35,8 +35,8 @@ internal enum StoreKind
 internal sealed record KeptStore(StoreKind Kind, string? GivenBy = null, string? Address = null);
 
 /// <summary>
-/// Which store a data folder began with, for each resource: the file <c>stores.json</c>. Registers, sagas and jobs spread over the store and the folder, so another
-/// store, though it works, cannot be used with what the folder holds.
+/// Which store a data folder began with, for each resource: the file <c>stores.json</c>. Registers, sagas and jobs spread over the store
+/// and the folder, so another store, though it works, cannot be used with what the folder holds.
 /// </summary>
 internal sealed class StoreRecord
 {
@@ -53,7 +53,9 @@ internal sealed class StoreRecord
         IsWritten = File.Exists(_file);
         try
         {
-            _stores = IsWritten ? JsonSerializer.Deserialize<Dictionary<string, KeptStore>>(File.ReadAllBytes(_file), JsonSerializerOptions.Web)! : [];
+            _stores = IsWritten
+                ? JsonSerializer.Deserialize<Dictionary<string, KeptStore>>(File.ReadAllBytes(_file), JsonSerializerOptions.Web)!
+                : [];
         }
         catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
         {
@@ -69,7 +71,10 @@ internal sealed class StoreRecord
     /// <summary>False for a folder that no AppHost has recorded yet: what it began with is then told from its files.</summary>
     public bool IsWritten { get; }
 
-    /// <summary>The store that has the data of a resource, or null when there is none yet. Who deletes a store's files has decided that nothing in it is needed.</summary>
+    /// <summary>
+    /// The store that has the data of a resource, or null when there is none yet. Who deletes a store's files has decided that nothing in
+    /// it is needed.
+    /// </summary>
     public KeptStore? Of(string resource)
     {
         if (!IsWritten && !_stores.ContainsKey(resource))
@@ -95,7 +100,9 @@ internal sealed class StoreRecord
 
     /// <summary>A folder that has both stores began with the one that its registers belong to.</summary>
     private StoreKind? FoundPostgres() =>
-        HasRegisters() ? StoreKind.Sqlite : IsThere(StoreKind.Postgres, Path.Combine(_folder, ServerSelection.Postgres)) ? StoreKind.Postgres : null;
+        HasRegisters() ? StoreKind.Sqlite
+            : IsThere(StoreKind.Postgres, Path.Combine(_folder, ServerSelection.Postgres)) ? StoreKind.Postgres
+            : null;
 
     private StoreKind? FoundRedis()
     {
@@ -106,7 +113,10 @@ internal sealed class StoreRecord
             : null;
     }
 
-    /// <summary>Whether the embedded database has the row that says which silos hold which registers. A cluster founds it once, and no second one while silos have registers.</summary>
+    /// <summary>
+    /// Whether the embedded database has the row that says which silos hold which registers. A cluster founds it once, and no second one
+    /// while silos have registers.
+    /// </summary>
     private bool HasRegisters() => EmbeddedHas("select 1 from sqlite_master where name = 'OrleansStorage'")
         && EmbeddedHas("select 1 from OrleansStorage where GrainTypeString = 'registers' and GrainIdExtensionString = 'configurations'");
 
@@ -126,7 +136,8 @@ internal sealed class StoreRecord
         }
         catch (SqliteException e)
         {
-            throw new CannotStartException($"{EmbeddedFile} cannot be read: {e.Message} Restore it, or choose another folder with --data DIR.", e);
+            throw new CannotStartException(
+                $"{EmbeddedFile} cannot be read: {e.Message} Restore it, or choose another folder with --data DIR.", e);
         }
     }
 }

@@ -4,8 +4,11 @@ using Cluster.LocalHosting.Processes;
 
 namespace Cluster.LocalHosting.Supervision;
 
-/// <summary>What all supervisors of a run share. Once <paramref name="Impatience"/> is cancelled, processes that are to stop are killed.</summary>
-internal sealed record SupervisionContext(ProcessLauncher Launcher, LogStore Logs, StatusBoard Board, TimeProvider Time, CancellationToken Impatience);
+/// <summary>
+/// What all supervisors of a run share. Once <paramref name="Impatience"/> is cancelled, processes that are to stop are killed.
+/// </summary>
+internal sealed record SupervisionContext(
+    ProcessLauncher Launcher, LogStore Logs, StatusBoard Board, TimeProvider Time, CancellationToken Impatience);
 
 /// <summary>Starts one resource when nothing is left that it waits for, watches it, starts it again when it dies, and stops it.</summary>
 /// <param name="name">The process's name.</param>
@@ -13,7 +16,8 @@ internal sealed record SupervisionContext(ProcessLauncher Launcher, LogStore Log
 /// <param name="driver">How to start and check it; disposed with the supervisor.</param>
 /// <param name="awaited">What it still waits for, as a reason for people, or null when it may start.</param>
 /// <param name="context">What all supervisors share.</param>
-internal sealed class Supervisor(string name, string group, ResourceDriver driver, Func<string?> awaited, SupervisionContext context) : IAsyncDisposable
+internal sealed class Supervisor(string name, string group, ResourceDriver driver, Func<string?> awaited, SupervisionContext context)
+    : IAsyncDisposable
 {
     /// <summary>Deaths in a row, without once being healthy, after which a process is given up.</summary>
     public const int GiveUpAfter = 6;
@@ -38,7 +42,10 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
 
     public ResourceStatus Status => _status;
 
-    /// <summary>How long to wait before a dead process is started again: half a second, doubled with each further death in a row, at most thirty seconds.</summary>
+    /// <summary>
+    /// How long to wait before a dead process is started again: half a second, doubled with each further death in a row, at most thirty
+    /// seconds.
+    /// </summary>
     public static TimeSpan PauseAfter(int deaths) => TimeSpan.FromSeconds(Math.Min(30, 0.25 * Math.Pow(2, deaths)));
 
     /// <summary>Starts the resource unless it is started already.</summary>
@@ -73,7 +80,10 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
         _stop.Dispose();
     }
 
-    /// <summary>Never throws: nobody awaits it before the resource is stopped, so that a fault of the engine itself is shown as the resource's state, too.</summary>
+    /// <summary>
+    /// Never throws: nobody awaits it before the resource is stopped, so that a fault of the engine itself is shown as the resource's
+    /// state, too.
+    /// </summary>
     private async Task LiveAsync(CancellationToken stop)
     {
         await Task.Yield();
@@ -118,7 +128,12 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
         catch (Exception e)
         {
             Log($"cannot run: {(e is CannotStartException ? e.Message : e)}", isProblem: true);
-            Set(_status with { State = ResourceState.FailedToStart, Reason = e is CannotStartException ? e.Message : $"the engine failed: {e.Message}", ProcessId = null });
+            Set(_status with
+            {
+                State = ResourceState.FailedToStart,
+                Reason = e is CannotStartException ? e.Message : $"the engine failed: {e.Message}",
+                ProcessId = null,
+            });
         }
     }
 
@@ -138,14 +153,18 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
         }
     }
 
-    /// <summary>Starts a process and watches it until it ends by itself, or is stopped because <paramref name="stop"/> asks for it. Gives its exit code, and why it ended.</summary>
+    /// <summary>
+    /// Starts a process and watches it until it ends by itself, or is stopped because <paramref name="stop"/> asks for it. Gives its exit
+    /// code, and why it ended.
+    /// </summary>
     private async Task<(int ExitCode, string Reason)> RunAsync(ProcessSpec program, CancellationToken stop)
     {
         string? lastError = null;
         var process = context.Launcher.Start(program, (isError, line) =>
         {
             // What follows an unhandled exception is its stack.
-            if (isError && !string.IsNullOrWhiteSpace(line) && lastError?.StartsWith("Unhandled exception", StringComparison.Ordinal) != true)
+            if (isError && !string.IsNullOrWhiteSpace(line)
+                && lastError?.StartsWith("Unhandled exception", StringComparison.Ordinal) != true)
             {
                 lastError = line.Trim();
             }

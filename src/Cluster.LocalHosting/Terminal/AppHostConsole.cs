@@ -6,9 +6,9 @@ using Spectre.Console;
 namespace Cluster.LocalHosting.Terminal;
 
 /// <summary>
-/// What an AppHost shows of itself, in the order in which it happened: lines, and each change of a resource, as a line too, or in a table that is kept up to date at
-/// the foot of the terminal. A console that is slow never holds up the AppHost: past ten thousand waiting lines the oldest are dropped. One that is gone (a closed
-/// pipe, a closed terminal) is no failure.
+/// What an AppHost shows of itself, in the order in which it happened: lines, and each change of a resource, as a line too, or in a table
+/// that is kept up to date at the foot of the terminal. A console that is slow never holds up the AppHost: past ten thousand waiting lines
+/// the oldest are dropped. One that is gone (a closed pipe, a closed terminal) is no failure.
 /// </summary>
 internal sealed class AppHostConsole : IAsyncDisposable
 {
@@ -37,7 +37,8 @@ internal sealed class AppHostConsole : IAsyncDisposable
         var terminal = AnsiConsole.Profile;
         return plain || Console.IsOutputRedirected || !terminal.Capabilities.Ansi
             ? new AppHostConsole(IsOutputOpen() ? Console.Out : TextWriter.Null, null)
-            : new AppHostConsole(Console.Out, () => Render(statuses(), terminal.Width - 1, terminal.Height - 1, terminal.Capabilities.ColorSystem));
+            : new AppHostConsole(
+                Console.Out, () => Render(statuses(), terminal.Width - 1, terminal.Height - 1, terminal.Capabilities.ColorSystem));
     }
 
     public void WriteLine(string line) => _events.Writer.TryWrite((line, null));
@@ -53,8 +54,8 @@ internal sealed class AppHostConsole : IAsyncDisposable
     }
 
     /// <summary>
-    /// The table with colours, no line wider than given, and all together not higher than the terminal: what scrolled off the top could not be painted over. A
-    /// terminal that is being resized, or tells no size, gives zero.
+    /// The table with colours, no line wider than given, and all together not higher than the terminal: what scrolled off the top could not
+    /// be painted over. A terminal that is being resized, or tells no size, gives zero.
     /// </summary>
     internal static string Render(IReadOnlyList<ResourceStatus> statuses, int width, int height, ColorSystem colours)
     {
@@ -85,7 +86,8 @@ internal sealed class AppHostConsole : IAsyncDisposable
         return string.Join('\n', lines.Length <= most ? lines : [.. lines.Take(most - 1), "…"]) + '\n';
     }
 
-    private static string WordFor(ResourceState state) => state == ResourceState.FailedToStart ? "failed to start" : state.ToString().ToLowerInvariant();
+    private static string WordFor(ResourceState state) =>
+        state == ResourceState.FailedToStart ? "failed to start" : state.ToString().ToLowerInvariant();
 
     private static string ColourOf(ResourceState state) => state switch
     {
@@ -96,15 +98,17 @@ internal sealed class AppHostConsole : IAsyncDisposable
     };
 
     /// <summary>
-    /// In a process that was started with its standard output closed, the number 1 is soon that of some file of the runtime's own, which must not be written to. Such
-    /// a file is closed when another program is executed; a standard output that was handed over cannot be.
+    /// In a process that was started with its standard output closed, the number 1 is soon that of some file of the runtime's own, which
+    /// must not be written to. Such a file is closed when another program is executed; a standard output that was handed over cannot be.
     /// </summary>
     private static bool IsOutputOpen()
     {
         const int closeOnExec = 0x80000;
         const string file = "/proc/self/fdinfo/1";
         return !OperatingSystem.IsLinux()
-            || (File.Exists(file) && (Convert.ToInt32(File.ReadLines(file).First(line => line.StartsWith("flags:", StringComparison.Ordinal))[6..].Trim(), 8) & closeOnExec) == 0);
+            || (File.Exists(file)
+                && (Convert.ToInt32(File.ReadLines(file).First(line => line.StartsWith("flags:", StringComparison.Ordinal))[6..].Trim(), 8)
+                    & closeOnExec) == 0);
     }
 
     private async Task WriteAsync()
@@ -144,8 +148,8 @@ internal sealed class AppHostConsole : IAsyncDisposable
     /// <summary>Null when it would say what the last line about the resource has said.</summary>
     private string? LineFor(ResourceStatus status)
     {
-        // The reasons of a first start change often and say little; those of a start after a death matter, and those of a server that was given:
-        // it is not starting, it cannot be reached.
+        // The reasons of a first start change often and say little; those of a start after a death matter, and those of a server that was
+        // given: it is not starting, it cannot be reached.
         var isFirstStart = status is { State: ResourceState.Waiting, Restarts: 0, ExitCode: null }
             or { State: ResourceState.Starting, Restarts: 0, ExitCode: null, ProcessId: not null };
         var reason = status.Reason is null || isFirstStart ? "" : $" ({status.Reason})";

@@ -9,7 +9,9 @@ internal static partial class CommandText
     /// <summary>The variable that tells an AppHost, and then its processes, how the command is typed.</summary>
     public const string Variable = "CLUSTER_COMMAND";
 
-    /// <summary>For the AppHost: as <c>cluster up</c> was typed, else from the sources that it was built from, else the installed command.</summary>
+    /// <summary>
+    /// For the AppHost: as <c>cluster up</c> was typed, else from the sources that it was built from, else the installed command.
+    /// </summary>
     public static string OfAppHost(string dataFolder) => WithData(
         Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } given ? given
             : OfCheckout(AppContext.BaseDirectory, Environment.CurrentDirectory) ?? "cluster",
@@ -23,14 +25,18 @@ internal static partial class CommandText
             ? $"dotnet {Quote(Environment.GetCommandLineArgs()[0])}"
             : IsOnPath(program) ? Path.GetFileNameWithoutExtension(program) : Quote(program));
 
-    /// <summary>Adds <c>--data</c> where the command would not find the folder by itself, which it looks for in the working directory and above.</summary>
+    /// <summary>
+    /// Adds <c>--data</c> where the command would not find the folder by itself, which it looks for in the working directory and above.
+    /// </summary>
     public static string WithData(string command, string dataFolder, string workingDirectory)
     {
         var isFound = Path.GetFileName(dataFolder) == DefaultFolder.Name && IsIn(Path.GetDirectoryName(dataFolder)!, workingDirectory);
         return isFound ? command : $"{command} --data {Quote(dataFolder)}";
     }
 
-    /// <summary>The command run from its project, when <paramref name="programFolder"/> is a part of the checkout that has it; else null.</summary>
+    /// <summary>
+    /// The command run from its project, when <paramref name="programFolder"/> is a part of the checkout that has it; else null.
+    /// </summary>
     public static string? OfCheckout(string programFolder, string workingDirectory)
     {
         for (var at = new DirectoryInfo(programFolder); at is not null; at = at.Parent)
@@ -38,7 +44,8 @@ internal static partial class CommandText
             var project = Path.Combine(at.FullName, "src", "Cluster.Cli");
             if (File.Exists(Path.Combine(project, "Cluster.Cli.csproj")))
             {
-                return $"dotnet run --project {Quote(IsIn(workingDirectory, project) ? Path.GetRelativePath(workingDirectory, project) : project)} --";
+                return $"dotnet run --project "
+                    + $"{Quote(IsIn(workingDirectory, project) ? Path.GetRelativePath(workingDirectory, project) : project)} --";
             }
         }
 
@@ -51,7 +58,8 @@ internal static partial class CommandText
         : OperatingSystem.IsWindows() ? $"\"{word}\""
         : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
-    private static bool IsIn(string folder, string path) => Path.GetRelativePath(folder, path).Split(Path.DirectorySeparatorChar)[0] != "..";
+    private static bool IsIn(string folder, string path) =>
+        Path.GetRelativePath(folder, path).Split(Path.DirectorySeparatorChar)[0] != "..";
 
     private static bool IsOnPath(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "")
         .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)

@@ -3,8 +3,8 @@ using Cluster.LocalHosting.Control;
 namespace Cluster.LocalHosting.Terminal;
 
 /// <summary>
-/// Carries to the console what a person should see: each change of a resource, the output of programs (the tour), the logs that were asked for, and, once everything
-/// stands, what can be done next.
+/// Carries to the console what a person should see: each change of a resource, the output of programs (the tour), the logs that were asked
+/// for, and, once everything stands, what can be done next.
 /// </summary>
 internal sealed class ConsoleFeed : IAsyncDisposable
 {
@@ -36,7 +36,9 @@ internal sealed class ConsoleFeed : IAsyncDisposable
         _ready = AnnounceReadyAsync();
     }
 
-    /// <summary>From here on nothing is said to stand any more, however settled all of it comes to be by stopping. Changes and logs are still shown.</summary>
+    /// <summary>
+    /// From here on nothing is said to stand any more, however settled all of it comes to be by stopping. Changes and logs are still shown.
+    /// </summary>
     public async Task ExpectNothingAsync()
     {
         await _stop.CancelAsync();
@@ -95,7 +97,9 @@ internal sealed class ConsoleFeed : IAsyncDisposable
         _console.WriteLine("Ctrl+C stops everything.");
     }
 
-    /// <summary>Completes when every service runs and every program has ended; what failed, and what waits for it, is not waited for.</summary>
+    /// <summary>
+    /// Completes when every service runs and every program has ended; what failed, and what waits for it, is not waited for.
+    /// </summary>
     private async Task<IReadOnlyList<ResourceStatus>> SettledAsync()
     {
         while (true)

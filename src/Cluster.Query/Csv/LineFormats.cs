@@ -52,7 +52,8 @@ internal static partial class LineFormats
     private static FileGroup? Sniff(DuckDBConnection database, string sniff, string name, IReadOnlyCollection<DuckDBParameter> parameters)
     {
         using var command = database.CreateCommand();
-        command.CommandText = $"SELECT \"Prompt\", \"Delimiter\", \"Quote\", \"Escape\", \"Comment\", \"SkipRows\", \"HasHeader\" FROM ({sniff})";
+        command.CommandText =
+            $"SELECT \"Prompt\", \"Delimiter\", \"Quote\", \"Escape\", \"Comment\", \"SkipRows\", \"HasHeader\" FROM ({sniff})";
         foreach (var parameter in ResultColumns.Used(database, sniff, parameters))
         {
             command.Parameters.Add(new DuckDBParameter(parameter.ParameterName, parameter.Value));
@@ -98,7 +99,9 @@ internal static partial class LineFormats
         return ParseTree.ToText(database, QueryTree.ToStatement(QueryTree.SelectAll(table)));
     }
 
-    /// <summary>Where the options say which lines come before the rows. The user's own options stand at the end, and then this does not match.</summary>
+    /// <summary>
+    /// Where the options say which lines come before the rows. The user's own options stand at the end, and then this does not match.
+    /// </summary>
     [GeneratedRegex(@"^(?<before>auto_detect=false, (delim='.*?', )?quote='.*?', escape='.*?', new_line='(\\r)?\\n', )"
         + @"skip=\d+, (?<comment>comment='.*?', )header=(true|false), ")]
     private static partial Regex SkipAndHeader();

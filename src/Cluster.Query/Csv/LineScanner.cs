@@ -3,8 +3,8 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Query;
 
 /// <summary>
-/// Finds where lines begin in a text file: behind line breaks that stand in no quotes. With quotes it reads all that comes before, at many times the
-/// speed of DuckDB, and refuses what could be read in two ways.
+/// Finds where lines begin in a text file: behind line breaks that stand in no quotes. With quotes it reads all that comes before, at many
+/// times the speed of DuckDB, and refuses what could be read in two ways.
 /// </summary>
 internal sealed class LineScanner(FileStream file, CsvLines? csv)
 {

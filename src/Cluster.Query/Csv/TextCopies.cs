@@ -4,8 +4,8 @@ using DuckDB.NET.Data;
 namespace Cluster.Query;
 
 /// <summary>
-/// Parquet copies of CSV and JSON files that queries read again and again. DuckDB reads them many times faster. They are in this worker's folder and end with it;
-/// a copy of a file that has changed is never read.
+/// Parquet copies of CSV and JSON files that queries read again and again. DuckDB reads them many times faster. They are in this worker's
+/// folder and end with it; a copy of a file that has changed is never read.
 /// </summary>
 /// <param name="folder">The folder of this worker.</param>
 /// <param name="maxBytes">How much the copies may take together.</param>

@@ -34,7 +34,8 @@ internal static partial class ParquetRows
     public static string Reading(DuckDBConnection database, IEnumerable<string> paths)
     {
         var files = $"FROM read_parquet([{string.Join(", ", paths.Select(Database.Quoted))}], hive_partitioning = false)";
-        var columns = Select(ResultColumns.Of(database, files, []), type => Array.Find(Disguises, disguise => disguise.StoredAs == type)?.Restore);
+        var columns = Select(
+            ResultColumns.Of(database, files, []), type => Array.Find(Disguises, disguise => disguise.StoredAs == type)?.Restore);
         return $"SELECT {columns} {files}";
     }
 
@@ -45,8 +46,11 @@ internal static partial class ParquetRows
         value => $"{{amount: abs({value}), is_negative: signbit({value})}}",
         stored => $"if(({stored}).is_negative, -({stored}).amount, ({stored}).amount)");
 
-    private static string Select(IReadOnlyList<ResultColumn> columns, Func<string, Func<string, string>?> conversionOf) => string.Join(", ", columns.Select(column =>
-        Database.Identifier(column.Name) is var name && conversionOf(column.Type) is { } convert ? $"{convert(name)} AS {name}" : name));
+    private static string Select(IReadOnlyList<ResultColumn> columns, Func<string, Func<string, string>?> conversionOf) =>
+        string.Join(", ", columns.Select(column =>
+            Database.Identifier(column.Name) is var name && conversionOf(column.Type) is { } convert
+                ? $"{convert(name)} AS {name}"
+                : name));
 
     [GeneratedRegex(@"^(BOOLEAN|U?(TINYINT|SMALLINT|INTEGER|BIGINT)|HUGEINT|FLOAT|DOUBLE|DECIMAL\(\d+,\d+\)|VARCHAR|DATE|TIMESTAMP|TIME)$")]
     private static partial Regex Exact();

@@ -26,8 +26,9 @@ internal static class ResultColumns
     }
 
     /// <summary>The same for a part of a query, which may use some of its parameters only: DuckDB refuses others.</summary>
-    public static IReadOnlyList<ResultColumn> OfPart(DuckDBConnection database, string text, IReadOnlyCollection<DuckDBParameter> parameters) =>
-        Of(database, text, Used(database, text, parameters));
+    public static IReadOnlyList<ResultColumn> OfPart(
+        DuckDBConnection database, string text, IReadOnlyCollection<DuckDBParameter> parameters) =>
+            Of(database, text, Used(database, text, parameters));
 
     /// <summary>The parameters that a query has.</summary>
     public static IEnumerable<DuckDBParameter> Used(DuckDBConnection database, string text, IReadOnlyCollection<DuckDBParameter> parameters)
@@ -37,7 +38,8 @@ internal static class ResultColumns
     }
 
     /// <exception cref="QueryException">The names and types are not those that are expected.</exception>
-    public static void Check(DuckDBConnection database, string text, IEnumerable<DuckDBParameter> parameters, IReadOnlyList<string> expected)
+    public static void Check(
+        DuckDBConnection database, string text, IEnumerable<DuckDBParameter> parameters, IReadOnlyList<string> expected)
     {
         if (expected.Count > 0 && Of(database, text, parameters).Select(column => column.ToString()).ToList() is var found
             && !found.SequenceEqual(expected))

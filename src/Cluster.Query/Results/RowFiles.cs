@@ -5,8 +5,8 @@ using DuckDB.NET.Data;
 namespace Cluster.Query;
 
 /// <summary>
-/// The files in which rows travel between silos. They are Parquet where that keeps all values, since it is written several times faster. Other rows travel as databases of DuckDB,
-/// which keep every type. One object serves one query.
+/// The files in which rows travel between silos. They are Parquet where that keeps all values, since it is written several times faster.
+/// Other rows travel as databases of DuckDB, which keep every type. One object serves one query.
 /// </summary>
 internal sealed class RowFiles
 {
@@ -26,7 +26,8 @@ internal sealed class RowFiles
     /// <param name="columns">Its columns.</param>
     /// <param name="path">A new file.</param>
     /// <param name="areMany">Whether the rows are known to be many.</param>
-    public static void Write(DuckDBConnection database, DuckDBCommand command, string rows, IReadOnlyList<ResultColumn> columns, string path, bool areMany)
+    public static void Write(
+        DuckDBConnection database, DuckDBCommand command, string rows, IReadOnlyList<ResultColumn> columns, string path, bool areMany)
     {
         if (ParquetRows.Fit(columns))
         {
@@ -35,7 +36,8 @@ internal sealed class RowFiles
             return;
         }
 
-        Database.Run(database, string.Create(CultureInfo.InvariantCulture, $"ATTACH {Database.Quoted(path)} AS \"{Output}\" (TYPE duckdb, BLOCK_SIZE {(areMany ? LargeBlocks : SmallBlocks)})"));
+        Database.Run(database, string.Create(CultureInfo.InvariantCulture,
+            $"ATTACH {Database.Quoted(path)} AS \"{Output}\" (TYPE duckdb, BLOCK_SIZE {(areMany ? LargeBlocks : SmallBlocks)})"));
         command.CommandText = $"CREATE TABLE \"{Output}\".main.rows AS {rows}";
         command.ExecuteNonQuery();
         Database.Run(database, $"DETACH \"{Output}\"");
@@ -43,7 +45,9 @@ internal sealed class RowFiles
 
     /// <summary>Gives a query over the rows of some files, which have the same columns.</summary>
     public string Read(DuckDBConnection database, IReadOnlyList<string> paths) =>
-        IsParquet(paths[0]) ? ParquetRows.Reading(database, paths) : string.Join(" UNION ALL ", paths.Select(path => $"FROM {Attach(database, path)}.main.rows"));
+        IsParquet(paths[0])
+            ? ParquetRows.Reading(database, paths)
+            : string.Join(" UNION ALL ", paths.Select(path => $"FROM {Attach(database, path)}.main.rows"));
 
     /// <summary>Takes the files that were read from the database, so that it can be kept.</summary>
     public void Detach(DuckDBConnection database) => _attached.ForEach(name => Database.Run(database, $"DETACH {name}"));

@@ -17,7 +17,8 @@ internal sealed class StoredRows : IDisposable
     private volatile bool _isCancelled;
 
     private StoredRows(WorkerRequest request, string spillFolder) =>
-        (_request, Folder, _given) = (request, Path.Combine(spillFolder, WorkerRequest.StoredFolder), Path.Combine(spillFolder, string.Create(CultureInfo.InvariantCulture, $"given-{Guid.NewGuid():N}")));
+        (_request, Folder, _given) = (request, Path.Combine(spillFolder, WorkerRequest.StoredFolder), Path.Combine(
+            spillFolder, string.Create(CultureInfo.InvariantCulture, $"given-{Guid.NewGuid():N}")));
 
     /// <summary>Where files of the request are that end with it.</summary>
     public string Folder { get; }
@@ -46,7 +47,8 @@ internal sealed class StoredRows : IDisposable
         var where = _request.OnlyBucket < 0 ? "" : InBucket(_request.OnlyBucket);
         foreach (var table in _request.Stored.GroupBy(file => file.Table, file => file.Path))
         {
-            Database.Run(database, $"CREATE TEMP VIEW {Database.Identifier(table.Key)} AS FROM ({files.Read(database, [.. table])}) {where}");
+            Database.Run(
+                database, $"CREATE TEMP VIEW {Database.Identifier(table.Key)} AS FROM ({files.Read(database, [.. table])}) {where}");
         }
 
         return files;
@@ -86,7 +88,8 @@ internal sealed class StoredRows : IDisposable
         }
     }
 
-    private static string InBucket(int bucket) => string.Create(CultureInfo.InvariantCulture, $"WHERE \"{WorkerRequest.Bucket}\" = {bucket}");
+    private static string InBucket(int bucket) =>
+        string.Create(CultureInfo.InvariantCulture, $"WHERE \"{WorkerRequest.Bucket}\" = {bucket}");
 
     private List<string> Divide(DuckDBConnection database, DuckDBCommand command, string rows)
     {
@@ -96,13 +99,15 @@ internal sealed class StoredRows : IDisposable
         command.CommandText = $"SELECT count(*) FROM \"{All}\"";
         return (long)command.ExecuteScalar()! <= _request.FewRows
             ? [Write(database, command, $"FROM \"{All}\"", areMany: false)]
-            : [.. Enumerable.Range(0, _request.Buckets).Select(bucket => Write(database, command, $"FROM \"{All}\" {InBucket(bucket)}", areMany: true))];
+            : [.. Enumerable.Range(0, _request.Buckets)
+                .Select(bucket => Write(database, command, $"FROM \"{All}\" {InBucket(bucket)}", areMany: true))];
     }
 
     private string Write(DuckDBConnection database, DuckDBCommand command, string rows, bool areMany)
     {
         var path = Path.Combine(_given, Guid.NewGuid().ToString("N"));
-        RowFiles.Write(database, command, rows, ResultColumns.Of(database, rows, command.Parameters.Cast<DuckDBParameter>()), path, areMany);
+        RowFiles.Write(
+            database, command, rows, ResultColumns.Of(database, rows, command.Parameters.Cast<DuckDBParameter>()), path, areMany);
         return path;
     }
 
@@ -116,7 +121,10 @@ internal sealed class StoredRows : IDisposable
     }
 
     /// <summary>DuckDB removes files of its own at any moment: those count that are there when they are looked at.</summary>
-    private bool IsTooLarge() => new DirectoryInfo(_given) is { Exists: true } folder && folder.EnumerateFiles().Where(file => file.Exists).Sum(file => file.Length) > _request.StoreBytes;
+    private bool IsTooLarge() =>
+        new DirectoryInfo(_given) is { Exists: true } folder
+            && folder.EnumerateFiles().Where(file => file.Exists).Sum(file => file.Length) > _request.StoreBytes;
 
-    private QueryException TooLarge() => new($"A part of the query gives more than {_request.StoreBytes >> 20:N0} MiB (Cluster:Sql:SpillBytes or MaxResultBytes).");
+    private QueryException TooLarge() =>
+        new($"A part of the query gives more than {_request.StoreBytes >> 20:N0} MiB (Cluster:Sql:SpillBytes or MaxResultBytes).");
 }

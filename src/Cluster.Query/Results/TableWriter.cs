@@ -8,7 +8,8 @@ namespace Cluster.Query;
 /// <summary>Writes a result as <c>SqlTable</c> of the client library reads it.</summary>
 internal static class TableWriter
 {
-    private static readonly MethodInfo TypedMethod = typeof(TableWriter).GetMethod(nameof(Typed), BindingFlags.NonPublic | BindingFlags.Static)!;
+    private static readonly MethodInfo TypedMethod = typeof(TableWriter).GetMethod(
+        nameof(Typed), BindingFlags.NonPublic | BindingFlags.Static)!;
 
     /// <exception cref="QueryException">It is larger than <paramref name="maxBytes"/>, or has a value that .NET has not.</exception>
     public static byte[] Write(DuckDBDataReader reader, int maxRows, int maxBytes, bool isWrapped)
@@ -63,32 +64,37 @@ internal static class TableWriter
 
     /// <summary>The error for a result that is larger than it may be.</summary>
     public static QueryException TooLarge(int maxBytes, int rows) =>
-        new($"The result is larger than {maxBytes >> 20:N0} MiB (Cluster:Sql:MaxResultBytes); {rows:N0} rows fitted in. Ask for fewer rows or columns, or aggregate in the query.");
+        new(
+            $"The result is larger than {maxBytes >> 20:N0} MiB (Cluster:Sql:MaxResultBytes); {rows:N0} rows fitted in. "
+            + $"Ask for fewer rows or columns, or aggregate in the query.");
 
     private static (string Type, Func<DuckDBDataReader, int, object> Reader)[] Columns(DuckDBDataReader reader) =>
         [.. Enumerable.Range(0, reader.FieldCount).Select(i => (reader.GetDataTypeName(i), ReaderFor(reader, i)))];
 
-    private static Func<DuckDBDataReader, int, object> ReaderFor(DuckDBDataReader reader, int column) => Enum.Parse<DuckDBType>(reader.GetDataTypeName(column)) switch
-    {
-        DuckDBType.TimestampTz => static (row, i) => new DateTimeOffset(row.GetDateTime(i), TimeSpan.Zero),
-        DuckDBType.Blob => static (row, i) =>
+    private static Func<DuckDBDataReader, int, object> ReaderFor(DuckDBDataReader reader, int column) =>
+        Enum.Parse<DuckDBType>(reader.GetDataTypeName(column)) switch
         {
-            using var blob = row.GetStream(i);
-            var bytes = new byte[blob.Length];
-            blob.ReadExactly(bytes);
-            return bytes;
-        }
-        ,
-        DuckDBType.List or DuckDBType.Array => (Func<DuckDBDataReader, int, object>)TypedMethod.MakeGenericMethod(WithNull(reader.GetFieldType(column))).Invoke(null, null)!,
-        _ => static (row, i) => row.GetValue(i),
-    };
+            DuckDBType.TimestampTz => static (row, i) => new DateTimeOffset(row.GetDateTime(i), TimeSpan.Zero),
+            DuckDBType.Blob => static (row, i) =>
+            {
+                using var blob = row.GetStream(i);
+                var bytes = new byte[blob.Length];
+                blob.ReadExactly(bytes);
+                return bytes;
+            }
+            ,
+            DuckDBType.List or DuckDBType.Array => (Func<DuckDBDataReader, int, object>)TypedMethod.MakeGenericMethod(
+                WithNull(reader.GetFieldType(column))).Invoke(null, null)!,
+            _ => static (row, i) => row.GetValue(i),
+        };
 
     private static Func<DuckDBDataReader, int, object> Typed<T>()
         where T : notnull => static (row, i) => row.GetFieldValue<T>(i);
 
     /// <summary>The same type of list, whose elements may be NULL: by itself DuckDB.NET reads lists without any.</summary>
     private static Type WithNull(Type type) =>
-        type.IsGenericType && type.GetGenericTypeDefinition() == typeof(List<>) ? typeof(List<>).MakeGenericType(WithNull(type.GetGenericArguments()[0]))
+        type.IsGenericType
+            && type.GetGenericTypeDefinition() == typeof(List<>) ? typeof(List<>).MakeGenericType(WithNull(type.GetGenericArguments()[0]))
         : type.IsValueType && Nullable.GetUnderlyingType(type) is null ? typeof(Nullable<>).MakeGenericType(type)
         : type;
 

@@ -8,7 +8,9 @@ namespace Cluster.Query;
 /// <param name="Changed">When its content or its rights changed last.</param>
 internal readonly record struct FileVersion(ulong File, long Bytes, DateTimeOffset Changed)
 {
-    /// <summary>Whether the next write will change it. The system notes times coarsely: a change right after another one can look like it.</summary>
+    /// <summary>
+    /// Whether the next write will change it. The system notes times coarsely: a change right after another one can look like it.
+    /// </summary>
     public bool IsSettled => TimeProvider.System.GetUtcNow() - Changed > TimeSpan.FromSeconds(1);
 
     /// <summary>The version of a file now; null when there is no such file, or the system does not tell.</summary>

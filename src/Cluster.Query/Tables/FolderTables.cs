@@ -67,7 +67,9 @@ internal static class FolderTables
     public static string? FunctionFor(string name) =>
         Formats.FirstOrDefault(format => format.Endings.Any(ending => name.EndsWith(ending, StringComparison.OrdinalIgnoreCase))).Function;
 
-    /// <summary>The files that match a pattern. DuckDB lists them, so that its limits on what may be read hold for the listing, too.</summary>
+    /// <summary>
+    /// The files that match a pattern. DuckDB lists them, so that its limits on what may be read hold for the listing, too.
+    /// </summary>
     public static IReadOnlyList<string> List(DuckDBConnection database, string pattern)
     {
         using var command = database.CreateCommand();
@@ -94,7 +96,8 @@ internal static class FolderTables
             [] => throw new QueryException($"The folder {folder} has no files that end in .csv, .tsv, .jsonl, .ndjson, .json, "
                 + $".parquet or .xlsx, apart from {DataFiles.LeftOut}. For other names: FROM read_csv('{folder}/*.txt')."),
             [var only] => (only.Key!, [.. only]),
-            _ => throw new QueryException($"The folder {folder} has files of several formats. Name those that are meant, as in FROM '{folder}/*.csv'."),
+            _ => throw new QueryException(
+                $"The folder {folder} has files of several formats. Name those that are meant, as in FROM '{folder}/*.csv'."),
         };
     }
 

@@ -147,7 +147,8 @@ internal sealed class InputFiles
     private string[] Names(JsonObject argument) => (string?)argument["class"] switch
     {
         "CONSTANT" when argument["value"]!["value"] is JsonValue value && value.TryGetValue<string>(out var name) => [name],
-        "PARAMETER" => _parameters.FirstOrDefault(parameter => parameter.ParameterName.Equals((string)argument["identifier"]!, StringComparison.OrdinalIgnoreCase))?.Value switch
+        "PARAMETER" => _parameters.FirstOrDefault(
+            parameter => parameter.ParameterName.Equals((string)argument["identifier"]!, StringComparison.OrdinalIgnoreCase))?.Value switch
         {
             string name => [name],
             IEnumerable<string> names => [.. names],
@@ -160,7 +161,9 @@ internal sealed class InputFiles
     };
 
     private InputFile[] Sizes(IReadOnlyCollection<string> patterns) =>
-        [.. patterns.SelectMany(pattern => pattern.AsSpan().ContainsAny("*?[") ? FolderTables.List(_database, pattern) : [pattern]).Select(name => new FileInfo(name)).Where(file => file.Exists)
+        [.. patterns.SelectMany(pattern => pattern.AsSpan().ContainsAny("*?[") ? FolderTables.List(_database, pattern) : [pattern])
+            .Select(name => new FileInfo(name))
+            .Where(file => file.Exists)
             .Select(file => new InputFile(file.ToString(), file.Length))];
 
     /// <summary>Adds the columns of a table, and what it takes to divide its files if it is large.</summary>
@@ -209,7 +212,8 @@ internal sealed class InputFiles
         }
 
         using var command = _database.CreateCommand();
-        command.CommandText = $"SELECT file_name, num_rows FROM parquet_file_metadata([{string.Join(", ", table.Files.Select(file => Database.Quoted(file.Name)))}])";
+        command.CommandText = $"SELECT file_name, num_rows FROM "
+            + $"parquet_file_metadata([{string.Join(", ", table.Files.Select(file => Database.Quoted(file.Name)))}])";
         using var reader = command.ExecuteReader();
         var rows = new Dictionary<string, long>(StringComparer.Ordinal);
         while (reader.Read())
@@ -217,6 +221,9 @@ internal sealed class InputFiles
             rows[reader.GetString(0)] = reader.GetInt64(1);
         }
 
-        return table with { Files = [.. table.Files.Select(file => file with { Rows = rows.TryGetValue(file.Name, out var count) ? count : null })] };
+        return table with
+        {
+            Files = [.. table.Files.Select(file => file with { Rows = rows.TryGetValue(file.Name, out var count) ? count : null })],
+        };
     }
 }

@@ -8,7 +8,10 @@ internal static class ViewTables
 {
     /// <summary>The query's tables that have a plain name and are not defined by its WITH.</summary>
     public static IReadOnlyList<string> Candidates(CheckedQuery query) =>
-        [.. query.Tables.Except(query.Defined, StringComparer.OrdinalIgnoreCase).Where(name => name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_'))];
+        [
+            .. query.Tables.Except(query.Defined, StringComparer.OrdinalIgnoreCase)
+                .Where(name => name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_')),
+        ];
 
     /// <summary>Creates the views, and returns the query's other tables.</summary>
     public static IReadOnlyList<string> Create(DuckDBConnection database, IReadOnlyList<ViewFile> views, IEnumerable<string> tables)
@@ -16,7 +19,8 @@ internal static class ViewTables
         foreach (var view in views)
         {
             using var command = database.CreateCommand();
-            command.CommandText = $"CREATE TEMP VIEW {Database.Identifier(view.Name)} AS FROM read_json({Database.Quoted(view.Path)}, format = 'newline_delimited', columns = {view.Columns})";
+            command.CommandText = $"CREATE TEMP VIEW {Database.Identifier(view.Name)} AS FROM read_json({Database.Quoted(view.Path)}, "
+                + $"format = 'newline_delimited', columns = {view.Columns})";
             command.ExecuteNonQuery();
         }
 

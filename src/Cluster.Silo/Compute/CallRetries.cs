@@ -19,7 +19,9 @@ internal sealed record CallRetries
     /// Makes a call that is safe to repeat until the silo answers. Returns null when the silo is lost: it is dead, or an attempt failed and
     /// the silo is no longer active or the limit is reached. The call may have taken effect all the same.
     /// </summary>
-    /// <remarks>The first attempt does not require an active silo, because the caller may know of a new silo before membership does.</remarks>
+    /// <remarks>
+    /// The first attempt does not require an active silo, because the caller may know of a new silo before membership does.
+    /// </remarks>
     public async Task<Reply<T>?> AskAsync<T>(
         Func<Task<T>> call, Func<SiloStatus> status, TimeProvider time, CancellationToken cancellationToken)
     {

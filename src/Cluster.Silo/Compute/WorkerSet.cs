@@ -4,8 +4,8 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Compute;
 
 /// <summary>
-/// The threads that do a silo's heavy work, as many as <see cref="ClusterDataOptions.Workers"/>. They are threads of their own, so that neither grains nor
-/// membership probes wait for a thread-pool thread behind a map task.
+/// The threads that do a silo's heavy work, as many as <see cref="ClusterDataOptions.Workers"/>. They are threads of their own, so that
+/// neither grains nor membership probes wait for a thread-pool thread behind a map task.
 /// </summary>
 internal sealed class WorkerSet : IDisposable
 {

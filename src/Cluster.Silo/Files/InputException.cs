@@ -1,6 +1,8 @@
 namespace Cluster.Silo.Files;
 
-/// <summary>An input is missing, unreadable, or not what it was when the job was planned. The message names the path. Never worth a retry.</summary>
+/// <summary>
+/// An input is missing, unreadable, or not what it was when the job was planned. The message names the path. Never worth a retry.
+/// </summary>
 internal sealed class InputException(string message, Exception? innerException = null) : Exception(message, innerException);
 
 /// <summary>The mapper failed on a file. The message names it, and what the mapper threw.</summary>

@@ -7,8 +7,8 @@ namespace Cluster.Silo.Files;
 /// <param name="Path">Absolute.</param>
 /// <param name="Length">In bytes.</param>
 /// <param name="ModifiedTicks">
-/// The time of its last change, in UTC ticks; negative when the file must be decoded. Silos of version 0.1 cannot decode: they find another time
-/// than this and refuse the file, in place of counting its bytes as words.
+/// The time of its last change, in UTC ticks; negative when the file must be decoded. Silos of version 0.1 cannot decode: they find another
+/// time than this and refuse the file, in place of counting its bytes as words.
 /// </param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.InputFile")]
 internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)] long Length, [property: Id(2)] long ModifiedTicks)
@@ -19,7 +19,9 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
     [Id(3)]
     public TextFormat? Format { get; init; }
 
-    /// <summary>A hash of its beginning and its end, which tells a file that has grown from one that was written anew; null when it was not taken.</summary>
+    /// <summary>
+    /// A hash of its beginning and its end, which tells a file that has grown from one that was written anew; null when it was not taken.
+    /// </summary>
     [Id(4)]
     public long? Fingerprint { get; init; }
 
@@ -44,7 +46,8 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
             {
                 info = info.ResolveLinkTarget(returnFinalTarget: true) is FileInfo { Exists: true } file
                     ? file
-                    : throw new InputException($"The input file {path} is a link to {target}, which is not a file. Mend the link or take it away.");
+                    : throw new InputException(
+                        $"The input file {path} is a link to {target}, which is not a file. Mend the link or take it away.");
             }
 
             return info.Exists
@@ -106,7 +109,8 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
         if (now.Length < Length || (now.Length > Length && !StillBegins()))
         {
             throw new InputException(
-                $"The input file {Path} changed while the job ran: it had {Length:N0} bytes and has {now.Length:N0} now. Run the job again once the file rests.");
+                $"The input file {Path} changed while the job ran: it had {Length:N0} bytes and has {now.Length:N0} now. "
+                + $"Run the job again once the file rests.");
         }
 
         if (now.Length == Length && now.ModifiedTicks != Math.Abs(ModifiedTicks))
@@ -135,7 +139,10 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
     {
         using var file = File.OpenHandle(Path);
         head = sample[..RandomAccess.Read(file, sample[..(int)Math.Min(Length, SampleBytes)], 0)];
-        var tail = Length <= SampleBytes ? 0 : RandomAccess.Read(file, sample.Slice(head.Length, (int)Math.Min(Length - SampleBytes, SampleBytes)), Math.Max(SampleBytes, Length - SampleBytes));
+        var tail = Length <= SampleBytes
+            ? 0
+            : RandomAccess.Read(file, sample.Slice(head.Length, (int)Math.Min(Length - SampleBytes, SampleBytes)), Math.Max(
+                SampleBytes, Length - SampleBytes));
         return (long)XxHash3.HashToUInt64(sample[..(head.Length + tail)]);
     }
 
@@ -154,7 +161,8 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
     public static InputException Unreadable(string path, Exception e) => e switch
     {
         FileNotFoundException or DirectoryNotFoundException => new InputException($"The input file {path} does not exist any more.", e),
-        UnauthorizedAccessException => new InputException($"The input file {path} cannot be read: the silo lacks the permission, or it is no file.", e),
+        UnauthorizedAccessException =>
+            new InputException($"The input file {path} cannot be read: the silo lacks the permission, or it is no file.", e),
         _ => new InputException($"The input file {path} cannot be read: {e.Message}", e),
     };
 }

@@ -6,8 +6,8 @@ namespace Cluster.Silo.Files;
 /// <summary>
 /// Lists the files that a job's paths mean, each once, sorted by path (ordinal). A path is a file, a folder (all files in it and below,
 /// but for those whose name begins with a dot), or a glob: <c>*</c> and <c>?</c> within a name, <c>**</c> for any number of folders.
-/// A file that exists under a name with such characters is taken as that file. A file that has several names, by symbolic or hard links, is listed
-/// once. Links to folders are followed where a path names them, not below a folder.
+/// A file that exists under a name with such characters is taken as that file. A file that has several names, by symbolic or hard links, is
+/// listed once. Links to folders are followed where a path names them, not below a folder.
 /// </summary>
 internal static class InputListing
 {
@@ -88,11 +88,13 @@ internal static class InputListing
     {
         if (!Path.IsPathFullyQualified(path))
         {
-            throw new InputException($"The input '{path}' is not an absolute path. Silos have working directories of their own, so give the whole path.");
+            throw new InputException(
+                $"The input '{path}' is not an absolute path. Silos have working directories of their own, so give the whole path.");
         }
 
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
-        var (found, problem) = Directory.Exists(full) ? (FilesBelow(full, cancellationToken), $"The folder {path} holds no files (those whose name begins with a dot do not count).")
+        var (found, problem) = Directory.Exists(full) ? (
+            FilesBelow(full, cancellationToken), $"The folder {path} holds no files (those whose name begins with a dot do not count).")
             : IsGlob(full) && !Path.Exists(full) ? (Match(full, cancellationToken), $"No file matches {path}.")
             : ([full], "");
         var isAny = false;

@@ -62,10 +62,11 @@ internal sealed class LineReader : IDisposable
     public void ThrowIfChanged() => _range.File.ThrowIfChanged();
 
     /// <summary>
-    /// Call it after the last chunk of the range that ends the file. True when the text is empty or ends in LF, so that the line after its last LF is
-    /// empty.
+    /// Call it after the last chunk of the range that ends the file. True when the text is empty or ends in LF, so that the line after its
+    /// last LF is empty.
     /// </summary>
-    public bool LastLineIsEmpty() => _last is { } last ? last == LineFeed : _range.File.Format is { CanSplit: false } || _lines.FileEndsLine();
+    public bool LastLineIsEmpty() =>
+        _last is { } last ? last == LineFeed : _range.File.Format is { CanSplit: false } || _lines.FileEndsLine();
 
     public void Dispose() => _text.Dispose();
 

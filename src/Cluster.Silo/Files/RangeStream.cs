@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Cluster.Silo.Files;
 
 /// <summary>
-/// The bytes of the lines that a range of a file owns: those whose first byte lies in it. Of a file whose characters have several bytes, whole
-/// characters. What was appended to the file after the plan is not read.
+/// The bytes of the lines that a range of a file owns: those whose first byte lies in it. Of a file whose characters have several bytes,
+/// whole characters. What was appended to the file after the plan is not read.
 /// </summary>
 internal sealed class RangeStream : ReadStream
 {
@@ -100,7 +100,10 @@ internal sealed class RangeStream : ReadStream
         base.Dispose(disposing);
     }
 
-    /// <summary>A range that begins within a line, or just after one, begins with the line after the first line feed at or after the character before it.</summary>
+    /// <summary>
+    /// A range that begins within a line, or just after one, begins with the line after the first line feed at or after the character
+    /// before it.
+    /// </summary>
     private void Begin()
     {
         _position = _start == 0 ? _markBytes : _start - Unit;
@@ -181,7 +184,8 @@ internal sealed class RangeStream : ReadStream
             if (read == 0)
             {
                 throw new InputException(
-                    $"The input file {_file.Path} became shorter while the job ran: it had {_file.Length:N0} bytes. Run the job again once the file rests.");
+                    $"The input file {_file.Path} became shorter while the job ran: it had {_file.Length:N0} bytes. "
+                    + $"Run the job again once the file rests.");
             }
 
             filled += read;

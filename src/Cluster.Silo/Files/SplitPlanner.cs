@@ -54,7 +54,9 @@ internal static class SplitPlanner
         }
     }
 
-    /// <summary>Equal pieces, so that no small one is left over at a large file's end; one for a file that can only be read from its beginning.</summary>
+    /// <summary>
+    /// Equal pieces, so that no small one is left over at a large file's end; one for a file that can only be read from its beginning.
+    /// </summary>
     private static IEnumerable<FileRange> Cut(InputFile file, long splitBytes)
     {
         var pieces = file.Format is { CanSplit: false } ? 1 : Math.Max(1, ((file.Length - 1) / splitBytes) + 1);

@@ -9,12 +9,16 @@ internal static class TextCheck
 {
     private const int SampleBytes = 64 * 1024;
 
-    /// <summary>Where more of the characters beyond ASCII are invalid than one in so many, it is not a damaged character here and there.</summary>
+    /// <summary>
+    /// Where more of the characters beyond ASCII are invalid than one in so many, it is not a damaged character here and there.
+    /// </summary>
     private const int TolerableShare = 100;
 
     private static ReadOnlySpan<byte> Replacement => [0xEF, 0xBF, 0xBD];
 
-    /// <summary>Whether a chunk is not text in the encoding that it was read in. Decoded text has U+FFFD where a character was invalid.</summary>
+    /// <summary>
+    /// Whether a chunk is not text in the encoding that it was read in. Decoded text has U+FFFD where a character was invalid.
+    /// </summary>
     public static bool IsGarbled(ReadOnlySpan<byte> lines, bool isDecoded)
     {
         var sample = lines[..BeginningOfCharacter(lines, Math.Min(lines.Length, SampleBytes))];
@@ -27,7 +31,8 @@ internal static class TextCheck
         for (var next = NextBeyondAscii(sample); next >= 0; next = NextBeyondAscii(sample))
         {
             sample = sample[next..];
-            var isValid = Rune.DecodeFromUtf8(sample, out var rune, out var consumed) == OperationStatus.Done && !(isDecoded && rune == Rune.ReplacementChar);
+            var isValid = Rune.DecodeFromUtf8(sample, out var rune, out var consumed) == OperationStatus.Done
+                && !(isDecoded && rune == Rune.ReplacementChar);
             (valid, invalid) = isValid ? (valid + 1, invalid) : (valid, invalid + 1);
             sample = sample[consumed..];
         }

@@ -18,7 +18,8 @@ internal static class TextDetection
     private const int Bzip2MagicAt = 4;
 
     /// <summary>Control characters that no text in UTF-8 has.</summary>
-    private static readonly SearchValues<byte> Controls = SearchValues.Create([1, 2, 3, 4, 5, 6, 7, 8, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25]);
+    private static readonly SearchValues<byte> Controls = SearchValues.Create(
+        [1, 2, 3, 4, 5, 6, 7, 8, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25]);
 
     /// <summary>Longer marks first: that of UTF-32 begins with that of UTF-16.</summary>
     private static readonly (byte[] Mark, int CodePage)[] Marks =
@@ -93,7 +94,9 @@ internal static class TextDetection
         return (declared ?? WideEncodingOf(head) ?? Encoding.UTF8, 0);
     }
 
-    /// <summary>Whether a text is UTF-8 beyond ASCII although another encoding was declared: bytes of legacy encodings are hardly ever valid UTF-8.</summary>
+    /// <summary>
+    /// Whether a text is UTF-8 beyond ASCII although another encoding was declared: bytes of legacy encodings are hardly ever valid UTF-8.
+    /// </summary>
     public static bool LooksUtf8(ReadOnlySpan<byte> head, Encoding declared)
     {
         // The last character of a sample may be cut.
@@ -144,8 +147,9 @@ internal static class TextDetection
     }
 
     /// <summary>
-    /// Fields that are separated by NULs (<c>find -print0</c>) may decode as UTF-16, too. They have few NULs, and are UTF-8 without control characters;
-    /// UTF-16 with few ASCII characters is not: its other characters give invalid UTF-8 or, in Cyrillic and Arabic, control characters.
+    /// Fields that are separated by NULs (<c>find -print0</c>) may decode as UTF-16, too. They have few NULs, and are UTF-8 without control
+    /// characters; UTF-16 with few ASCII characters is not: its other characters give invalid UTF-8 or, in Cyrillic and Arabic, control
+    /// characters.
     /// </summary>
     private static bool LooksWide(int codePage, ReadOnlySpan<byte> text, int nuls) =>
         (nuls * 3 >= text.Length || text.ContainsAny(Controls) || !Utf8.IsValid(text)) && IsText(TextEncodings.Get(codePage)!, text);

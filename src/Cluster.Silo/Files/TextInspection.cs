@@ -8,7 +8,8 @@ internal static class TextInspection
     private const int MostNamed = 3;
 
     /// <summary>
-    /// The files with their formats. Those that cannot be split come last: silos of version 0.1 would split them, and number the splits before them alike.
+    /// The files with their formats. Those that cannot be split come last: silos of version 0.1 would split them, and number the splits
+    /// before them alike.
     /// </summary>
     /// <param name="files">As <see cref="InputListing"/> gives them.</param>
     /// <param name="encoding">The name of the encoding of files without a byte-order mark, or null.</param>
@@ -27,7 +28,9 @@ internal static class TextInspection
     private static IReadOnlyList<InputFile> Inspect(
         IReadOnlyList<InputFile> files, string? encoding, SheetChoice? workbooks, CancellationToken cancellationToken)
     {
-        var declared = encoding is null ? null : TextEncodings.Find(encoding) ?? throw new InputException($"This silo does not know the encoding '{encoding}'.");
+        var declared = encoding is null
+            ? null
+            : TextEncodings.Find(encoding) ?? throw new InputException($"This silo does not know the encoding '{encoding}'.");
         var inspected = new List<InputFile>(files.Count);
         var refused = new List<(InputFile File, string Name, string Remedy)>();
         foreach (var file in files)
@@ -42,8 +45,10 @@ internal static class TextInspection
 
         if (refused.Count > 0)
         {
-            var all = string.Join(" ", refused.Take(MostNamed).Select(file => $"The input file {file.File.Path} is {file.Name}. {file.Remedy}"));
-            throw new InputException(refused.Count > MostNamed ? $"{all} {refused.Count - MostNamed:N0} more files are no text either." : all);
+            var all = string.Join(
+                " ", refused.Take(MostNamed).Select(file => $"The input file {file.File.Path} is {file.Name}. {file.Remedy}"));
+            throw new InputException(
+                refused.Count > MostNamed ? $"{all} {refused.Count - MostNamed:N0} more files are no text either." : all);
         }
 
         return [.. inspected.OrderBy(file => file.Format is { CanSplit: false })];

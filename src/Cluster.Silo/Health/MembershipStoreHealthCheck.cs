@@ -2,14 +2,20 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Cluster.Silo.Health;
 
-/// <summary>A silo without its membership store is degraded, not unready: it serves on. One that the store has forgotten is no member, and unhealthy.</summary>
+/// <summary>
+/// A silo without its membership store is degraded, not unready: it serves on. One that the store has forgotten is no member, and
+/// unhealthy.
+/// </summary>
 internal sealed class MembershipStoreHealthCheck(MembershipStoreWatch watch, TimeProvider time) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult(
             watch.IsForgotten ? new HealthCheckResult(
-                context.Registration.FailureStatus, "The membership store has no row of this silo: it has lost its data. The silo ends, to join again when it is started again.")
+                context.Registration.FailureStatus,
+                "The membership store has no row of this silo: it has lost its data. "
+                    + "The silo ends, to join again when it is started again.")
             : watch.Current is { } outage ? HealthCheckResult.Degraded(
-                $"The membership store has not answered for {time.GetElapsedTime(outage.Since).TotalSeconds:0} s; the silo serves on with the membership it knows. {outage.Reason}")
+                $"The membership store has not answered for {time.GetElapsedTime(outage.Since).TotalSeconds:0} s; "
+                + $"the silo serves on with the membership it knows. {outage.Reason}")
             : HealthCheckResult.Healthy("The membership store answers."));
 }

@@ -8,10 +8,15 @@ namespace Cluster.Silo.Health;
 
 /// <summary>
 /// Checks that the membership store answers and has this silo's row.
-/// <para>A silo serves on while the store does not answer, with the membership it knows; it can neither see new silos join nor agree on a death meanwhile, so it
-/// reports that.</para>
-/// <para>A silo whose row is gone, because the store lost its data, is no member: those that join later do not know it, and Orleans ignores the emptied table for
-/// its lower version, so that both would go on as clusters of their own. The silo ends; started again, it joins those that are in the table.</para>
+/// <para>
+/// A silo serves on while the store does not answer, with the membership it knows; it can neither see new silos join nor agree on a death
+/// meanwhile, so it reports that.
+/// </para>
+/// <para>
+/// A silo whose row is gone, because the store lost its data, is no member: those that join later do not know it, and Orleans ignores the
+/// emptied table for its lower version, so that both would go on as clusters of their own. The silo ends; started again, it joins those
+/// that are in the table.
+/// </para>
 /// </summary>
 internal sealed partial class MembershipStoreWatch(
     IServiceProvider services,
@@ -90,14 +95,16 @@ internal sealed partial class MembershipStoreWatch(
                 LogUnreachable(logger, failure);
             }
 
-            var reason = failure is TimeoutException ? $"The last question had no answer within {Patience.TotalSeconds:0} s." : failure.Message;
+            var reason = failure is TimeoutException
+                ? $"The last question had no answer within {Patience.TotalSeconds:0} s."
+                : failure.Message;
             _outage = new Outage(_outage?.Since ?? time.GetTimestamp(), reason);
         }
     }
 
     /// <summary>
-    /// Reads the table. One that has lost all its data cannot be read over some providers until somebody initialises it, as each silo does that joins; where the
-    /// store does not answer, that fails too.
+    /// Reads the table. One that has lost all its data cannot be read over some providers until somebody initialises it, as each silo does
+    /// that joins; where the store does not answer, that fails too.
     /// </summary>
     private async Task<MembershipTableData> ReadAsync(IMembershipTable table, CancellationToken stoppingToken)
     {
@@ -119,7 +126,8 @@ internal sealed partial class MembershipStoreWatch(
         {
             fatal.OnFatalException(
                 this,
-                $"The membership store has no row of this silo ({local.SiloAddress}): it has lost its data. The silo ends, to join again when it is started again",
+                $"The membership store has no row of this silo ({local.SiloAddress}): it has lost its data. "
+                    + $"The silo ends, to join again when it is started again",
                 null);
         }
     }

@@ -10,9 +10,11 @@ internal sealed class SiloHealthCheck(IClusterMembershipService membership, ILoc
     {
         var snapshot = membership.CurrentSnapshot;
         var status = snapshot.GetSiloStatus(local.SiloAddress);
-        var peers = snapshot.Members.Values.Count(member => member.Status == SiloStatus.Active && !member.SiloAddress.Equals(local.SiloAddress));
+        var peers = snapshot.Members.Values.Count(
+            member => member.Status == SiloStatus.Active && !member.SiloAddress.Equals(local.SiloAddress));
         return Task.FromResult(status == SiloStatus.Active
             ? HealthCheckResult.Healthy($"{local.Name} ({local.SiloAddress}) is active beside {peers} other silos.")
-            : new HealthCheckResult(context.Registration.FailureStatus, $"{local.Name} ({local.SiloAddress}) is {status}, not yet or no longer active in membership."));
+            : new HealthCheckResult(context.Registration.FailureStatus,
+                $"{local.Name} ({local.SiloAddress}) is {status}, not yet or no longer active in membership."));
     }
 }

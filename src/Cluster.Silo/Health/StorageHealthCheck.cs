@@ -28,6 +28,7 @@ internal sealed class StorageHealthCheck(IEnumerable<GrainDatabase> databases, T
             }
         }
 
-        return HealthCheckResult.Healthy(reached.Count == 0 ? "Grain storage is the host's own." : $"{string.Join(", ", reached)} answers.");
+        return HealthCheckResult.Healthy(
+            reached.Count == 0 ? "Grain storage is the host's own." : $"{string.Join(", ", reached)} answers.");
     }
 }

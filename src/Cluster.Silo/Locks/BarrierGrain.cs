@@ -8,8 +8,8 @@ using Orleans.Storage;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// A barrier's grain: writes the record, keeps who waits waiting, and has the locks watched that tell that participants live. It stays while it
-/// has participants; after a crash the first call of one of them, who each ask every two seconds, brings it back.
+/// A barrier's grain: writes the record, keeps who waits waiting, and has the locks watched that tell that participants live. It stays
+/// while it has participants; after a crash the first call of one of them, who each ask every two seconds, brings it back.
 /// </summary>
 [Reentrant]
 [GrainType("barrier")]

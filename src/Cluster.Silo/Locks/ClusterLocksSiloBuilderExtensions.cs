@@ -38,7 +38,8 @@ public static class ClusterLocksSiloBuilderExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<LockRecordKeeper>());
 
         // The silo's own session, for grains that take locks or have to know who lives.
-        services.TryAddSingleton(provider => LockSession.WithDefaults(provider.GetRequiredService<IGrainFactory>(), provider.GetRequiredService<Links>()));
+        services.TryAddSingleton(
+            provider => LockSession.WithDefaults(provider.GetRequiredService<IGrainFactory>(), provider.GetRequiredService<Links>()));
         services.AddSingleton<LifeWatch>();
         services.AddSingleton<LockKeeper>();
         return builder;

@@ -6,7 +6,9 @@ using Orleans.Storage;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>A latch's grain: writes the record, and keeps who waits waiting. A second activation is told from storage what the first one wrote.</summary>
+/// <summary>
+/// A latch's grain: writes the record, and keeps who waits waiting. A second activation is told from storage what the first one wrote.
+/// </summary>
 [Reentrant]
 [GrainType("countdownlatch")]
 internal sealed class CountDownLatchGrain([FromKeyedServices("Default")] IGrainStorage storage) : Grain, ICountDownLatchGrain

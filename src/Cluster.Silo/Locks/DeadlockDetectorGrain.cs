@@ -8,13 +8,14 @@ using Orleans.Runtime;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// Moves messages for the <see cref="DeadlockFinder"/>. It looks when a shard says that an owner waits, twice in a short time, and then ever less
-/// often for as long as owners wait; where none does it is idle. Nothing rests on there being one: two pick the same victim, and what is lost with one that
-/// crashes the shards tell again.
+/// Moves messages for the <see cref="DeadlockFinder"/>. It looks when a shard says that an owner waits, twice in a short time, and then
+/// ever less often for as long as owners wait; where none does it is idle. Nothing rests on there being one: two pick the same victim, and
+/// what is lost with one that crashes the shards tell again.
 /// </summary>
 [Reentrant]
 [GrainType("deadlockdetector")]
-internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurtherWaits> further, ILogger<DeadlockDetectorGrain> logger) : Grain, IDeadlockDetectorGrain
+internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurtherWaits> further, ILogger<DeadlockDetectorGrain> logger)
+    : Grain, IDeadlockDetectorGrain
 {
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
@@ -70,7 +71,8 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
             _isTold = false;
             var items = Task.WhenAll(further.Select(waits => waits.CollectAsync(Patience)));
             var claims = await Task.WhenAll(_suspects.Select(CollectAsync));
-            if (_finder.Look(claims.OfType<ShardWaits>().SelectMany(GraphEntry.Of).Concat((await items).SelectMany(entries => entries))) is { } graph)
+            if (_finder.Look(
+                claims.OfType<ShardWaits>().SelectMany(GraphEntry.Of).Concat((await items).SelectMany(entries => entries))) is { } graph)
                 await BreakAsync(graph);
         }
         finally
@@ -102,8 +104,10 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
         var entries = graph.Entries.ToList();
         var attempts = entries.Select(entry => entry.Transaction).OfType<TransactionOrigin>().DistinctBy(origin => origin.Id).ToList();
         var running = Task.WhenAll(further.Select(waits => waits.FindRunningAsync(attempts, Patience)));
-        var standing = await Task.WhenAll(entries.OfType<ClaimEntry>().GroupBy(entry => (entry.Contender.Session, entry.Contender.Route)).Select(ConfirmAsync));
-        var confirmed = DeadlockFinder.Confirmed(entries, standing.SelectMany(claims => claims).ToHashSet(), (await running).SelectMany(ids => ids).ToHashSet());
+        var standing = await Task.WhenAll(
+            entries.OfType<ClaimEntry>().GroupBy(entry => (entry.Contender.Session, entry.Contender.Route)).Select(ConfirmAsync));
+        var confirmed = DeadlockFinder.Confirmed(
+            entries, standing.SelectMany(claims => claims).ToHashSet(), (await running).SelectMany(ids => ids).ToHashSet());
         foreach (var deadlock in confirmed.BreakAll())
         {
             var victim = deadlock.Victim;
@@ -112,7 +116,9 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
         }
     }
 
-    /// <summary>What of a client's claims the client itself confirms: a shard may not have heard yet what it has let go of, or gave up.</summary>
+    /// <summary>
+    /// What of a client's claims the client itself confirms: a shard may not have heard yet what it has let go of, or gave up.
+    /// </summary>
     private async Task<IEnumerable<ClaimEntry>> ConfirmAsync(IGrouping<(Guid Session, string Route), ClaimEntry> ofClient)
     {
         ClaimEntry[] entries = [.. ofClient];

@@ -6,8 +6,8 @@ using Orleans.Storage;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// A grain's record, changed by pure functions and written by ETag: a change that meets another activation's is redone upon what that one wrote. Changes that come
-/// while a write is under way go together in the next one. For use on the grain's own scheduler.
+/// A grain's record, changed by pure functions and written by ETag: a change that meets another activation's is redone upon what that one
+/// wrote. Changes that come while a write is under way go together in the next one. For use on the grain's own scheduler.
 /// </summary>
 internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, GrainId grain) where T : class, new()
 {
@@ -24,7 +24,8 @@ internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, 
 
     /// <summary>Returns after <paramref name="patience"/>, or sooner when the record has changed.</summary>
     public async Task ChangesWithinAsync(TimeSpan patience) =>
-        await _changed.Task.WaitAsync(patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await _changed.Task.WaitAsync(patience)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
     /// <summary>Looks into storage, where another activation may have written.</summary>
     public Task RefreshAsync() => _refreshing is { IsCompleted: false } ? _refreshing : _refreshing = ReadForAllAsync();
@@ -46,7 +47,9 @@ internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, 
             Become(found.Json is { } json ? JsonSerializer.Deserialize<T>(json)! : new T());
     }
 
-    /// <summary>Changes the record, and gives the function's result when the change is durable. The function may be called more than once.</summary>
+    /// <summary>
+    /// Changes the record, and gives the function's result when the change is durable. The function may be called more than once.
+    /// </summary>
     public Task<TResult> ChangeAsync<TResult>(Func<T, (T Changed, TResult Result)> change)
     {
         var waiting = new Change<TResult>(change);

@@ -3,7 +3,9 @@ using Orleans.Runtime;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>Clients that want to be told when a lock has another holder. They ask anew every few seconds; in between they are told.</summary>
+/// <summary>
+/// Clients that want to be told when a lock has another holder. They ask anew every few seconds; in between they are told.
+/// </summary>
 internal sealed partial class HostedShard
 {
     private static readonly TimeSpan WatchedFor = TimeSpan.FromSeconds(5);

@@ -34,7 +34,9 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
         _timer = host.Time.CreateTimer(_ => HostWork.Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Takes an epoch for a new activation and begins it. <paramref name="ended"/> is called when it can serve no longer.</summary>
+    /// <summary>
+    /// Takes an epoch for a new activation and begins it. <paramref name="ended"/> is called when it can serve no longer.
+    /// </summary>
     /// <exception cref="InconsistentStateException">Another activation took the epoch at the same time.</exception>
     public static async Task<HostedShard> StartAsync(int index, LockHost host, LockShardStorage storage, Action ended)
     {
@@ -205,7 +207,9 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
         }
     }
 
-    /// <summary>A write that failed may have taken effect, or an earlier one did: whether the record is this activation's own tells.</summary>
+    /// <summary>
+    /// A write that failed may have taken effect, or an earlier one did: whether the record is this activation's own tells.
+    /// </summary>
     private async Task FindOutAsync()
     {
         try
@@ -278,6 +282,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
             return;
         _armed = _shard.NextDeadline;
         var sleep = _armed - _host.Now;
-        _timer.Change(sleep <= TimeSpan.Zero ? TimeSpan.FromMilliseconds(1) : sleep < LongestSleep ? sleep : LongestSleep, Timeout.InfiniteTimeSpan);
+        _timer.Change(
+            sleep <= TimeSpan.Zero ? TimeSpan.FromMilliseconds(1) : sleep < LongestSleep ? sleep : LongestSleep, Timeout.InfiniteTimeSpan);
     }
 }

@@ -6,14 +6,16 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// Tells grains when somebody is gone who holds a lock for as long as it lives: waits for that lock, and has got it then. So a crash is noticed by the lease of
-/// locks and an orderly end at once, and there is one kind of keep-alive in the cluster.
+/// Tells grains when somebody is gone who holds a lock for as long as it lives: waits for that lock, and has got it then. So a crash is
+/// noticed by the lease of locks and an orderly end at once, and there is one kind of keep-alive in the cluster.
 /// </summary>
 internal sealed class LifeWatch(LockSession session, ILogger<LifeWatch> logger)
 {
     private static readonly TimeSpan TellAgainAfter = TimeSpan.FromSeconds(1);
 
-    /// <summary>Calls <paramref name="gone"/> once the lock is to be had, again and again until it succeeds; disposing of the watch ends it.</summary>
+    /// <summary>
+    /// Calls <paramref name="gone"/> once the lock is to be had, again and again until it succeeds; disposing of the watch ends it.
+    /// </summary>
     public IDisposable Watch(string lifeLock, Func<Task> gone)
     {
         var end = new CancellationTokenSource();

@@ -18,7 +18,9 @@ internal sealed class LockHost : IDisposable
     private LockStatistics _past = LockStatistics.None;
     private bool _isSilent;
 
-    public LockHost(IOptions<ClusterLocksOptions> options, TimeProvider time, IGrainFactory grains, Links links, IMeterFactory meters, ILogger<LockHost> logger)
+    public LockHost(
+        IOptions<ClusterLocksOptions> options, TimeProvider time, IGrainFactory grains, Links links, IMeterFactory meters,
+        ILogger<LockHost> logger)
     {
         Times = new LockTimes { Lease = options.Value.Lease, Authority = options.Value.Authority };
         Time = LeaseClock.For(time);
@@ -37,7 +39,9 @@ internal sealed class LockHost : IDisposable
 
     public ILogger Logger { get; }
 
-    /// <summary>The silo's monotonic clock: a silo that was suspended finds that it may no longer grant before it has looked into storage.</summary>
+    /// <summary>
+    /// The silo's monotonic clock: a silo that was suspended finds that it may no longer grant before it has looked into storage.
+    /// </summary>
     public TimeSpan Now => Time.GetElapsedTime(_began);
 
     /// <summary>How many shards are active here.</summary>
@@ -78,7 +82,8 @@ internal sealed class LockHost : IDisposable
         foreach (var request in batch.Requests)
         {
             if ((uint)request.Shard >= LockShards.Count)
-                throw new ArgumentOutOfRangeException(nameof(batch), request.Shard, $"Shards are numbered from 0 to {LockShards.Count - 1}.");
+                throw new ArgumentOutOfRangeException(
+                    nameof(batch), request.Shard, $"Shards are numbered from 0 to {LockShards.Count - 1}.");
             if (Volatile.Read(ref _shards[request.Shard])?.Receive(request, outbox) != true)
                 (elsewhere ??= []).Add(request.Shard);
         }

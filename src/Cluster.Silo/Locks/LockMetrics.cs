@@ -3,7 +3,9 @@ using Cluster.Locks;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>The silo's part of the meter <c>Cluster.Locks</c>. Shards count for themselves; they are asked when somebody collects.</summary>
+/// <summary>
+/// The silo's part of the meter <c>Cluster.Locks</c>. Shards count for themselves; they are asked when somebody collects.
+/// </summary>
 internal sealed class LockMetrics : IDisposable
 {
     private readonly Meter _meter;
@@ -11,7 +13,8 @@ internal sealed class LockMetrics : IDisposable
     public LockMetrics(IMeterFactory meters, LockHost host)
     {
         _meter = meters.Create("Cluster.Locks");
-        _meter.CreateObservableUpDownCounter("cluster.locks.shards", () => host.Shards, "{shard}", "Shards of names that are active on this silo.");
+        _meter.CreateObservableUpDownCounter(
+            "cluster.locks.shards", () => host.Shards, "{shard}", "Shards of names that are active on this silo.");
         UpDown("cluster.locks.held", "{claim}", "Claims that hold.", s => s.Held);
         UpDown("cluster.locks.waiters", "{claim}", "Claims that wait.", s => s.Waiting);
         Counter("cluster.locks.grants", "{claim}", "Claims granted, at once or after waiting.", s => s.Grants);

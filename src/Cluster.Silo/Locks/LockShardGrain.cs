@@ -10,8 +10,8 @@ using Orleans.Storage;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// A shard's grain: gives the shard a home, and takes it away in order. It is spread by hash, so that each silo has its share, and it stays:
-/// messages for it may arrive through a neighbour, which Orleans does not see.
+/// A shard's grain: gives the shard a home, and takes it away in order. It is spread by hash, so that each silo has its share, and it
+/// stays: messages for it may arrive through a neighbour, which Orleans does not see.
 /// </summary>
 [HashBasedPlacement, Reentrant, CollectionAgeLimit(AlwaysActive = true)]
 [GrainType(TypeName)]
@@ -31,7 +31,8 @@ internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeepe
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
         if ((uint)this.GetPrimaryKeyLong() >= LockShards.Count)
-            throw new ArgumentOutOfRangeException(nameof(cancellationToken), this.GetPrimaryKeyLong(), $"Shards are numbered from 0 to {LockShards.Count - 1}.");
+            throw new ArgumentOutOfRangeException(
+                nameof(cancellationToken), this.GetPrimaryKeyLong(), $"Shards are numbered from 0 to {LockShards.Count - 1}.");
         var end = host.Now + Patience;
         while (_shard is null)
         {
@@ -87,6 +88,7 @@ internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeepe
     private Action Deactivate()
     {
         var context = GrainContext;
-        return () => context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationRequested, "the lock shard has a successor"));
+        return () =>
+            context.Deactivate(new DeactivationReason(DeactivationReasonCode.ApplicationRequested, "the lock shard has a successor"));
     }
 }

@@ -3,7 +3,9 @@ using Orleans.Runtime;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>When the silo has stopped nothing can be sent any more: whatever is left of its locks falls silent, before its services are gone.</summary>
+/// <summary>
+/// When the silo has stopped nothing can be sent any more: whatever is left of its locks falls silent, before its services are gone.
+/// </summary>
 internal sealed class LocksEnd(LockHost host, LockSession session, LockKeeper keeper) : ILifecycleParticipant<ISiloLifecycle>
 {
     public void Participate(ISiloLifecycle lifecycle) =>

@@ -4,8 +4,9 @@ using Microsoft.Extensions.Hosting;
 namespace Cluster.Silo.Membership;
 
 /// <summary>
-/// Sees to it that everything in an index that has not ended has a driver. Whenever a silo leaves, when this one starts, and now and then, it calls what has not
-/// ended; a grain whose activation was lost is activated by the call and goes on. Every silo does so, and one is enough.
+/// Sees to it that everything in an index that has not ended has a driver. Whenever a silo leaves, when this one starts, and now and then,
+/// it calls what has not ended; a grain whose activation was lost is activated by the call and goes on. Every silo does so, and one is
+/// enough.
 /// </summary>
 internal abstract class DriverWatch<TName>(IClusterMembershipService membership, TimeProvider time) : BackgroundService
 {
@@ -95,7 +96,8 @@ internal abstract class DriverWatch<TName>(IClusterMembershipService membership,
         HashSet<SiloAddress> active = [];
         await foreach (var snapshot in membership.MembershipUpdates.WithCancellation(cancellationToken))
         {
-            HashSet<SiloAddress> now = [.. snapshot.Members.Values.Where(member => member.Status == SiloStatus.Active).Select(member => member.SiloAddress)];
+            HashSet<SiloAddress> now =
+                [.. snapshot.Members.Values.Where(member => member.Status == SiloStatus.Active).Select(member => member.SiloAddress)];
             if (!active.IsSubsetOf(now))
             {
                 return;

@@ -7,9 +7,9 @@ using Orleans.Configuration;
 namespace Cluster.Silo.Membership;
 
 /// <summary>
-/// The name and the ports of a silo that was given none, in a cluster of this machine. A silo's registers lie under its name, so it needs the same name after a
-/// restart, and a name of its own beside others: the first that no living process holds. Its ports follow from the name where they are free, so that others know a
-/// silo that is started again after it was killed for the successor of the dead one.
+/// The name and the ports of a silo that was given none, in a cluster of this machine. A silo's registers lie under its name, so it needs
+/// the same name after a restart, and a name of its own beside others: the first that no living process holds. Its ports follow from the
+/// name where they are free, so that others know a silo that is started again after it was killed for the successor of the dead one.
 /// </summary>
 internal sealed class LocalIdentity : IDisposable
 {

@@ -18,7 +18,9 @@ internal sealed class ProcessorUse
         _usedBefore = Environment.CpuUsage.TotalTime;
     }
 
-    /// <summary>0 to 100 over all cores, over the time since it was last read but at least a second; null within the first second.</summary>
+    /// <summary>
+    /// 0 to 100 over all cores, over the time since it was last read but at least a second; null within the first second.
+    /// </summary>
     public double? Percent
     {
         get

@@ -6,7 +6,8 @@ namespace Cluster.Silo.Membership;
 
 [StatelessWorker]
 [GrainType("silodirectory")]
-internal sealed class SiloDirectory(IClusterMembershipService membership, ISiloFiguresClient figures, TimeProvider time) : Grain, ISiloDirectory
+internal sealed class SiloDirectory(IClusterMembershipService membership, ISiloFiguresClient figures, TimeProvider time)
+    : Grain, ISiloDirectory
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 

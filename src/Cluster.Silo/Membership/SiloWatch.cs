@@ -13,14 +13,15 @@ internal sealed partial class SiloWatch(IClusterMembershipService membership, IL
     private volatile ClusterMembershipSnapshot? _latest;
 
     /// <summary>
-    /// Raised once for each change of a silo's status, in the order of membership's versions, from one thread at a time and off any grain's scheduler.
-    /// A handler should return at once; what it throws is logged and keeps nobody else from being told.
+    /// Raised once for each change of a silo's status, in the order of membership's versions, from one thread at a time and off any grain's
+    /// scheduler. A handler should return at once; what it throws is logged and keeps nobody else from being told.
     /// </summary>
     public event Action<SiloChange>? Changed;
 
     /// <summary>The silos that take grains, by name, as of the latest snapshot.</summary>
     public IEnumerable<ClusterMember> Active =>
-        (_latest ?? membership.CurrentSnapshot).Members.Values.Where(member => member.Status == SiloStatus.Active).OrderBy(member => member.Name, StringComparer.Ordinal);
+        (_latest ?? membership.CurrentSnapshot).Members.Values.Where(member => member.Status == SiloStatus.Active)
+            .OrderBy(member => member.Name, StringComparer.Ordinal);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -30,7 +31,8 @@ internal sealed partial class SiloWatch(IClusterMembershipService membership, IL
             _latest = snapshot;
             foreach (var change in (previous is null ? snapshot.AsUpdate() : snapshot.CreateUpdate(previous)).Changes)
             {
-                Tell(new SiloChange(change.Name, change.SiloAddress, previous?.GetSiloStatus(change.SiloAddress) ?? SiloStatus.None, change.Status));
+                Tell(new SiloChange(
+                    change.Name, change.SiloAddress, previous?.GetSiloStatus(change.SiloAddress) ?? SiloStatus.None, change.Status));
             }
         }
     }

@@ -129,7 +129,9 @@ internal sealed partial class LinkListener(
             links.Offer = peers.IsCutOff ? null : _offer;
     }
 
-    /// <summary>Whether links would be as protected as Orleans' connections. They have the cluster's own TLS, and no other middleware.</summary>
+    /// <summary>
+    /// Whether links would be as protected as Orleans' connections. They have the cluster's own TLS, and no other middleware.
+    /// </summary>
     private bool CanProtectLinks()
     {
         var (own, builder) = ((SiloConnectionOptions.ISiloConnectionBuilderOptions)connections.Value, new ProtectionFinder(services));
@@ -164,7 +166,8 @@ internal sealed partial class LinkListener(
         Interlocked.Decrement(ref _taken);
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "This silo takes no links, since it cannot listen on port {Port} (Cluster:Silo:LinkPort): {Reason}")]
+    [LoggerMessage(
+        1, LogLevel.Warning, "This silo takes no links, since it cannot listen on port {Port} (Cluster:Silo:LinkPort): {Reason}")]
     private static partial void LogNoPort(ILogger logger, int port, string reason);
 
     [LoggerMessage(2, LogLevel.Warning, "A link could not be accepted; the silo keeps trying, and callers use grain calls: {Reason}")]
@@ -183,7 +186,8 @@ internal sealed partial class LinkListener(
         public IConnectionBuilder Use(Func<ConnectionDelegate, ConnectionDelegate> middleware)
         {
             // These two protect nothing that a link would pass by: links have a limit of their own.
-            if (middleware.Target is not (MessageLimit or SiloConnections)) Found++;
+            if (middleware.Target is not (MessageLimit or SiloConnections))
+                Found++;
             return this;
         }
 

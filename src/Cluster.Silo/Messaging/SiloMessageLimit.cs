@@ -9,7 +9,8 @@ internal static class SiloMessageLimit
 {
     public static void AddMessageLimit(this ISiloBuilder builder)
     {
-        if (MessageLimit.Add<SiloMessagingOptions>(builder.Services) is not { } limit) return;
+        if (MessageLimit.Add<SiloMessagingOptions>(builder.Services) is not { } limit)
+            return;
         builder.Services.PostConfigure<SiloConnectionOptions>(connections =>
         {
             connections.ConfigureSiloInboundConnection(limit.Enforce);

@@ -35,7 +35,9 @@ public static class ClusterSagasSiloBuilderExtensions
         services.TryAddSingleton<OutboxRoutes>();
         services.AddSingleton<SagaServices>();
         services.AddHostedService<SagaWatch>();
-        foreach (var path in builder.Configuration.GetSection($"{ClusterSagasOptions.SectionName}:{nameof(ClusterSagasOptions.Assemblies)}").Get<string[]>() ?? [])
+        foreach (var path in builder.Configuration.GetSection($"{ClusterSagasOptions.SectionName}:{nameof(ClusterSagasOptions.Assemblies)}")
+            .Get<string[]>()
+            ?? [])
             builder.AddSagasOf(path);
         return builder;
     }
@@ -76,7 +78,10 @@ public static class ClusterSagasSiloBuilderExtensions
         }
         catch (Exception e) when (e is IOException or BadImageFormatException or ArgumentException)
         {
-            throw new ClusterException($"{ClusterSagasOptions.SectionName}:{nameof(ClusterSagasOptions.Assemblies)} names {path}, which cannot be loaded: {e.Message}", e);
+            throw new ClusterException(
+                $"{ClusterSagasOptions.SectionName}:{nameof(ClusterSagasOptions.Assemblies)} names {path}, which cannot be loaded: "
+                    + $"{e.Message}",
+                e);
         }
 
         builder.Services.AddSerializer(serializer => serializer.AddAssembly(assembly));
@@ -84,7 +89,8 @@ public static class ClusterSagasSiloBuilderExtensions
         {
             if (type.IsSubclassOf(typeof(Saga)))
                 builder.Services.AddSingleton(new SagaRegistration(type));
-            foreach (var handled in type.GetInterfaces().Where(of => of.IsGenericType && of.GetGenericTypeDefinition() == typeof(IOutboxHandler<>)))
+            foreach (var handled in type.GetInterfaces()
+                .Where(of => of.IsGenericType && of.GetGenericTypeDefinition() == typeof(IOutboxHandler<>)))
             {
                 typeof(ClusterSagasSiloBuilderExtensions).GetMethod(nameof(AddOutboxHandler))!
                     .MakeGenericMethod(handled.GetGenericArguments()[0], type).Invoke(null, [builder]);

@@ -4,9 +4,12 @@ using Orleans.Runtime;
 
 namespace Cluster.Silo.Scaling;
 
-/// <summary>Asks all silos for their load every few seconds, until nobody has asked for advice for as long as Orleans keeps an idle grain.</summary>
+/// <summary>
+/// Asks all silos for their load every few seconds, until nobody has asked for advice for as long as Orleans keeps an idle grain.
+/// </summary>
 /// <remarks>
-/// The number is stored: when the silo of this grain dies, its successor would take the silos that are left for all that are wanted, and an autoscaler would take one more away.
+/// The number is stored: when the silo of this grain dies, its successor would take the silos that are left for all that are wanted, and an
+/// autoscaler would take one more away.
 /// </remarks>
 [GrainType("scaling")]
 internal sealed class ScalingGrain(

@@ -4,8 +4,8 @@ using Cluster.Membership;
 namespace Cluster.Silo.Scaling;
 
 /// <summary>
-/// Decides how many silos the load asks for: one more at once, one fewer with patience. It changes the number by one at a time and waits until the silos have followed, since a silo that comes or goes
-/// moves grains and registers, which is a load of its own.
+/// Decides how many silos the load asks for: one more at once, one fewer with patience. It changes the number by one at a time and waits
+/// until the silos have followed, since a silo that comes or goes moves grains and registers, which is a load of its own.
 /// </summary>
 /// <param name="wanted">The number that was wanted last.</param>
 /// <param name="fewest">Never fewer than this.</param>
@@ -15,7 +15,9 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
     /// <summary>Processors above this, in per cent, are overloaded.</summary>
     private const double BusyProcessor = 70;
 
-    /// <summary>Memory above this, in per cent, is short. A silo seldom gives memory back, so it is the mean that counts: a new silo lowers it.</summary>
+    /// <summary>
+    /// Memory above this, in per cent, is short. A silo seldom gives memory back, so it is the mean that counts: a new silo lowers it.
+    /// </summary>
     private const double FullMemory = 80;
 
     /// <summary>About as long as a silo takes to start: tasks that wait for less are done before it could help.</summary>
@@ -85,7 +87,8 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
             return Advise(Text($"Processors are {processor:0} % busy; registers need {fewest} silos."));
         }
 
-        if (known.Length < silos.Count || known.Any(silo => !silo.IsSettled) || Overload(processor * share, memory * share, wait) is not null)
+        if (known.Length < silos.Count || known.Any(silo => !silo.IsSettled)
+            || Overload(processor * share, memory * share, wait) is not null)
         {
             _calmSince = at;
             return Advise(Text($"Processors are {processor:0} % busy, memory is {memory:0} % full."));
@@ -93,7 +96,9 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
 
         if (at - _calmSince < Patience)
         {
-            return Advise(Text($"{_active - 1} silos would do since {(at - _calmSince).TotalMinutes:0} min; after {Patience.TotalMinutes:0} min one may go."));
+            return Advise(Text(
+                $"{_active - 1} silos would do since {(at - _calmSince).TotalMinutes:0} min; "
+                + $"after {Patience.TotalMinutes:0} min one may go."));
         }
 
         Wanted--;

@@ -30,7 +30,8 @@ internal sealed class SiloLoadsClient(IServiceProvider services) : GrainServiceC
 
 [Reentrant]
 internal sealed class SiloLoads(
-    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, ProcessorUse processor, WorkerSet workers, HealthCheckService health, TimeProvider time)
+    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, ProcessorUse processor, WorkerSet workers, HealthCheckService health,
+    TimeProvider time)
     : GrainService(id, silo, loggers), ISiloLoads
 {
     private Task _step = Task.CompletedTask;

@@ -12,8 +12,11 @@ using Orleans.Runtime;
 
 namespace Cluster.Silo.Security;
 
-/// <summary>Holds the calls of clients against <see cref="AccessRules"/>. Grains, and programs that a silo runs in, may do everything.</summary>
-internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials, IOptions<ClusterOptions> cluster, TimeProvider time) : IIncomingGrainCallFilter
+/// <summary>
+/// Holds the calls of clients against <see cref="AccessRules"/>. Grains, and programs that a silo runs in, may do everything.
+/// </summary>
+internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials, IOptions<ClusterOptions> cluster, TimeProvider time)
+    : IIncomingGrainCallFilter
 {
     /// <summary>How Orleans names the client that a silo has in its own process.</summary>
     private const string OfASilo = "hosted-";
@@ -60,7 +63,9 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         await context.Invoke().ConfigureAwait(true);
     }
 
-    /// <summary>Leaves out the changes that are not allowed, and answers them itself: others of the same message are not concerned.</summary>
+    /// <summary>
+    /// Leaves out the changes that are not allowed, and answers them itself: others of the same message are not concerned.
+    /// </summary>
     private async Task InvokeRegistersAsync(IIncomingGrainCallContext context, GuardedCall call, RegisterOp[] ops)
     {
         // To settle or to forget a promise takes nothing: whoever made it was allowed to.
@@ -118,7 +123,8 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         if (ticket is null)
         {
             throw new TicketMissingException(
-                $"The silos have rules for programs ({AccessRules.SectionName}), and this program did not say who it is: it uses an earlier version of Cluster, or has no {TlsSettings.SectionName}.");
+                $"The silos have rules for programs ({AccessRules.SectionName}), and this program did not say who it is: "
+                + $"it uses an earlier version of Cluster, or has no {TlsSettings.SectionName}.");
         }
 
         if (_tickets.TryGetValue(ticket, out var known) && known.End > now)
@@ -132,7 +138,9 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
             throw new AccessDeniedException($"The ticket that the call carried is not valid. {fault}");
         }
 
-        var program = TlsCertificate.IsForSilo(owner, credentials.Settings.SiloName) ? null : owner.GetNameInfo(X509NameType.DnsName, forIssuer: false);
+        var program = TlsCertificate.IsForSilo(owner, credentials.Settings.SiloName)
+            ? null
+            : owner.GetNameInfo(X509NameType.DnsName, forIssuer: false);
         if (_tickets.Count >= MostTickets)
         {
             _tickets.Clear();
@@ -145,7 +153,9 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
 
 internal static class AccessServices
 {
-    /// <summary>Has clients show tickets where <c>Cluster:Access</c> has rules. What is wrong with them is reported when the silo starts.</summary>
+    /// <summary>
+    /// Has clients show tickets where <c>Cluster:Access</c> has rules. What is wrong with them is reported when the silo starts.
+    /// </summary>
     public static void AddAccessRules(this ISiloBuilder silo, bool hasTls)
     {
         if (!silo.Configuration.GetSection(AccessRules.SectionName).GetChildren().Any())
@@ -167,7 +177,9 @@ internal static class AccessServices
         {
             if (!hasTls)
             {
-                throw new ClusterException($"{AccessRules.SectionName} has rules for programs, which are known by their certificates: set {TlsSettings.SectionName}, too.");
+                throw new ClusterException(
+                    $"{AccessRules.SectionName} has rules for programs, which are known by their certificates: "
+                    + $"set {TlsSettings.SectionName}, too.");
             }
 
             _ = AccessRules.From(configuration);

@@ -36,17 +36,20 @@ internal sealed class AccessRules
 
         var subject = name is null ? call.Does : $"{call.Does} '{name}'";
         var rule = call.Area is null ? "" : $" or the rule {call.Area}{(name is null ? "" : $":{name}")}";
-        return $"The program '{program}' may not {subject}. This takes the role {string.Join(" or ", call.Roles)}{rule}, and {SectionName}:{program} of the silos "
+        return $"The program '{program}' may not {subject}. "
+            + $"This takes the role {string.Join(" or ", call.Roles)}{rule}, and {SectionName}:{program} of the silos "
             + (grants.Length == 0 ? "is not set." : $"has only {string.Join(", ", grants.Select(grant => grant.Text))}.");
     }
 
     private static Grant[] Parse(IConfigurationSection program)
     {
-        var grants = (program.Value ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(text => new Grant(text)).ToArray();
+        var grants = (program.Value ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            .Select(text => new Grant(text)).ToArray();
         return grants.Length > 0 && Array.Find(grants, grant => !grant.IsValid) is not { } wrong
             ? grants
             : throw new ClusterException(
-                $"{program.Path} is '{program.Value}'. Write {GuardedCall.Viewer}, {GuardedCall.Operator}, {GuardedCall.Developer} or {string.Join(", ", GuardedCall.Areas)}, separated by commas; "
+                $"{program.Path} is '{program.Value}'. Write {GuardedCall.Viewer}, {GuardedCall.Operator}, {GuardedCall.Developer} or "
+                + $"{string.Join(", ", GuardedCall.Areas)}, separated by commas; "
                 + $"{string.Join(" and ", GuardedCall.NamedAreas)} may have a name or the beginning of names, as in registers:billing/*.");
     }
 
@@ -57,8 +60,10 @@ internal sealed class AccessRules
         private readonly string? _names = Text.Contains(':', StringComparison.Ordinal) ? Text.Split(':', 2)[1] : null;
 
         public bool IsValid => _names is null
-            ? Text is GuardedCall.Viewer or GuardedCall.Operator or GuardedCall.Developer || GuardedCall.Areas.Contains(Text, StringComparer.Ordinal)
-            : _names.Length > 0 && !_names.AsSpan(0, _names.Length - 1).Contains('*') && GuardedCall.NamedAreas.Contains(_area, StringComparer.Ordinal);
+            ? Text is GuardedCall.Viewer or GuardedCall.Operator or GuardedCall.Developer
+                || GuardedCall.Areas.Contains(Text, StringComparer.Ordinal)
+            : _names.Length > 0 && !_names.AsSpan(0, _names.Length - 1).Contains('*')
+                && GuardedCall.NamedAreas.Contains(_area, StringComparer.Ordinal);
 
         public bool Covers(GuardedCall call, string? name) => _names is null
             ? Text == call.Area || call.Roles.Contains(Text, StringComparer.Ordinal)

@@ -7,10 +7,12 @@ using Orleans.Runtime;
 namespace Cluster.Silo.Security;
 
 /// <summary>
-/// Ends a silo that the others refuse with one line that says why. Orleans would try for minutes, or be voted dead meanwhile, and end with stack traces that do not name the certificate.
+/// Ends a silo that the others refuse with one line that says why. Orleans would try for minutes, or be voted dead meanwhile, and end with
+/// stack traces that do not name the certificate.
 /// Those traces are logged at the level Debug.
 /// </summary>
-internal sealed partial class RefusedSilo(IFatalErrorHandler otherwise, TlsConnections tls, JoiningLog log, ILocalSiloDetails local, TimeProvider time)
+internal sealed partial class RefusedSilo(
+    IFatalErrorHandler otherwise, TlsConnections tls, JoiningLog log, ILocalSiloDetails local, TimeProvider time)
     : IFatalErrorHandler, ILifecycleParticipant<ISiloLifecycle>
 {
     /// <summary>A silo that ends ends its connections, too: one refusal means nothing yet.</summary>
@@ -56,7 +58,8 @@ internal sealed partial class RefusedSilo(IFatalErrorHandler otherwise, TlsConne
     private static partial Regex Silo { get; }
 
     /// <summary>
-    /// Whether a log entry names silos that end this one's connections at the handshake, and no others. <see cref="TlsConnections"/> logs each such end itself.
+    /// Whether a log entry names silos that end this one's connections at the handshake, and no others. <see cref="TlsConnections"/> logs
+    /// each such end itself.
     /// </summary>
     private bool IsAboutRefusals(string entry)
     {
@@ -104,7 +107,10 @@ internal static class RefusedSiloServices
     }
 
     private static ServiceDescriptor? Find(IServiceCollection services, Type type) =>
-        services.LastOrDefault(service => service.ServiceType == type && !service.IsKeyedService) is { ImplementationType: not null } registered ? registered : null;
+        services.LastOrDefault(
+            service => service.ServiceType == type && !service.IsKeyedService) is { ImplementationType: not null } registered
+            ? registered
+            : null;
 
     /// <summary>The container makes the original one still, under a key.</summary>
     private static void PutBefore<TService, TOwn>(IServiceCollection services, ServiceDescriptor original)
@@ -113,7 +119,8 @@ internal static class RefusedSiloServices
     {
         services.Remove(original);
         services.Add(new ServiceDescriptor(typeof(TService), typeof(TOwn), original.ImplementationType!, ServiceLifetime.Singleton));
-        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<TOwn>(provider, provider.GetRequiredKeyedService<TService>(typeof(TOwn))));
+        services.AddSingleton(
+            provider => ActivatorUtilities.CreateInstance<TOwn>(provider, provider.GetRequiredKeyedService<TService>(typeof(TOwn))));
         services.AddSingleton<TService>(provider => provider.GetRequiredService<TOwn>());
     }
 }

@@ -65,7 +65,9 @@ public sealed class ClusterSqlOptions
     [Range(0d, 16d * (1L << 40), ErrorMessage = OutOfRange)]
     public long? SplitBytes { get; set; }
 
-    /// <summary>How much one silo merges alone of what the parts of a query gave, in bytes. More is shared out once again. Tests make it small.</summary>
+    /// <summary>
+    /// How much one silo merges alone of what the parts of a query gave, in bytes. More is shared out once again. Tests make it small.
+    /// </summary>
     internal long MergeBytes { get; set; } = 16 << 20;
 
     /// <summary>How many rows one silo merges alone, at about 160 bytes of its memory for each.</summary>

@@ -12,7 +12,8 @@ namespace Cluster.Silo.Sql;
 
 /// <summary>Answers queries: by this silo alone, or by all of them when a query reads much and can be split.</summary>
 internal sealed class QueryRunner(
-    QueryWorkers workers, SiloCalls<ISqlPartHost> hosts, RowsFetcher fetcher, IOptions<ClusterSqlOptions> options, ILocalSiloDetails silo, TimeProvider time, INamedTables? views = null)
+    QueryWorkers workers, SiloCalls<ISqlPartHost> hosts, RowsFetcher fetcher, IOptions<ClusterSqlOptions> options, ILocalSiloDetails silo,
+    TimeProvider time, INamedTables? views = null)
 {
     private const int MostShown = 300;
 
@@ -27,7 +28,9 @@ internal sealed class QueryRunner(
         var start = time.GetTimestamp();
         var answer = await AnswerAsync(question, cancellationToken).ConfigureAwait(false);
         var duration = time.GetElapsedTime(start);
-        var plan = answer.Plan! is { Parts.Count: 0 } whole ? whole with { Parts = [new SqlPlanPart(silo.Name, "all", duration)] } : answer.Plan;
+        var plan = answer.Plan! is { Parts.Count: 0 } whole
+            ? whole with { Parts = [new SqlPlanPart(silo.Name, "all", duration)] }
+            : answer.Plan;
         return answer with { Silo = silo.Name, Duration = duration, Plan = plan };
     }
 
@@ -35,15 +38,19 @@ internal sealed class QueryRunner(
     {
         var silos = hosts.ActiveMembers;
         var (from, undivided) = DivideFrom(silos);
-        var frame = await workers.AskAsync(question, request => request with { AnalyseFrom = from, ReportsNames = views is not null }, cancellationToken).ConfigureAwait(false);
+        var frame = await workers
+            .AskAsync(question, request => request with { AnalyseFrom = from, ReportsNames = views is not null }, cancellationToken)
+            .ConfigureAwait(false);
         if (frame.Kind == WorkerFrameKind.Names)
         {
-            if (await AskWithViewsAsync(question, Encoding.UTF8.GetString(frame.Content).Split('\n'), cancellationToken).ConfigureAwait(false) is { } withViews)
+            if (await AskWithViewsAsync(question, Encoding.UTF8.GetString(frame.Content).Split('\n'), cancellationToken)
+                .ConfigureAwait(false) is { } withViews)
             {
                 return Answer(withViews, $"{Whole}it reads a stream's view.");
             }
 
-            frame = await workers.AskAsync(question, request => request with { AnalyseFrom = from }, cancellationToken).ConfigureAwait(false);
+            frame = await workers.AskAsync(question, request => request with { AnalyseFrom = from }, cancellationToken)
+                .ConfigureAwait(false);
         }
 
         if (frame.Kind != WorkerFrameKind.Analysis)
@@ -56,7 +63,8 @@ internal sealed class QueryRunner(
 
         // An operator who sets the size from which on tables are divided wants them divided.
         var sharing = new Sharing(silos.Count, question.MaxRows, options.Value.FewRows, ExchangesAll: options.Value.SplitBytes is not null);
-        var split = SplitQuery.Create(query, sharing, out var obstacle) ?? await SplitNestedAsync(question, query, sharing, from, cancellationToken).ConfigureAwait(false);
+        var split = SplitQuery.Create(query, sharing, out var obstacle)
+            ?? await SplitNestedAsync(question, query, sharing, from, cancellationToken).ConfigureAwait(false);
         if (split is not null)
         {
             split = await ChooseAsync(split, question, cancellationToken).ConfigureAwait(false);
@@ -82,20 +90,28 @@ internal sealed class QueryRunner(
         List<NamedTable> tables;
         try
         {
-            tables = [.. (await Task.WhenAll(names.Select(name => views!.ReadAsync(name, cancellationToken))).ConfigureAwait(false)).OfType<NamedTable>()];
+            tables =
+            [
+                .. (await Task.WhenAll(names.Select(name => views!.ReadAsync(name, cancellationToken))).ConfigureAwait(false))
+                    .OfType<NamedTable>(),
+            ];
         }
         catch (ClusterException e)
         {
             return QueryWorkers.Failure(e.Message);
         }
 
-        return tables.Count == 0 ? null : await workers.UseAsync(question, AskAsync, QueryWorkers.Failure, cancellationToken).ConfigureAwait(false);
+        return tables.Count == 0
+            ? null
+            : await workers.UseAsync(question, AskAsync, QueryWorkers.Failure, cancellationToken).ConfigureAwait(false);
 
         async Task<WorkerFrame> AskAsync(QueryWorker worker, WorkerRequest request, CancellationToken stop)
         {
             var folder = Directory.CreateDirectory(Path.Combine(worker.Folder, WorkerRequest.StoredFolder)).FullName;
-            var files = tables.Select((table, i) => new ViewFile(table.Name, table.Columns, Path.Combine(folder, $"view-{i}.json"))).ToList();
-            await Task.WhenAll(files.Zip(tables, (file, table) => File.WriteAllBytesAsync(file.Path, table.Lines, stop))).ConfigureAwait(false);
+            var files = tables.Select((table, i) => new ViewFile(table.Name, table.Columns, Path.Combine(folder, $"view-{i}.json")))
+                .ToList();
+            await Task.WhenAll(files.Zip(tables, (file, table) => File.WriteAllBytesAsync(file.Path, table.Lines, stop)))
+                .ConfigureAwait(false);
             return await worker.AskAsync(request with { Views = files }, stop).ConfigureAwait(false);
         }
     }
@@ -108,13 +124,16 @@ internal sealed class QueryRunner(
             return split;
         }
 
-        var frame = await workers.AskAsync(question, request => request with { Text = sample.Query, IsTree = true, AsArrow = false, MaxRows = 1 }, cancellationToken).ConfigureAwait(false);
+        var frame = await workers.AskAsync(
+            question, request => request with { Text = sample.Query, IsTree = true, AsArrow = false, MaxRows = 1 }, cancellationToken)
+            .ConfigureAwait(false);
         var hasManyGroups = frame.Kind == WorkerFrameKind.Table && (long)SqlTable.Read(frame.Content).Rows[0][0]! >= sample.Many;
         return hasManyGroups && sample.Instead() is { } byKeys ? byKeys with { Types = split.Types } : split;
     }
 
     /// <summary>Runs a split query, and again without the silos that are lost with rows of it.</summary>
-    private async Task<(SqlAnswer? Answer, string? Obstacle)> RunAsync(SplitQuery split, SqlQuestion question, IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
+    private async Task<(SqlAnswer? Answer, string? Obstacle)> RunAsync(
+        SplitQuery split, SqlQuestion question, IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -130,12 +149,17 @@ internal sealed class QueryRunner(
     }
 
     /// <summary>Splits a query within this one that reads most; null when there is none that can be split.</summary>
-    private async Task<SplitQuery?> SplitNestedAsync(SqlQuestion question, QueryAnalysis query, Sharing sharing, long from, CancellationToken cancellationToken)
+    private async Task<SplitQuery?> SplitNestedAsync(
+        SqlQuestion question, QueryAnalysis query, Sharing sharing, long from, CancellationToken cancellationToken)
     {
         foreach (var nested in NestedQuery.Find(query))
         {
-            var frame = await workers.AskAsync(question, request => request with { Text = nested.Statement, IsTree = true, AnalyseFrom = from }, cancellationToken).ConfigureAwait(false);
-            if (frame.Kind == WorkerFrameKind.Analysis && SplitQuery.Create(QueryAnalysis.Read(frame.Content), sharing with { MaxRows = int.MaxValue, Within = nested.With }, out _) is { } split)
+            var frame = await workers.AskAsync(
+                question, request => request with { Text = nested.Statement, IsTree = true, AnalyseFrom = from }, cancellationToken)
+                .ConfigureAwait(false);
+            if (frame.Kind == WorkerFrameKind.Analysis
+                && SplitQuery.Create(
+                    QueryAnalysis.Read(frame.Content), sharing with { MaxRows = int.MaxValue, Within = nested.With }, out _) is { } split)
             {
                 return split with { Types = [.. query.Columns.Select(column => column.ToString())] };
             }

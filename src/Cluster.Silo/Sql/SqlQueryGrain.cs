@@ -46,7 +46,9 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TimeProvider time) : Gra
 
         RememberForNow();
         var answer = await query.Result;
-        return question.TakesPieces && answer.Table is { Length: > PieceBytes } table ? answer with { Table = table[..PieceBytes], Bytes = table.Length } : answer;
+        return question.TakesPieces && answer.Table is { Length: > PieceBytes } table
+            ? answer with { Table = table[..PieceBytes], Bytes = table.Length }
+            : answer;
     }
 
     public async Task<byte[]?> ReadAsync(long number, int from, CancellationToken cancellationToken)

@@ -8,7 +8,8 @@ namespace Cluster.Silo.Storage;
 
 /// <summary>
 /// Grain states in a database, each under the grain's type, its exact key and the state's name. It takes the place of Orleans'
-/// <see cref="AdoNetGrainStorage"/>, whose rows leave the type out and take different text keys for the same number, and goes on with those rows.
+/// <see cref="AdoNetGrainStorage"/>, whose rows leave the type out and take different text keys for the same number, and goes on with those
+/// rows.
 /// </summary>
 internal sealed class DatabaseGrainStorage(
     GrainDatabase database, AdoNetGrainStorageOptions options, ClusterOptions cluster, IActivatorProvider activators) : IGrainStorage
@@ -23,7 +24,9 @@ internal sealed class DatabaseGrainStorage(
 
         // The driver of SQLite blocks its thread, which is not to be the grain's.
         var stored = await Task.Run(() => _rows.ReadAsync(key));
-        grainState.State = stored?.Payload is { } payload ? options.GrainStorageSerializer.Deserialize<T>(new BinaryData(payload)) : Create<T>();
+        grainState.State = stored?.Payload is { } payload
+            ? options.GrainStorageSerializer.Deserialize<T>(new BinaryData(payload))
+            : Create<T>();
         grainState.ETag = stored is null ? null : ETag(stored.Version);
         grainState.RecordExists = stored?.Payload is not null;
     }
@@ -32,7 +35,8 @@ internal sealed class DatabaseGrainStorage(
     {
         var key = Key(stateName, grainId, grainState);
         var payload = options.GrainStorageSerializer.Serialize(grainState.State).ToArray();
-        var written = await Task.Run(() => Version(grainState) is { } version ? _rows.UpdateAsync(key, payload, version) : _rows.InsertAsync(key, payload));
+        var written = await Task.Run(
+            () => Version(grainState) is { } version ? _rows.UpdateAsync(key, payload, version) : _rows.InsertAsync(key, payload));
         grainState.ETag = ETag(written ?? throw Conflict(key, grainState));
         grainState.RecordExists = true;
     }
@@ -59,7 +63,8 @@ internal sealed class DatabaseGrainStorage(
     /// <summary>
     /// For a grain that can tell that a state of format 1 is its own: from here on no other grain reads it. The ETag stays.
     /// </summary>
-    public Task AdoptAsync(string stateName, GrainId grainId) => Task.Run(() => _rows.AdoptAsync(Key(stateName, grainId, new GrainState<object>())));
+    public Task AdoptAsync(string stateName, GrainId grainId) =>
+        Task.Run(() => _rows.AdoptAsync(Key(stateName, grainId, new GrainState<object>())));
 
     /// <summary>Connects for reading all states as of one moment.</summary>
     public async Task<GrainRowSnapshot> OpenSnapshotAsync(CancellationToken cancellationToken) =>

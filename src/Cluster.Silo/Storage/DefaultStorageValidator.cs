@@ -14,7 +14,9 @@ internal sealed class DefaultStorageValidator(IServiceProvider services) : IConf
         if (!services.GetRequiredService<IServiceProviderIsKeyedService>().IsKeyedService(typeof(IGrainStorage), Name))
         {
             throw new OrleansConfigurationException(
-                $"Cluster needs a grain storage named '{Name}'. Set Orleans:GrainStorage:{Name}:ProviderType to PostgresDatabase or Sqlite and " +
+                $"Cluster needs a grain storage named '{Name}'. "
+                + $"Set Orleans:GrainStorage:{Name}:ProviderType to PostgresDatabase or Sqlite and "
+                    +
                 $"Orleans:GrainStorage:{Name}:ServiceKey to the name of its connection string, or add a storage of that name to the silo " +
                 $"(for a test, AddMemoryGrainStorage(\"{Name}\")).");
         }

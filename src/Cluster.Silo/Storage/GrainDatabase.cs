@@ -18,7 +18,9 @@ internal abstract class GrainDatabase(string name)
     /// <summary>The part of the scripts' names that tells the databases apart.</summary>
     protected abstract string Dialect { get; }
 
-    /// <summary>Creates the tables, or brings them to this version's format. One silo at a time does so; where it is done, nothing happens.</summary>
+    /// <summary>
+    /// Creates the tables, or brings them to this version's format. One silo at a time does so; where it is done, nothing happens.
+    /// </summary>
     /// <exception cref="ClusterException">A later version of Cluster has written to the database.</exception>
     public abstract Task UpgradeAsync(CancellationToken cancellationToken);
 
@@ -43,10 +45,13 @@ internal abstract class GrainDatabase(string name)
         await ExecuteAsync(connection, null, $"UPDATE ClusterStorage SET Format = {format} WHERE Format < {format}", cancellationToken);
     }
 
-    /// <summary>Applies the scripts of the formats that the database does not have yet, within a transaction that keeps others from doing the same.</summary>
+    /// <summary>
+    /// Applies the scripts of the formats that the database does not have yet, within a transaction that keeps others from doing the same.
+    /// </summary>
     protected async Task UpgradeAsync(DbConnection connection, DbTransaction transaction, CancellationToken cancellationToken)
     {
-        await ExecuteAsync(connection, transaction, "CREATE TABLE IF NOT EXISTS ClusterStorage (Format integer NOT NULL)", cancellationToken);
+        await ExecuteAsync(
+            connection, transaction, "CREATE TABLE IF NOT EXISTS ClusterStorage (Format integer NOT NULL)", cancellationToken);
         await using var recorded = connection.CreateCommand();
         recorded.Transaction = transaction;
         recorded.CommandText = "SELECT COALESCE(MAX(Format), 0) FROM ClusterStorage";
@@ -58,10 +63,14 @@ internal abstract class GrainDatabase(string name)
         for (var format = found + 1; format <= StorageFormat.Current; format++)
             await ExecuteAsync(connection, transaction, ReadScript($"grains.{Dialect}.{format}.sql"), cancellationToken);
         await ExecuteAsync(
-            connection, transaction, $"DELETE FROM ClusterStorage; INSERT INTO ClusterStorage (Format) VALUES ({StorageFormat.Current})", cancellationToken);
+            connection,
+            transaction,
+            $"DELETE FROM ClusterStorage; INSERT INTO ClusterStorage (Format) VALUES ({StorageFormat.Current})",
+            cancellationToken);
     }
 
-    protected static async Task ExecuteAsync(DbConnection connection, DbTransaction? transaction, string sql, CancellationToken cancellationToken)
+    protected static async Task ExecuteAsync(
+        DbConnection connection, DbTransaction? transaction, string sql, CancellationToken cancellationToken)
     {
         await using var command = connection.CreateCommand();
         command.Transaction = transaction;

@@ -13,7 +13,9 @@ namespace Cluster.Silo.Storage;
 
 internal static class GrainDatabaseRegistration
 {
-    /// <summary>Keeps the states of the storage provider of this name in the database. Their types need <c>[GenerateSerializer]</c>.</summary>
+    /// <summary>
+    /// Keeps the states of the storage provider of this name in the database. Their types need <c>[GenerateSerializer]</c>.
+    /// </summary>
     public static void AddGrainDatabase(this ISiloBuilder builder, GrainDatabase database)
     {
         builder.Services.TryAddSingleton(TimeProvider.System);
@@ -23,7 +25,8 @@ internal static class GrainDatabaseRegistration
         // The options are those of Orleans' storage, so that a host can set another serializer where it did before.
         builder.Services.AddOptions<AdoNetGrainStorageOptions>(database.Name).Configure<Serializer>((storage, serializer) =>
         {
-            // Orleans' own format rather than JSON: fields are known by their [Id] and types by their [Alias], so that code may be renamed over stored states.
+            // Orleans' own format rather than JSON: fields are known by their [Id] and types by their [Alias], so that code may be renamed
+            // over stored states.
             storage.GrainStorageSerializer = new OrleansGrainStorageSerializer(serializer);
         });
         builder.Services.AddGrainStorage(database.Name, (services, name) => new DatabaseGrainStorage(

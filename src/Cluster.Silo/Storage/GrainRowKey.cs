@@ -6,9 +6,9 @@ using Orleans.Storage;
 namespace Cluster.Silo.Storage;
 
 /// <summary>
-/// The key of a grain's state: the state's name and the owner, which is the grain's type and exact key. Beside it, the address at which silos of
-/// format 1 look for the same state. Several owners can have one address there: it leaves the type out and takes the keys <c>07</c>, <c>7</c>
-/// and the number 7 for the same.
+/// The key of a grain's state: the state's name and the owner, which is the grain's type and exact key. Beside it, the address at which
+/// silos of format 1 look for the same state. Several owners can have one address there: it leaves the type out and takes the keys
+/// <c>07</c>, <c>7</c> and the number 7 for the same.
 /// </summary>
 /// <param name="Service">The service id: clusters with the same one, one after the other, have the same states.</param>
 /// <param name="State">The state's name.</param>

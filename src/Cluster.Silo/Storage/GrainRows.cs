@@ -5,23 +5,26 @@ using System.Security.Cryptography;
 namespace Cluster.Silo.Storage;
 
 /// <summary>
-/// The rows of grain states. A row names its owner. It has the address at which silos of format 1 look for that grain, unless another grain's row
-/// has it already, so that silos of both formats work on the same rows during an upgrade.
+/// The rows of grain states. A row names its owner. It has the address at which silos of format 1 look for that grain, unless another
+/// grain's row has it already, so that silos of both formats work on the same rows during an upgrade.
 /// <para>
-/// A row without an owner was written by format 1 and does not say which of the grains with its address wrote it. Each of them starts from it. The first
-/// one to write gets the row, and a copy with an empty owner stays for the others, at the inverse address.
+/// A row without an owner was written by format 1 and does not say which of the grains with its address wrote it. Each of them starts from
+/// it. The first one to write gets the row, and a copy with an empty owner stays for the others, at the inverse address.
 /// </para>
 /// </summary>
 internal sealed partial class GrainRows(GrainDatabase database)
 {
     private const string Columns =
-        "GrainIdHash, GrainTypeHash, GrainTypeString, ServiceId, GrainIdN0, GrainIdN1, GrainIdExtensionString, PayloadBinary, ModifiedOn, Version, Owner";
+        "GrainIdHash, GrainTypeHash, GrainTypeString, ServiceId, GrainIdN0, GrainIdN1, GrainIdExtensionString, PayloadBinary, "
+        + "ModifiedOn, Version, Owner";
 
     // All rows that concern a grain have its hashes: one index finds them.
     private const string Near = "GrainIdHash = @IdHash AND GrainTypeHash = @TypeHash AND GrainTypeString = @State AND ServiceId = @Service";
     private const string Own = $"{Near} AND Owner = @Owner";
-    private const string AtAddress = "GrainIdN0 = @N0 AND GrainIdN1 = @N1 AND COALESCE(GrainIdExtensionString, '') = @Extension AND Owner IS NULL";
-    private const string AtInverse = "GrainIdN0 = -1 - @N0 AND GrainIdN1 = -1 - @N1 AND COALESCE(GrainIdExtensionString, '') = @Extension AND Owner = ''";
+    private const string AtAddress =
+        "GrainIdN0 = @N0 AND GrainIdN1 = @N1 AND COALESCE(GrainIdExtensionString, '') = @Extension AND Owner IS NULL";
+    private const string AtInverse =
+        "GrainIdN0 = -1 - @N0 AND GrainIdN1 = -1 - @N1 AND COALESCE(GrainIdExtensionString, '') = @Extension AND Owner = ''";
     private const string Unowned = $"{Near} AND {AtAddress}";
     private const string Copy = $"{Near} AND {AtInverse}";
     private const string Visible = $"{Near} AND (Owner = @Owner OR ({AtAddress}) OR ({AtInverse}))";
@@ -43,9 +46,11 @@ internal sealed partial class GrainRows(GrainDatabase database)
         AND NOT EXISTS (SELECT 1 FROM OrleansStorage WHERE {Own}) ON CONFLICT DO NOTHING
         """;
 
-    private const string Update = "UPDATE OrleansStorage SET PayloadBinary = @Payload, ModifiedOn = CURRENT_TIMESTAMP, Version = Version + 1, Owner = @Owner";
+    private const string Update =
+        "UPDATE OrleansStorage SET PayloadBinary = @Payload, ModifiedOn = CURRENT_TIMESTAMP, Version = Version + 1, Owner = @Owner";
     private const string UpdateOwn = $"{Update} WHERE {Own} AND Version = @Version";
-    private const string UpdateUnowned = $"{Update} WHERE {Unowned} AND Version = @Version AND NOT EXISTS (SELECT 1 FROM OrleansStorage WHERE {Own})";
+    private const string UpdateUnowned =
+        $"{Update} WHERE {Unowned} AND Version = @Version AND NOT EXISTS (SELECT 1 FROM OrleansStorage WHERE {Own})";
 
     private const string KeepCopy = $"""
         INSERT INTO OrleansStorage ({Columns})
@@ -55,7 +60,8 @@ internal sealed partial class GrainRows(GrainDatabase database)
         ON CONFLICT DO NOTHING
         """;
 
-    private const string Delete = $"DELETE FROM OrleansStorage WHERE {Own} AND Version = @Version AND NOT EXISTS (SELECT 1 FROM OrleansStorage WHERE {Copy})";
+    private const string Delete =
+        $"DELETE FROM OrleansStorage WHERE {Own} AND Version = @Version AND NOT EXISTS (SELECT 1 FROM OrleansStorage WHERE {Copy})";
 
     private const string Adopt = "UPDATE OrleansStorage SET Owner = @Owner";
     private const string AdoptUnowned = $"{Adopt} WHERE {Unowned} AND NOT EXISTS (SELECT 1 FROM OrleansStorage WHERE {Own})";
@@ -89,7 +95,10 @@ internal sealed partial class GrainRows(GrainDatabase database)
             || await InsertAsync(connection, InsertFirst, key, key.AtAddressOfItsOwn(), payload, version) ? version : null;
     }
 
-    /// <summary>Writes over the version that was read; a null payload clears the state. Gives the new version, or null where there is another by now.</summary>
+    /// <summary>
+    /// Writes over the version that was read; a null payload clears the state. Gives the new version, or null where there is another by
+    /// now.
+    /// </summary>
     public async Task<int?> UpdateAsync(GrainRowKey key, byte[]? payload, int version)
     {
         await using var connection = await database.Source.OpenConnectionAsync();
@@ -97,7 +106,9 @@ internal sealed partial class GrainRows(GrainDatabase database)
         return await update.ExecuteNonQueryAsync() == 1 || await TakeOverAsync(connection, key, payload, version) ? version + 1 : null;
     }
 
-    /// <summary>Deletes the version that was read. False where there is another by now, and where the grain would find what it shared with others.</summary>
+    /// <summary>
+    /// Deletes the version that was read. False where there is another by now, and where the grain would find what it shared with others.
+    /// </summary>
     public async Task<bool> DeleteAsync(GrainRowKey key, int version)
     {
         await using var connection = await database.Source.OpenConnectionAsync();

@@ -30,5 +30,6 @@ internal sealed class JsonRow(IGrainStorage storage, string stateName, GrainId g
         return state.ETag;
     }
 
-    private static GrainState<StoredDocument> State(string? json, string? eTag) => new(new StoredDocument { Json = json }, eTag) { RecordExists = eTag is not null };
+    private static GrainState<StoredDocument> State(string? json, string? eTag) =>
+        new(new StoredDocument { Json = json }, eTag) { RecordExists = eTag is not null };
 }

@@ -50,13 +50,15 @@ internal sealed class PostgresGrainDatabase(string name, string connectionString
     private async Task CreateDatabaseAsync(CancellationToken cancellationToken)
     {
         var builder = new NpgsqlConnectionStringBuilder(connectionString);
-        var database = builder.Database ?? throw new ClusterException($"The connection string of grain storage '{Name}' names no database.");
+        var database = builder.Database
+            ?? throw new ClusterException($"The connection string of grain storage '{Name}' names no database.");
         builder.Database = "postgres";
         await using var connection = new NpgsqlConnection(builder.ConnectionString);
         await connection.OpenAsync(cancellationToken);
         try
         {
-            await ExecuteAsync(connection, null, $"CREATE DATABASE \"{database.Replace("\"", "\"\"", StringComparison.Ordinal)}\"", cancellationToken);
+            await ExecuteAsync(
+                connection, null, $"CREATE DATABASE \"{database.Replace("\"", "\"\"", StringComparison.Ordinal)}\"", cancellationToken);
         }
         catch (PostgresException race) when (race.SqlState is PostgresErrorCodes.DuplicateDatabase or PostgresErrorCodes.UniqueViolation)
         {

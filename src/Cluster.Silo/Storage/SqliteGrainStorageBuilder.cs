@@ -11,5 +11,6 @@ namespace Cluster.Silo.Storage;
 internal sealed class SqliteGrainStorageBuilder : IProviderBuilder<ISiloBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>
-        builder.AddGrainDatabase(new SqliteGrainDatabase(name ?? "Default", builder.Configuration.RequireConnectionString(configurationSection)));
+        builder.AddGrainDatabase(
+            new SqliteGrainDatabase(name ?? "Default", builder.Configuration.RequireConnectionString(configurationSection)));
 }

@@ -8,10 +8,11 @@ using Orleans.Runtime;
 namespace Cluster.Silo.Storage;
 
 /// <summary>
-/// Orleans' membership table in the embedded database. A change of a member and the step of the table's version are one transaction, and happen only
-/// from the version that the writer has read: the table is changed by compare-and-swap.
+/// Orleans' membership table in the embedded database. A change of a member and the step of the table's version are one transaction, and
+/// happen only from the version that the writer has read: the table is changed by compare-and-swap.
 /// </summary>
-internal sealed class SqliteMembershipTable(SqliteClusterDatabase database, IOptions<ClusterOptions> cluster, TimeProvider time) : IMembershipTable
+internal sealed class SqliteMembershipTable(SqliteClusterDatabase database, IOptions<ClusterOptions> cluster, TimeProvider time)
+    : IMembershipTable
 {
     /// <summary>A local cluster takes a new identity at each start; what earlier ones left is kept this long.</summary>
     private static readonly TimeSpan Retention = TimeSpan.FromDays(7);
@@ -23,12 +24,14 @@ internal sealed class SqliteMembershipTable(SqliteClusterDatabase database, IOpt
             ? database.WriteAsync(connection =>
             {
                 DropAbandonedClusters(connection);
-                return connection.Execute("INSERT INTO ClusterVersion (ClusterId, Version) VALUES ($1, 0) ON CONFLICT DO NOTHING", _clusterId);
+                return connection.Execute(
+                    "INSERT INTO ClusterVersion (ClusterId, Version) VALUES ($1, 0) ON CONFLICT DO NOTHING", _clusterId);
             })
             : Task.CompletedTask;
 
     public Task<MembershipTableData> ReadAll() => database.ReadAsync(connection => new MembershipTableData(
-        connection.Query(SqliteMembershipRow.Read, $"SELECT {SqliteMembershipRow.Columns} FROM ClusterMember WHERE ClusterId = $1", _clusterId),
+        connection.Query(
+            SqliteMembershipRow.Read, $"SELECT {SqliteMembershipRow.Columns} FROM ClusterMember WHERE ClusterId = $1", _clusterId),
         ReadVersion(connection)));
 
     public Task<MembershipTableData> ReadRow(SiloAddress key) => database.ReadAsync(connection => new MembershipTableData(
@@ -41,7 +44,8 @@ internal sealed class SqliteMembershipTable(SqliteClusterDatabase database, IOpt
 
     public Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion) => database.WriteAsync(connection =>
         connection.Scalar<long>(
-            "SELECT COUNT(*) FROM ClusterMember WHERE ClusterId = $1 AND Address = $2", _clusterId, entry.SiloAddress.ToParsableString()) == 0
+            "SELECT COUNT(*) FROM ClusterMember WHERE ClusterId = $1 AND Address = $2", _clusterId, entry.SiloAddress.ToParsableString())
+                == 0
         && TryStepVersion(connection, tableVersion)
         && SqliteMembershipRow.Write(connection, _clusterId, entry, tableVersion.Version));
 
@@ -91,7 +95,8 @@ internal sealed class SqliteMembershipTable(SqliteClusterDatabase database, IOpt
 
     /// <summary>Takes the table from the version whose tag the writer holds to the one it asks for.</summary>
     private bool TryStepVersion(SqliteConnection connection, TableVersion next) => connection.Execute(
-        "UPDATE ClusterVersion SET Version = $2 WHERE ClusterId = $1 AND Version = $3", _clusterId, next.Version, ParseETag(next.VersionEtag)) == 1;
+        "UPDATE ClusterVersion SET Version = $2 WHERE ClusterId = $1 AND Version = $3", _clusterId, next.Version, ParseETag(
+            next.VersionEtag)) == 1;
 
     /// <summary>No row has a tag below zero, so a tag that was not given out here matches nothing.</summary>
     private static long ParseETag(string etag) => long.TryParse(etag, CultureInfo.InvariantCulture, out var value) ? value : -1;

@@ -30,7 +30,8 @@ internal sealed class SqliteReminderTable(SqliteClusterDatabase database, IOptio
     {
         var etag = Guid.NewGuid().ToString("N");
         connection.Execute(
-            "INSERT OR REPLACE INTO Reminder (ServiceId, GrainId, Name, GrainHash, StartAt, Period, ETag) VALUES ($1, $2, $3, $4, $5, $6, $7)",
+            "INSERT OR REPLACE INTO Reminder (ServiceId, GrainId, Name, GrainHash, StartAt, Period, ETag) VALUES ($1, "
+                + "$2, $3, $4, $5, $6, $7)",
             _serviceId,
             entry.GrainId.ToString(),
             entry.ReminderName,
@@ -42,9 +43,11 @@ internal sealed class SqliteReminderTable(SqliteClusterDatabase database, IOptio
     });
 
     public Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag) => database.WriteAsync(connection => connection.Execute(
-        "DELETE FROM Reminder WHERE ServiceId = $1 AND GrainId = $2 AND Name = $3 AND ETag = $4", _serviceId, grainId.ToString(), reminderName, eTag) == 1);
+        "DELETE FROM Reminder WHERE ServiceId = $1 AND GrainId = $2 AND Name = $3 AND ETag = $4", _serviceId, grainId.ToString(),
+        reminderName, eTag) == 1);
 
-    public Task TestOnlyClearTable() => database.WriteAsync(connection => connection.Execute("DELETE FROM Reminder WHERE ServiceId = $1", _serviceId));
+    public Task TestOnlyClearTable() =>
+        database.WriteAsync(connection => connection.Execute("DELETE FROM Reminder WHERE ServiceId = $1", _serviceId));
 
     private static ReminderEntry Read(SqliteDataReader row) => new()
     {

@@ -1,8 +1,8 @@
 namespace Cluster.Silo.Storage;
 
 /// <summary>
-/// The format in which this version stores, as a number that rises with each change that an earlier version could not work with or has to be migrated.
-/// What has no format recorded is of format 1, or new.
+/// The format in which this version stores, as a number that rises with each change that an earlier version could not work with or has to
+/// be migrated. What has no format recorded is of format 1, or new.
 /// </summary>
 /// <remarks>
 /// 1: the first release. 2: rows of grain states name their owner. 3: shards of registers have a floor of versions.

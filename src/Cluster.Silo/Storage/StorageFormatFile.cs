@@ -8,7 +8,9 @@ internal static class StorageFormatFile
 {
     public const string Name = "storage-format";
 
-    /// <summary>Checks that this version can work with the folder, and records its own format there. Silos that share the folder may do so at once.</summary>
+    /// <summary>
+    /// Checks that this version can work with the folder, and records its own format there. Silos that share the folder may do so at once.
+    /// </summary>
     /// <exception cref="ClusterException">A later version of Cluster has written to the folder.</exception>
     public static void Open(string folder)
     {
@@ -39,7 +41,9 @@ internal static class StorageFormatFile
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var format) && format > 0
             ? format
             : throw new ClusterException(
-                $"{file} should hold the number of the folder's storage format and holds '{text}'. Restore the file from a backup of the folder; " +
+                $"{file} should hold the number of the folder's storage format and holds '{text}'. "
+                + $"Restore the file from a backup of the folder; "
+                    +
                 $"if only this version of Cluster has used the folder, write {StorageFormat.Current} into it.");
     }
 }

@@ -5,7 +5,8 @@ namespace Cluster.Silo.Storage;
 
 /// <summary>A grain state that holds JSON: a lock shard, a latch, the map of registers, a job.</summary>
 /// <remarks>
-/// Version 0.1.0 has four classes of this shape. Orleans' binary format does not name the class. Its JSON format does, and refuses another name, so the converter neither reads nor writes one.
+/// Version 0.1.0 has four classes of this shape. Orleans' binary format does not name the class. Its JSON format does, and refuses another
+/// name, so the converter neither reads nor writes one.
 /// </remarks>
 [GenerateSerializer, Alias("Cluster.Data.StoredDocument"), JsonConverter(typeof(WithoutTypeName))]
 internal sealed class StoredDocument
@@ -15,9 +16,16 @@ internal sealed class StoredDocument
 
     private sealed class WithoutTypeName : JsonConverter<StoredDocument>
     {
-        public override StoredDocument? ReadJson(JsonReader reader, Type objectType, StoredDocument? existingValue, bool hasExistingValue, JsonSerializer serializer) =>
-            reader.TokenType == JsonToken.Null ? null : new StoredDocument { Json = (string?)JObject.Load(reader).GetValue(nameof(Json), StringComparison.OrdinalIgnoreCase) };
+        public override StoredDocument? ReadJson(
+            JsonReader reader, Type objectType, StoredDocument? existingValue, bool hasExistingValue, JsonSerializer serializer) =>
+                reader.TokenType == JsonToken.Null
+                    ? null
+                    : new StoredDocument
+                    {
+                        Json = (string?)JObject.Load(reader).GetValue(nameof(Json), StringComparison.OrdinalIgnoreCase),
+                    };
 
-        public override void WriteJson(JsonWriter writer, StoredDocument? value, JsonSerializer serializer) => new JObject { [nameof(Json)] = value?.Json }.WriteTo(writer);
+        public override void WriteJson(JsonWriter writer, StoredDocument? value, JsonSerializer serializer) =>
+            new JObject { [nameof(Json)] = value?.Json }.WriteTo(writer);
     }
 }

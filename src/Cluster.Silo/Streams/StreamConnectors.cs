@@ -9,11 +9,13 @@ namespace Cluster.Silo.Streams;
 /// What the silos make of the descriptions of sources and sinks.
 /// <para>To add one:</para>
 /// <list type="number">
-/// <item>Describe it with a record in <c>src/Cluster/Streams/Sources</c> (or <c>Sinks</c>) that derives from <see cref="StreamSource{T}"/> (or <see cref="StreamSink{T}"/>), such as
-/// <c>record TextFiles(string Path) : StreamSource&lt;string&gt;</c>. It travels as JSON, so its properties are plain values, and lists and records of these.</item>
-/// <item>Implement <see cref="IStreamSource{T}"/> in <c>Inputs</c>, or <see cref="IStreamSink{T}"/> in <c>Outputs</c>. The constructor takes the description, whatever services of the silo
-/// it needs and, if it is a sink's, the <see cref="StreamOutput"/>.</item>
-/// <item>Add a line below. A description with a type parameter has an implementation with the same one: <c>[typeof(JsonFiles&lt;&gt;)] = typeof(JsonFileSource&lt;&gt;)</c>.</item>
+/// <item>Describe it with a record in <c>src/Cluster/Streams/Sources</c> (or <c>Sinks</c>) that derives from <see cref="StreamSource{T}"/>
+/// (or <see cref="StreamSink{T}"/>), such as <c>record TextFiles(string Path) : StreamSource&lt;string&gt;</c>. It travels as JSON, so its
+/// properties are plain values, and lists and records of these.</item>
+/// <item>Implement <see cref="IStreamSource{T}"/> in <c>Inputs</c>, or <see cref="IStreamSink{T}"/> in <c>Outputs</c>. The constructor
+/// takes the description, whatever services of the silo it needs and, if it is a sink's, the <see cref="StreamOutput"/>.</item>
+/// <item>Add a line below. A description with a type parameter has an implementation with the same one: <c>[typeof(JsonFiles&lt;&gt;)] =
+/// typeof(JsonFileSource&lt;&gt;)</c>.</item>
 /// </list>
 /// </summary>
 internal static class StreamConnectors
@@ -51,7 +53,9 @@ internal static class StreamConnectors
         var definition = description.IsGenericType ? description.GetGenericTypeDefinition() : description;
         var implementation = known.GetValueOrDefault(definition)
             ?? services.GetServices<AddedConnector>().FirstOrDefault(added => added.Description == definition)?.Implementation
-            ?? throw new InvalidOperationException("This silo has no Kafka client. Add the package Cluster.Data.Kafka to the silos' project, and call siloBuilder.AddKafkaStreams().");
+            ?? throw new InvalidOperationException(
+                "This silo has no Kafka client. "
+                + "Add the package Cluster.Data.Kafka to the silos' project, and call siloBuilder.AddKafkaStreams().");
         return description.IsGenericType ? implementation.MakeGenericType(description.GetGenericArguments()) : implementation;
     }
 }

@@ -7,7 +7,8 @@ internal static partial class StreamLog
     [LoggerMessage(1, LogLevel.Warning, "Stream {Stream}: the grain storage does not take or give what the stream needs; trying again.")]
     public static partial void StorageFailed(this ILogger logger, Exception exception, string stream);
 
-    [LoggerMessage(2, LogLevel.Warning, "Stream {Stream}: the document {Document} is not needed any more and cannot be deleted. It stays in the grain storage.")]
+    [LoggerMessage(2, LogLevel.Warning,
+        "Stream {Stream}: the document {Document} is not needed any more and cannot be deleted. It stays in the grain storage.")]
     public static partial void DocumentLeft(this ILogger logger, Exception exception, string stream, string document);
 
     [LoggerMessage(3, LogLevel.Error, "Stream {Stream}: its pipeline cannot run on this silo.")]

@@ -4,8 +4,8 @@ using Orleans.Serialization.Invocation;
 namespace Cluster.Client;
 
 /// <summary>
-/// One sending of a call that may be sent several times. A filter may invoke its own context only once at a time, so each attempt goes through the
-/// filters as a call of its own, is recognised there, and hands its answer back to the call that it belongs to.
+/// One sending of a call that may be sent several times. A filter may invoke its own context only once at a time, so each attempt goes
+/// through the filters as a call of its own, is recognised there, and hands its answer back to the call that it belongs to.
 /// </summary>
 internal sealed class Attempt
 {

@@ -10,7 +10,8 @@ internal static class ClientHost
     public static IHost Build(Action<ClusterClientOptions>? configure)
     {
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
-        builder.Configuration.AddJsonFile(Path.Combine(AppContext.BaseDirectory, "appsettings.json"), optional: true).AddEnvironmentVariables();
+        builder.Configuration.AddJsonFile(Path.Combine(AppContext.BaseDirectory, "appsettings.json"), optional: true)
+            .AddEnvironmentVariables();
         builder.Services.AddCluster(builder.Configuration, configure);
         builder.Services.AddSingleton<IHostLifetime, OwnersLifetime>();
         return builder.Build();

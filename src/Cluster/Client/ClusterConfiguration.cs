@@ -10,7 +10,8 @@ internal sealed class ClusterConfiguration
     private const string ServiceKeyKey = "Orleans:Clustering:ServiceKey";
     private const string ClusterIdKey = "Orleans:ClusterId";
 
-    private static readonly string[] SiloSections = ["Orleans:Reminders", "Orleans:GrainStorage", "Orleans:GrainDirectory", "Orleans:Endpoints"];
+    private static readonly string[] SiloSections =
+        ["Orleans:Reminders", "Orleans:GrainStorage", "Orleans:GrainDirectory", "Orleans:Endpoints"];
 
     /// <summary>The file that a local cluster writes for its clients, below its working directory.</summary>
     internal static readonly string ClientFile = Path.Combine(DefaultFolder.Name, "client.json");
@@ -56,12 +57,16 @@ internal sealed class ClusterConfiguration
         }
         catch (Exception failure) when (failure is InvalidDataException or IOException or UnauthorizedAccessException)
         {
-            throw new ClusterException($"{file} names the cluster to connect to but cannot be read: {failure.Message} Remove it, or start the cluster again to have it rewritten.", failure);
+            throw new ClusterException(
+                $"{file} names the cluster to connect to but cannot be read: "
+                    + $"{failure.Message} Remove it, or start the cluster again to have it rewritten.",
+                failure);
         }
     }
 
     /// <summary>
-    /// A silo's settings do for a client: what is for silos alone is left out, since Orleans would look for providers of them that a client does not have.
+    /// A silo's settings do for a client: what is for silos alone is left out, since Orleans would look for providers of them that a client
+    /// does not have.
     /// </summary>
     public static IConfiguration WithoutSiloSections(IConfiguration settings) => Without(settings, SiloSections);
 
@@ -89,7 +94,8 @@ internal sealed class ClusterConfiguration
         var isOwn = provider is "Redis" or "Sqlite";
         if (isOwn && Settings[ServiceKeyKey] is { Length: > 0 } name && string.IsNullOrEmpty(Settings.GetConnectionString(name)))
         {
-            throw new ClusterException($"{Source} sets {ServiceKeyKey} to '{name}' but there is no connection string of that name; set ConnectionStrings:{name}.");
+            throw new ClusterException(
+                $"{Source} sets {ServiceKeyKey} to '{name}' but there is no connection string of that name; set ConnectionStrings:{name}.");
         }
     }
 }

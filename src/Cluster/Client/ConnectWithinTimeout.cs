@@ -38,7 +38,9 @@ internal sealed partial class ConnectWithinTimeout(
             throw new ClusterUnreachableException(
                 $"No silo of cluster '{_clusterId}' (named by {clustering.Source}) could be reached " +
                 $"within {options.Value.ConnectTimeout}. " +
-                $"Is it running? `cluster status` tells. {(tls is null ? $"If its silos require TLS, set {TlsSettings.SectionName}. " : "")}The last attempt failed with: {exception.Message}",
+                $"Is it running? `cluster status` tells. "
+                + $"{(tls is null ? $"If its silos require TLS, set {TlsSettings.SectionName}. " : "")}The last attempt failed with: "
+                + $"{exception.Message}",
                 exception);
         }
 
@@ -46,6 +48,7 @@ internal sealed partial class ConnectWithinTimeout(
         return true;
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Waiting up to {Timeout} for cluster '{ClusterId}' (named by {Source}): {Reason}")]
+    [LoggerMessage(
+        Level = LogLevel.Information, Message = "Waiting up to {Timeout} for cluster '{ClusterId}' (named by {Source}): {Reason}")]
     private static partial void LogWaiting(ILogger logger, string clusterId, string source, TimeSpan timeout, string reason);
 }

@@ -6,7 +6,9 @@ namespace Cluster.Client;
 
 internal sealed partial class FailoverFilter
 {
-    /// <summary>How many attempts follow each other at <see cref="ClusterClientOptions.AttemptTimeout"/>; the waits double after that.</summary>
+    /// <summary>
+    /// How many attempts follow each other at <see cref="ClusterClientOptions.AttemptTimeout"/>; the waits double after that.
+    /// </summary>
     private const int SteadyAttempts = 4;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
@@ -30,7 +32,8 @@ internal sealed partial class FailoverFilter
         {
             running.Add(Attempt.StartAsync(_runtime.Value, call.Context, call.Request));
             var nextAttempt = Earlier(time.GetElapsedTime(call.Start) + Patience(attempts), call.Deadline);
-            while (running.Count > 0 && await FirstEndedAsync(running, nextAttempt - time.GetElapsedTime(call.Start)).ConfigureAwait(false) is { } ended)
+            while (running.Count > 0
+                && await FirstEndedAsync(running, nextAttempt - time.GetElapsedTime(call.Start)).ConfigureAwait(false) is { } ended)
             {
                 running.Remove(ended);
                 if (ended.Exception?.InnerException is TimeoutException && IsOver(call))

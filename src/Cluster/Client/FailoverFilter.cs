@@ -9,12 +9,12 @@ using Orleans.Runtime.Messaging;
 namespace Cluster.Client;
 
 /// <summary>
-/// Stands between a client's grain references and Orleans: every call ends by its deadline, and a call marked <see cref="IdempotentAttribute"/>
-/// is repeated while time is left.
+/// Stands between a client's grain references and Orleans: every call ends by its deadline, and a call marked
+/// <see cref="IdempotentAttribute"/> is repeated while time is left.
 /// </summary>
 /// <remarks>
-/// Orleans fails nothing in a client when the silo that was to answer dies: the call waits for its response timeout, whichever gateway it went
-/// through, because the client does not watch membership.
+/// Orleans fails nothing in a client when the silo that was to answer dies: the call waits for its response timeout, whichever gateway it
+/// went through, because the client does not watch membership.
 /// </remarks>
 internal sealed partial class FailoverFilter(
     IServiceProvider services,
@@ -83,11 +83,14 @@ internal sealed partial class FailoverFilter(
         }
 
         return failure is null
-            ? new OutcomeUnknownException($"{call} got no answer within its deadline of {call.Deadline}. It may have taken effect, or may yet.")
+            ? new OutcomeUnknownException(
+                $"{call} got no answer within its deadline of {call.Deadline}. It may have taken effect, or may yet.")
             : new OutcomeUnknownException($"{call} lost its silo or its connection. It may have taken effect. {failure.Message}", failure);
     }
 
-    /// <summary>Whether the deadline has passed. Orleans' own response timeout ends at the same moment, and either may be noticed first.</summary>
+    /// <summary>
+    /// Whether the deadline has passed. Orleans' own response timeout ends at the same moment, and either may be noticed first.
+    /// </summary>
     private bool IsOver(Call call) => time.GetElapsedTime(call.Start) >= call.Deadline;
 
     /// <summary>Failures of the way to the grain and back, as opposed to what the grain itself answered.</summary>

@@ -7,7 +7,8 @@ internal sealed class GatewayConnections : IClusterConnectionStatusObserver
     private int _opened;
 
     /// <summary>
-    /// A mark of this moment when no connection is open, or null when one is. Nothing can have left the process as long as the mark stays what it was.
+    /// A mark of this moment when no connection is open, or null when one is. Nothing can have left the process as long as the mark stays
+    /// what it was.
     /// </summary>
     public int? DisconnectedMark
     {

@@ -41,7 +41,8 @@ public sealed partial class ClusterData
     public async Task<DataJob> StartAsync(string jobId, JobOptions options, CancellationToken cancellationToken = default)
     {
         JobOptionsValidation.ThrowIfInvalid(jobId, options);
-        await _grains.GetGrain<IJobGrain>(jobId).SubmitAsync(JobOptionsValidation.Portable(options), cancellationToken).ConfigureAwait(false);
+        await _grains.GetGrain<IJobGrain>(jobId).SubmitAsync(JobOptionsValidation.Portable(options), cancellationToken)
+            .ConfigureAwait(false);
         return Get(jobId);
     }
 
@@ -121,7 +122,8 @@ public sealed partial class ClusterData
     public async Task<IReadOnlyList<JobStatus>> ListAsync(int limit = 100, CancellationToken cancellationToken = default)
     {
         ThrowIfOutOfRange(limit);
-        return await GetLiveAsync(await Index.ListAsync(limit, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+        return await GetLiveAsync(await Index.ListAsync(limit, cancellationToken).ConfigureAwait(false), cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <summary>
@@ -146,7 +148,8 @@ public sealed partial class ClusterData
 
     /// <summary>The index knows of a job that has not ended only that.</summary>
     private async Task<IReadOnlyList<JobStatus>> GetLiveAsync(IEnumerable<JobStatus> listed, CancellationToken cancellationToken) =>
-        await Task.WhenAll(listed.Select(job => job.IsFinal ? Task.FromResult(job) : GetLiveAsync(job, cancellationToken))).ConfigureAwait(false);
+        await Task.WhenAll(listed.Select(job => job.IsFinal ? Task.FromResult(job) : GetLiveAsync(job, cancellationToken)))
+            .ConfigureAwait(false);
 
     private async Task<JobStatus> GetLiveAsync(JobStatus listed, CancellationToken cancellationToken)
     {

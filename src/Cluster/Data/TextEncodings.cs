@@ -5,8 +5,8 @@ using System.Text;
 namespace Cluster.Data;
 
 /// <summary>
-/// The encodings that text files may have: those of .NET and of System.Text.Encoding.CodePages, by the names that they have there, in Python
-/// or in iconv. Invalid bytes decode to U+FFFD.
+/// The encodings that text files may have: those of .NET and of System.Text.Encoding.CodePages, by the names that they have there, in
+/// Python or in iconv. Invalid bytes decode to U+FFFD.
 /// </summary>
 internal static class TextEncodings
 {
@@ -33,11 +33,14 @@ internal static class TextEncodings
     public static bool IsUtf8(Encoding encoding) => encoding.CodePage is Utf8 or Ascii;
 
     /// <summary>
-    /// True when a line feed is found without decoding, so that a file can be read from any line on. It is not where shift sequences change what
-    /// later bytes mean (ISO-2022, HZ), nor where byte 0A is another character (EBCDIC).
+    /// True when a line feed is found without decoding, so that a file can be read from any line on. It is not where shift sequences change
+    /// what later bytes mean (ISO-2022, HZ), nor where byte 0A is another character (EBCDIC).
     /// </summary>
     public static bool KeepsLines(Encoding encoding) => KeepLines.GetOrAdd(encoding.CodePage, static (codePage, encoding) =>
-        IsWide(encoding) || (codePage is not ((>= 50220 and <= 50229) or 52936) && Enumerable.Range(0, 256).All(lead => KeepsLine(encoding, (byte)lead))), encoding);
+        IsWide(encoding)
+            || (codePage is not ((>= 50220 and <= 50229) or 52936)
+                && Enumerable.Range(0, 256).All(lead => KeepsLine(encoding, (byte)lead))),
+            encoding);
 
     /// <summary>True for UTF-16 and UTF-32.</summary>
     public static bool IsWide(Encoding encoding) => encoding is UnicodeEncoding or UTF32Encoding;
@@ -46,7 +49,8 @@ internal static class TextEncodings
 
     /// <summary>Whether a line feed after a byte stays one, or makes an invalid pair with it, and whether no other byte is one.</summary>
     private static bool KeepsLine(Encoding encoding, byte lead) =>
-        encoding.GetString([lead, LineFeed]) is [.., '\n'] or "\uFFFD" && (lead == LineFeed || !encoding.GetString([lead]).Contains('\n', StringComparison.Ordinal));
+        encoding.GetString([lead, LineFeed]) is [.., '\n'] or "\uFFFD"
+            && (lead == LineFeed || !encoding.GetString([lead]).Contains('\n', StringComparison.Ordinal));
 
     /// <summary>Code pages by number (<c>1252</c>, <c>cp1252</c>), and the names without a hyphen, which .NET does not know.</summary>
     private static int? CodePageOf(string name) => name switch
@@ -55,7 +59,11 @@ internal static class TextEncodings
         "utf16" => 1200,
         "utf32" => 12000,
         "latin-1" => 28591,
-        _ => int.TryParse(name.StartsWith("cp", StringComparison.Ordinal) ? name[2..] : name, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+        _ => int.TryParse(
+            name.StartsWith("cp", StringComparison.Ordinal) ? name[2..] : name,
+            NumberStyles.None,
+            CultureInfo.InvariantCulture,
+            out var number)
             && number > 0 ? number : null,
     };
 

@@ -29,12 +29,14 @@ public sealed class ClusterLearning
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <exception cref="LearningFailedException">A file is missing or is not a table. The message names the line.</exception>
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
-    public Task<LearningTable> ReadAsync(string path, TableOptions? options = null, CancellationToken cancellationToken = default) => ReadAsync([path], options, cancellationToken);
+    public Task<LearningTable> ReadAsync(string path, TableOptions? options = null, CancellationToken cancellationToken = default) =>
+        ReadAsync([path], options, cancellationToken);
 
     /// <summary>
     /// Reads a table from several files with the same columns. See <see cref="ReadAsync(string, TableOptions?, CancellationToken)"/>.
     /// </summary>
-    public async Task<LearningTable> ReadAsync(IReadOnlyList<string> paths, TableOptions? options = null, CancellationToken cancellationToken = default)
+    public async Task<LearningTable> ReadAsync(
+        IReadOnlyList<string> paths, TableOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(paths);
         options ??= new TableOptions();
@@ -56,5 +58,7 @@ public sealed class ClusterLearning
     /// <exception cref="LearningFailedException">The file is corrupt, or was created by another tool.</exception>
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public async Task<TrainedModel> LoadOnnxAsync(string path, CancellationToken cancellationToken = default) =>
-        new(_work, await _work.RunAsync<FitResult>(new OpenTask(await File.ReadAllBytesAsync(path, cancellationToken).ConfigureAwait(false)), null, cancellationToken).ConfigureAwait(false));
+        new(_work, await _work.RunAsync<
+            FitResult>(new OpenTask(await File.ReadAllBytesAsync(path, cancellationToken).ConfigureAwait(false)), null, cancellationToken)
+                .ConfigureAwait(false));
 }

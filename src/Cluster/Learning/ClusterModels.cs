@@ -66,7 +66,8 @@ public sealed class ClusterModels
     /// <summary>
     /// Publishes the contents of an ONNX file. See <see cref="PublishAsync(string, string, OnnxOptions?, CancellationToken)"/>.
     /// </summary>
-    public async Task<PublishedModel> PublishAsync(string name, ReadOnlyMemory<byte> onnx, OnnxOptions? options = null, CancellationToken cancellationToken = default)
+    public async Task<PublishedModel> PublishAsync(
+        string name, ReadOnlyMemory<byte> onnx, OnnxOptions? options = null, CancellationToken cancellationToken = default)
     {
         ModelNames.ThrowIfInvalid(name);
         var size = MessageLimit.Of(_grains).PieceBytes;
@@ -98,13 +99,15 @@ public sealed class ClusterModels
     }
 
     /// <summary>Makes predictions for up to 100,000 rows in one call. See <see cref="PredictAsync"/>.</summary>
-    public async Task<IReadOnlyList<ModelPrediction>> PredictManyAsync(string name, IEnumerable<object> rows, CancellationToken cancellationToken = default)
+    public async Task<IReadOnlyList<ModelPrediction>> PredictManyAsync(
+        string name, IEnumerable<object> rows, CancellationToken cancellationToken = default)
     {
         ModelNames.ThrowIfInvalid(name);
         ArgumentNullException.ThrowIfNull(rows);
         var all = rows.ToArray();
         return all.Length <= MostRows
-            ? await _grains.GetGrain<IModelServerGrain>(name).PredictAsync(JsonSerializer.SerializeToUtf8Bytes(all, Options), cancellationToken).ConfigureAwait(false)
+            ? await _grains.GetGrain<IModelServerGrain>(name)
+                .PredictAsync(JsonSerializer.SerializeToUtf8Bytes(all, Options), cancellationToken).ConfigureAwait(false)
             : throw new ArgumentException($"There are {all.Length:N0} rows; one call predicts up to {MostRows:N0}.", nameof(rows));
     }
 
@@ -117,7 +120,8 @@ public sealed class ClusterModels
     }
 
     /// <summary>Lists all published models, sorted by name.</summary>
-    public Task<IReadOnlyList<PublishedModel>> ListAsync(CancellationToken cancellationToken = default) => Catalog.ListAsync(cancellationToken);
+    public Task<IReadOnlyList<PublishedModel>> ListAsync(CancellationToken cancellationToken = default) =>
+        Catalog.ListAsync(cancellationToken);
 
     /// <summary>Switches the version that serves predictions, for example to roll back a bad version.</summary>
     /// <exception cref="ModelNotFoundException">The model or version does not exist.</exception>

@@ -43,13 +43,16 @@ public sealed record ColumnTransformer : PipelineStep
     /// <exception cref="ArgumentException">A step is not a preprocessing step or appears twice.</exception>
     public IReadOnlyList<PipelineStep> this[params string[] names]
     {
-        get => Array.Find(Entries, entry => names.All(entry.Names.Contains))?.Steps ?? throw new KeyNotFoundException($"There is no entry for {string.Join(", ", names)}.");
+        get =>
+            Array.Find(Entries, entry => names.All(entry.Names.Contains))?.Steps
+                ?? throw new KeyNotFoundException($"There is no entry for {string.Join(", ", names)}.");
         init => Entries = With(new ColumnSteps(null, [.. names], [.. value]));
     }
 
     private ColumnSteps[] With(ColumnSteps added)
     {
-        if (added.Steps.Any(step => step is Estimator or ColumnTransformer) || added.Steps.DistinctBy(step => step.GetType()).Count() < added.Steps.Length)
+        if (added.Steps.Any(step => step is Estimator or ColumnTransformer)
+            || added.Steps.DistinctBy(step => step.GetType()).Count() < added.Steps.Length)
         {
             throw new ArgumentException("An entry takes a SimpleImputer, a StandardScaler and a OneHotEncoder, each at most once.");
         }
@@ -68,4 +71,5 @@ public sealed record ColumnTransformer : PipelineStep
 
 /// <summary>An entry of a <see cref="ColumnTransformer"/>: the columns of a kind, or those with some names, and their steps.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ColumnSteps")]
-internal sealed record ColumnSteps([property: Id(0)] Columns? Kind, [property: Id(1)] string[] Names, [property: Id(2)] PipelineStep[] Steps);
+internal sealed record ColumnSteps(
+    [property: Id(0)] Columns? Kind, [property: Id(1)] string[] Names, [property: Id(2)] PipelineStep[] Steps);

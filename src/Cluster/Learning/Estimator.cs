@@ -21,7 +21,8 @@ public abstract record Estimator : PipelineStep
     /// The table is not suitable for the estimator. The message gives the cause and a fix.
     /// </exception>
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
-    public Task<TrainedModel> FitAsync(LearningTable train, string target, IProgress<TrainingProgress>? progress = null, CancellationToken cancellationToken = default)
+    public Task<TrainedModel> FitAsync(
+        LearningTable train, string target, IProgress<TrainingProgress>? progress = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(train);
         ArgumentException.ThrowIfNullOrEmpty(target);
@@ -42,25 +43,32 @@ public abstract record Estimator : PipelineStep
     /// The table is not suitable for the estimator. The message gives the cause and a fix.
     /// </exception>
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
-    public async Task<IReadOnlyList<double>> CrossValidateAsync(LearningTable table, string target, int folds = 5, CancellationToken cancellationToken = default)
+    public async Task<IReadOnlyList<double>> CrossValidateAsync(
+        LearningTable table, string target, int folds = 5, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(table);
         var parts = table.Folds(folds, IsClassifier ? table.Schema.Find(target).Name : null);
         var fixedState = WithRandomState((uint)Random.Shared.Next());
         var scores = new double[folds];
         // Small tables wait for messages more than for processors.
-        await Parallel.ForEachAsync(Enumerable.Range(0, folds), new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = cancellationToken }, async (fold, token) =>
-        {
-            var model = await fixedState.FitAsync(parts[fold].Train, target, null, token).ConfigureAwait(false);
-            scores[fold] = (await model.ScoreAsync(parts[fold].Test, token).ConfigureAwait(false)).Score;
-        }).ConfigureAwait(false);
+        await Parallel.ForEachAsync(
+            Enumerable.Range(0, folds),
+            new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = cancellationToken },
+            async (fold, token) =>
+            {
+                var model = await fixedState.FitAsync(parts[fold].Train, target, null, token).ConfigureAwait(false);
+                scores[fold] = (await model.ScoreAsync(parts[fold].Test, token).ConfigureAwait(false)).Score;
+            }).ConfigureAwait(false);
         return scores;
     }
 
     /// <summary>Whether it predicts classes.</summary>
-    internal virtual bool IsClassifier => this is LogisticRegression or LinearSVC or SVC or DecisionTreeClassifier or RandomForestClassifier;
+    internal virtual bool IsClassifier =>
+        this is LogisticRegression or LinearSVC or SVC or DecisionTreeClassifier or RandomForestClassifier;
 
-    /// <summary>This estimator with a random state if it needs one and has none. A training that another silo repeats must draw the same numbers.</summary>
+    /// <summary>
+    /// This estimator with a random state if it needs one and has none. A training that another silo repeats must draw the same numbers.
+    /// </summary>
     internal virtual Estimator WithRandomState(uint randomState) => this;
 }
 

@@ -52,24 +52,31 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
     /// The table is not suitable for the estimator. The message gives the cause and a fix.
     /// </exception>
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
-    public async Task<GridSearchResult> FitAsync(LearningTable train, string target, IProgress<GridSearchTrial>? progress = null, CancellationToken cancellationToken = default)
+    public async Task<GridSearchResult> FitAsync(
+        LearningTable train, string target, IProgress<GridSearchTrial>? progress = null, CancellationToken cancellationToken = default)
     {
         var trials = new List<GridSearchTrial>();
         foreach (var settings in Combinations())
         {
             var candidate = settings.Aggregate(estimator, (changed, setting) => With(changed, setting.Key, setting.Value));
-            var trial = new GridSearchTrial(settings, await candidate.CrossValidateAsync(train, target, folds, cancellationToken).ConfigureAwait(false)) { Estimator = candidate };
+            var trial = new GridSearchTrial(settings, await candidate.CrossValidateAsync(train, target, folds, cancellationToken)
+                .ConfigureAwait(false))
+            {
+                Estimator = candidate,
+            };
             trials.Add(trial);
             progress?.Report(trial);
         }
 
         var best = trials.MaxBy(trial => trial.Score)!;
-        return new GridSearchResult(await best.Estimator.FitAsync(train, target, null, cancellationToken).ConfigureAwait(false), best, trials);
+        return new GridSearchResult(
+            await best.Estimator.FitAsync(train, target, null, cancellationToken).ConfigureAwait(false), best, trials);
     }
 
     private IEnumerable<IReadOnlyDictionary<string, object?>> Combinations() => _values.Aggregate(
         (IEnumerable<IReadOnlyDictionary<string, object?>>)[new Dictionary<string, object?>()],
-        (all, setting) => all.SelectMany(_ => setting.Value, (settings, value) => new Dictionary<string, object?>(settings) { [setting.Key] = value }));
+        (all, setting) =>
+            all.SelectMany(_ => setting.Value, (settings, value) => new Dictionary<string, object?>(settings) { [setting.Key] = value }));
 
     private static Estimator With(Estimator estimator, string setting, object? value)
     {
@@ -83,7 +90,9 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
             {
                 var changed = step with { };
                 property.SetValue(changed, Convert(property, setting, value));
-                return estimator is Pipeline ? new Pipeline([.. steps.Select(other => ReferenceEquals(other, step) ? changed : other)]) : (Estimator)changed;
+                return estimator is Pipeline
+                    ? new Pipeline([.. steps.Select(other => ReferenceEquals(other, step) ? changed : other)])
+                    : (Estimator)changed;
             }
         }
 
@@ -121,7 +130,9 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
         }
         catch (Exception e) when (e is InvalidCastException or FormatException or OverflowException or ArgumentException)
         {
-            throw new ArgumentException($"{setting} cannot be '{value}'. It is {(type.IsEnum ? string.Join(", ", Enum.GetNames(type)) : $"of type {type.Name}")}.", e);
+            throw new ArgumentException(
+                $"{setting} cannot be '{value}'. It is {(type.IsEnum ? string.Join(", ", Enum.GetNames(type)) : $"of type {type.Name}")}.",
+                e);
         }
     }
 }
@@ -146,7 +157,8 @@ public sealed record GridSearchTrial(IReadOnlyDictionary<string, object?> Settin
     /// <summary>Returns the settings and the mean score.</summary>
     public override string ToString()
     {
-        var settings = Settings.Select(setting => string.Create(CultureInfo.InvariantCulture, $"{setting.Key} = {setting.Value ?? "null"}"));
+        var settings = Settings.Select(
+            setting => string.Create(CultureInfo.InvariantCulture, $"{setting.Key} = {setting.Value ?? "null"}"));
         return string.Create(CultureInfo.InvariantCulture, $"{string.Join(", ", settings)}: {Score:0.####}");
     }
 }

@@ -64,7 +64,8 @@ public sealed class LearningTable
 
         return found.Missing == Rows
             ? throw new ArgumentException($"No row has a value in column '{column}'.", nameof(column))
-            : new LearningTable(Work, _rows with { Selections = [new RowSelection(0, 0, false, found.Name)] }, Schema, Rows - found.Missing);
+            : new LearningTable(
+                Work, _rows with { Selections = [new RowSelection(0, 0, false, found.Name)] }, Schema, Rows - found.Missing);
     }
 
     /// <summary>
@@ -79,20 +80,26 @@ public sealed class LearningTable
     {
         if (!(testSize > 0) || (testSize >= 1 && testSize != Math.Floor(testSize)))
         {
-            throw new ArgumentOutOfRangeException(nameof(testSize), testSize, "Give a share of the rows between 0 and 1, or a whole number of rows.");
+            throw new ArgumentOutOfRangeException(
+                nameof(testSize), testSize, "Give a share of the rows between 0 and 1, or a whole number of rows.");
         }
 
         var test = testSize < 1 ? (long)Math.Ceiling(testSize * Rows) : (long)testSize;
         if (test >= Rows)
         {
-            throw new ArgumentOutOfRangeException(nameof(testSize), testSize, $"The table has {Rows} rows, of which none would be left to train on.");
+            throw new ArgumentOutOfRangeException(
+                nameof(testSize), testSize, $"The table has {Rows} rows, of which none would be left to train on.");
         }
 
         var state = randomState ?? (uint)Random.Shared.Next();
         return (Part(false, Rows - test), Part(true, test));
 
         LearningTable Part(bool isTest, long count) =>
-            new(Work, _rows with { Selections = [.. _rows.Selections, new RowSelection(state, testSize, isTest, IsInOrder: !shuffle)] }, Schema, count);
+            new(
+                Work,
+                _rows with { Selections = [.. _rows.Selections, new RowSelection(state, testSize, isTest, IsInOrder: !shuffle)] },
+                Schema,
+                count);
     }
 
     /// <summary>
@@ -117,6 +124,10 @@ public sealed class LearningTable
         })];
 
         LearningTable Part(int fold, bool isTest, long count) =>
-            new(Work, _rows with { Selections = [.. _rows.Selections, new RowSelection(0, 0, isTest, column, folds, fold)] }, Schema, count);
+            new(
+                Work,
+                _rows with { Selections = [.. _rows.Selections, new RowSelection(0, 0, isTest, column, folds, fold)] },
+                Schema,
+                count);
     }
 }

@@ -15,7 +15,8 @@ internal sealed class LearningWork(IGrainFactory grains)
 
     /// <exception cref="LearningFailedException">The task failed.</exception>
     /// <exception cref="ClusterUnreachableException">No silo answers.</exception>
-    public async Task<TResult> RunAsync<TResult>(LearningTask task, IProgress<TrainingProgress>? progress, CancellationToken cancellationToken)
+    public async Task<TResult> RunAsync<TResult>(
+        LearningTask task, IProgress<TrainingProgress>? progress, CancellationToken cancellationToken)
         where TResult : LearningResult
     {
         var grain = grains.GetGrain<ILearningGrain>(Guid.NewGuid());
@@ -62,14 +63,17 @@ internal sealed class LearningWork(IGrainFactory grains)
                 // A driver that does not know the task goes on where the one before it ended, if there was one.
                 (seen, isKnown) = (answer.IsUnknown ? seen : answer.Version, !answer.IsUnknown);
             }
-            catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException or OutcomeUnknownException && TimeProvider.System.GetElapsedTime(answered) < Patience)
+            catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException or OutcomeUnknownException
+                && TimeProvider.System.GetElapsedTime(answered) < Patience)
             {
-                // The silo is gone or not to be reached. The next call finds the task's new silo, which is told the task when it asks for it.
+                // The silo is gone or not to be reached. The next call finds the task's new silo, which is told the task when it asks for
+                // it.
                 await Task.Delay(Pace, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException or OutcomeUnknownException)
             {
-                throw new ClusterUnreachableException($"No silo has answered for {Patience.TotalSeconds:0} s. The training can be run again when the cluster is healthy.", e);
+                throw new ClusterUnreachableException(
+                    $"No silo has answered for {Patience.TotalSeconds:0} s. The training can be run again when the cluster is healthy.", e);
             }
         }
 
@@ -77,7 +81,8 @@ internal sealed class LearningWork(IGrainFactory grains)
         async Task<LearningTask> SendAsync()
         {
             var limit = MessageLimit.Of(grains);
-            if (task is not IModelTask { Model: var model } large || model.Length <= limit.WholeBytes) return task;
+            if (task is not IModelTask { Model: var model } large || model.Length <= limit.WholeBytes)
+                return task;
             for (var offset = 0; offset < model.Length; offset += limit.PieceBytes)
             {
                 var piece = Pieces.At(model, offset, limit.PieceBytes);
@@ -91,7 +96,8 @@ internal sealed class LearningWork(IGrainFactory grains)
         // Null if the driver died before the client had the whole model.
         async Task<LearningResult?> ReceiveAsync(LearningResult result)
         {
-            if (result is not LargeFitResult large) return result;
+            if (result is not LargeFitResult large)
+                return result;
             var model = await Pieces.ReadAsync(large.Length, offset =>
             {
                 answered = TimeProvider.System.GetTimestamp();

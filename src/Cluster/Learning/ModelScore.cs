@@ -40,4 +40,5 @@ public sealed record ModelScore
 /// <param name="Rows">The number of rows in this class.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ClassScore")]
 public sealed record ClassScore(
-    [property: Id(0)] string Name, [property: Id(1)] double Precision, [property: Id(2)] double Recall, [property: Id(3)] double F1, [property: Id(4)] long Rows);
+    [property: Id(0)] string Name, [property: Id(1)] double Precision, [property: Id(2)] double Recall, [property: Id(3)] double F1,
+    [property: Id(4)] long Rows);

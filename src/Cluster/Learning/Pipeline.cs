@@ -73,7 +73,8 @@ public sealed record Pipeline : Estimator
         ArgumentNullException.ThrowIfNull(steps);
         if (steps is not [.., Estimator last] || last is Pipeline || steps.Count(step => step is Estimator) > 1)
         {
-            throw new ArgumentException("The last step of a pipeline, and no other, is an estimator such as LogisticRegression.", nameof(steps));
+            throw new ArgumentException(
+                "The last step of a pipeline, and no other, is an estimator such as LogisticRegression.", nameof(steps));
         }
 
         if (steps.GroupBy(step => step.GetType()).FirstOrDefault(group => group.Count() > 1) is { } twice)
@@ -83,7 +84,8 @@ public sealed record Pipeline : Estimator
 
         if (steps.Count > 2 && steps.Any(step => step is ColumnTransformer))
         {
-            throw new ArgumentException("A ColumnTransformer is the only step before the estimator. Put the other steps into its entries.", nameof(steps));
+            throw new ArgumentException(
+                "A ColumnTransformer is the only step before the estimator. Put the other steps into its entries.", nameof(steps));
         }
 
         Steps = [.. steps];
@@ -95,5 +97,6 @@ public sealed record Pipeline : Estimator
 
     internal override bool IsClassifier => ((Estimator)Steps[^1]).IsClassifier;
 
-    internal override Estimator WithRandomState(uint randomState) => this with { Steps = [.. Steps.SkipLast(1), ((Estimator)Steps[^1]).WithRandomState(randomState)] };
+    internal override Estimator WithRandomState(uint randomState) =>
+        this with { Steps = [.. Steps.SkipLast(1), ((Estimator)Steps[^1]).WithRandomState(randomState)] };
 }

@@ -7,7 +7,8 @@ namespace Cluster.Learning;
 /// <param name="Version">The number of the version that serves predictions.</param>
 /// <param name="Versions">All versions, oldest first.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.PublishedModel")]
-public sealed record PublishedModel([property: Id(0)] string Name, [property: Id(1)] int Version, [property: Id(2)] IReadOnlyList<ModelVersion> Versions);
+public sealed record PublishedModel(
+    [property: Id(0)] string Name, [property: Id(1)] int Version, [property: Id(2)] IReadOnlyList<ModelVersion> Versions);
 
 /// <summary>A version of a published model.</summary>
 /// <param name="Number">The version number, starting at 1. Numbers are never reused.</param>
@@ -50,7 +51,8 @@ public sealed record ModelDescription
 /// <param name="Numbers">The number of numeric values per row, or null if it may vary. Always 1, except in models from other tools.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelInput")]
 public sealed record ModelInput(
-    [property: Id(0)] string Name, [property: Id(1)] IReadOnlyList<string> Categories, [property: Id(2)] bool IsText = false, [property: Id(3)] int? Numbers = 1);
+    [property: Id(0)] string Name, [property: Id(1)] IReadOnlyList<string> Categories, [property: Id(2)] bool IsText = false, [property: Id(
+        3)] int? Numbers = 1);
 
 /// <summary>A model's prediction for one row.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelPrediction")]
@@ -84,7 +86,8 @@ public sealed record ModelPrediction
 
     /// <summary>Returns the predicted class or number.</summary>
     public override string ToString() =>
-        Label ?? Number?.ToString("r", CultureInfo.InvariantCulture) ?? string.Join(", ", Scores.Select(score => score.ToString("r", CultureInfo.InvariantCulture)));
+        Label ?? Number?.ToString("r", CultureInfo.InvariantCulture)
+            ?? string.Join(", ", Scores.Select(score => score.ToString("r", CultureInfo.InvariantCulture)));
 }
 
 /// <summary>Supplies the column and class names that an ONNX file from another tool does not contain.</summary>

@@ -16,7 +16,8 @@ public sealed record TableSchema([property: Id(0)] IReadOnlyList<TableColumn> Co
     public TableColumn Find(string name) =>
         Columns.FirstOrDefault(column => column.Name == name)
         ?? (Columns.Where(column => column.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).ToList() is [var only] ? only : null)
-        ?? throw new ArgumentException($"The table has no column '{name}'. Its columns are {string.Join(", ", Columns.Select(column => column.Name))}.", nameof(name));
+        ?? throw new ArgumentException(
+            $"The table has no column '{name}'. Its columns are {string.Join(", ", Columns.Select(column => column.Name))}.", nameof(name));
 
     /// <inheritdoc/>
     public override string ToString() => string.Join(Environment.NewLine, Columns);
@@ -30,7 +31,8 @@ public sealed record TableSchema([property: Id(0)] IReadOnlyList<TableColumn> Co
 /// <param name="Distinct">The number of distinct values, or null if there are more than 1,000.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TableColumn")]
 public sealed record TableColumn(
-    [property: Id(0)] string Name, [property: Id(1)] ColumnKind Kind, [property: Id(2)] long Missing, [property: Id(3)] IReadOnlyList<string> Categories,
+    [property: Id(0)] string Name, [property: Id(1)] ColumnKind Kind, [property: Id(2)] long Missing, [property: Id(
+        3)] IReadOnlyList<string> Categories,
     [property: Id(4)] int? Distinct)
 {
     /// <summary>Gets whether the column contains a number that is not an integer.</summary>
@@ -51,7 +53,9 @@ public sealed record TableColumn(
             ColumnKind.RowNames => "row names, not used",
             _ => "number",
         };
-        var missing = Missing > 0 && Kind is ColumnKind.Number or ColumnKind.Category ? string.Create(CultureInfo.InvariantCulture, $", {Missing:N0} missing") : "";
+        var missing = Missing > 0 && Kind is ColumnKind.Number or ColumnKind.Category
+            ? string.Create(CultureInfo.InvariantCulture, $", {Missing:N0} missing")
+            : "";
         return $"{(Name.Length > 0 ? Name : "(no name)")}: {kind}{missing}";
     }
 }

@@ -34,7 +34,8 @@ public sealed class TrainedModel
     public async Task<ModelScore> ScoreAsync(LearningTable table, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(table);
-        return (await _work.RunAsync<ScoreResult>(new ScoreTask(table.Selected, _model), null, cancellationToken).ConfigureAwait(false)).Score;
+        return (await _work.RunAsync<ScoreResult>(new ScoreTask(table.Selected, _model), null, cancellationToken).ConfigureAwait(false))
+            .Score;
     }
 
     /// <summary>Predicts the target of each row, in row order. Each prediction is a number or, for a classifier, a class name.</summary>
@@ -59,7 +60,8 @@ public sealed class TrainedModel
     public async Task<IReadOnlyList<double>> PredictValuesAsync(LearningTable table, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(table);
-        return (await _work.RunAsync<PredictResult>(new PredictTask(table.Selected, _model), null, cancellationToken).ConfigureAwait(false)).Values;
+        return (await _work.RunAsync<PredictResult>(new PredictTask(table.Selected, _model), null, cancellationToken).ConfigureAwait(false))
+            .Values;
     }
 
     /// <summary>
@@ -68,7 +70,8 @@ public sealed class TrainedModel
     /// </summary>
     /// <param name="path">The path of the file. An existing file is replaced.</param>
     /// <param name="cancellationToken">Cancels the write.</param>
-    public Task SaveOnnxAsync(string path, CancellationToken cancellationToken = default) => File.WriteAllBytesAsync(path, _model, cancellationToken);
+    public Task SaveOnnxAsync(string path, CancellationToken cancellationToken = default) =>
+        File.WriteAllBytesAsync(path, _model, cancellationToken);
 
     /// <summary>
     /// Saves the weights of a <see cref="NeuralNet"/> for PyTorch's <c>load_state_dict(torch.load(path))</c>. The file does not include the
@@ -89,7 +92,8 @@ public sealed class TrainedModel
     internal static async Task<TrainedModel> FitAsync(
         Estimator estimator, LearningTable train, string target, IProgress<TrainingProgress>? progress, CancellationToken cancellationToken)
     {
-        var result = await train.Work.RunAsync<FitResult>(new FitTask(train.Selected, train.Schema.Find(target).Name, estimator), progress, cancellationToken).ConfigureAwait(false);
+        var result = await train.Work.RunAsync<FitResult>(
+            new FitTask(train.Selected, train.Schema.Find(target).Name, estimator), progress, cancellationToken).ConfigureAwait(false);
         return new TrainedModel(train.Work, result);
     }
 }

@@ -8,4 +8,5 @@ namespace Cluster.Learning;
 /// optimality conditions, or a network's loss. Null if the rounds do not converge toward an optimum.
 /// </param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TrainingProgress")]
-public sealed record TrainingProgress([property: Id(0)] string Step, [property: Id(1)] int Round, [property: Id(2)] double? Distance = null);
+public sealed record TrainingProgress(
+    [property: Id(0)] string Step, [property: Id(1)] int Round, [property: Id(2)] double? Distance = null);

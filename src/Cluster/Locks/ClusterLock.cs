@@ -53,11 +53,13 @@ public sealed class ClusterLock : IFencedLock
     async ValueTask<IFencedLockHandle> IFencedLock.AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
         await AcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
 
-    async ValueTask<IDistributedSynchronizationHandle?> IDistributedLock.TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
-        await DistributedLockCalls.AskAsync(() => TryAcquireAsync(timeout, cancellationToken)).ConfigureAwait(false);
+    async ValueTask<IDistributedSynchronizationHandle?> IDistributedLock.TryAcquireAsync(
+        TimeSpan timeout, CancellationToken cancellationToken) =>
+            await DistributedLockCalls.AskAsync(() => TryAcquireAsync(timeout, cancellationToken)).ConfigureAwait(false);
 
-    async ValueTask<IDistributedSynchronizationHandle> IDistributedLock.AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        await DistributedLockCalls.AskAsync(() => AcquireAsync(timeout, cancellationToken)).ConfigureAwait(false);
+    async ValueTask<IDistributedSynchronizationHandle> IDistributedLock.AcquireAsync(
+        TimeSpan? timeout, CancellationToken cancellationToken) =>
+            await DistributedLockCalls.AskAsync(() => AcquireAsync(timeout, cancellationToken)).ConfigureAwait(false);
 
     IDistributedSynchronizationHandle? IDistributedLock.TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
         DistributedLockCalls.Ask(() => TryAcquireAsync(timeout, cancellationToken));

@@ -17,18 +17,22 @@ public sealed partial class ClusterLocks
     /// Not all locks were granted within <paramref name="timeout"/>. None is held, and all requests are withdrawn.
     /// </exception>
     /// <exception cref="OperationCanceledException">The call was canceled. No lock is held, and all requests are withdrawn.</exception>
-    public async ValueTask<LockHandles> AcquireAllAsync(IEnumerable<string> names, TimeSpan? timeout = null, CancellationToken cancellationToken = default)
+    public async ValueTask<LockHandles> AcquireAllAsync(
+        IEnumerable<string> names, TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         string[] ordered = InOrder(names);
         return await TryAcquireAllAsync(ordered, timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false)
-            ?? throw new TimeoutException($"The locks {string.Join(", ", ordered)} were not all granted within {timeout}. None is held, and the requests are withdrawn.");
+            ?? throw new TimeoutException(
+                $"The locks {string.Join(", ", ordered)} were not all granted within {timeout}. "
+                + $"None is held, and the requests are withdrawn.");
     }
 
     /// <summary>
     /// Acquires locks like <see cref="AcquireAllAsync"/>, but returns null and holds none if they are not all granted within
     /// <paramref name="timeout"/>. The default timeout, zero, tries once.
     /// </summary>
-    public async ValueTask<LockHandles?> TryAcquireAllAsync(IEnumerable<string> names, TimeSpan timeout = default, CancellationToken cancellationToken = default)
+    public async ValueTask<LockHandles?> TryAcquireAllAsync(
+        IEnumerable<string> names, TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
         var taken = await TakeInOrderAsync(InOrder(names), timeout, cancellationToken).ConfigureAwait(false);
         return taken.Count > 0 ? new LockHandles(taken) : null;

@@ -8,7 +8,8 @@ namespace Cluster.Locks;
 /// Provides cluster-wide locks, which silos keep in memory. Fencing tokens always increase, and leases renew automatically. This class also
 /// implements the provider interfaces of DistributedLock. See docs/guarantees.md for the behavior under crashes, pauses and partitions.
 /// </summary>
-public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgradeableReaderWriterLockProvider, IDistributedSemaphoreProvider
+public sealed partial class ClusterLocks
+    : IFencedLockProvider, IDistributedUpgradeableReaderWriterLockProvider, IDistributedSemaphoreProvider
 {
     private const int LongestName = 512;
     private readonly LockSession _session;
@@ -54,11 +55,13 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
     /// Lists the locks and semaphores in use whose names start with <paramref name="prefix"/>, ordered by name. Each shard is read
     /// separately, so the list is not a snapshot.
     /// </summary>
-    public async Task<IReadOnlyList<LockStatus>> ListAsync(string prefix = "", int limit = 1000, CancellationToken cancellationToken = default)
+    public async Task<IReadOnlyList<LockStatus>> ListAsync(
+        string prefix = "", int limit = 1000, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
-        var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).ListAsync(prefix, limit))).WaitAsync(cancellationToken).ConfigureAwait(false);
+        var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).ListAsync(prefix, limit)))
+            .WaitAsync(cancellationToken).ConfigureAwait(false);
         return [.. parts.SelectMany(part => part).OrderBy(status => status.Name, StringComparer.Ordinal).Take(limit)];
     }
 
@@ -73,8 +76,11 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
     {
         ArgumentNullException.ThrowIfNull(filter);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
-        var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).FindAsync(filter, limit))).WaitAsync(cancellationToken).ConfigureAwait(false);
-        return new LockList([.. parts.SelectMany(part => part.Locks).OrderBy(status => status.Name, StringComparer.Ordinal).Take(limit)], parts.Sum(part => part.Total));
+        var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).FindAsync(filter, limit)))
+            .WaitAsync(cancellationToken).ConfigureAwait(false);
+        return new LockList(
+            [.. parts.SelectMany(part => part.Locks).OrderBy(status => status.Name, StringComparer.Ordinal).Take(limit)],
+            parts.Sum(part => part.Total));
     }
 
     /// <summary>
@@ -83,14 +89,16 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
     /// </summary>
     public async Task<LockStatistics> StatisticsAsync(CancellationToken cancellationToken = default)
     {
-        var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).CountAsync())).WaitAsync(cancellationToken).ConfigureAwait(false);
+        var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).CountAsync()))
+            .WaitAsync(cancellationToken).ConfigureAwait(false);
         return parts.Aggregate((a, b) => a + b);
     }
 
     /// <summary>Gets the status of a lock or semaphore, or null if it has no holders or waiters.</summary>
     public async Task<LockStatus?> DescribeAsync(string name, bool isSemaphore = false, CancellationToken cancellationToken = default)
     {
-        var found = await Shard(LockShards.Of(Checked(name))).ListAsync(name, int.MaxValue).WaitAsync(cancellationToken).ConfigureAwait(false);
+        var found = await Shard(LockShards.Of(Checked(name))).ListAsync(name, int.MaxValue).WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
         return found.FirstOrDefault(status => status.Name == name && status.IsSemaphore == isSemaphore);
     }
 
@@ -101,7 +109,8 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
     public async Task<IReadOnlyList<LockWait>> WaitsAsync(string prefix = "", CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).WaitsAsync(ofOwners: false))).WaitAsync(cancellationToken).ConfigureAwait(false);
+        var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).WaitsAsync(ofOwners: false)))
+            .WaitAsync(cancellationToken).ConfigureAwait(false);
         return
         [
             .. parts.SelectMany(part => part.Locks)
@@ -123,7 +132,8 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
     /// <param name="by">The person to record in the audit trail. Defaults to this process's user and machine name.</param>
     /// <param name="isSemaphore">True to break a semaphore, in which case all holders lose their permits.</param>
     /// <param name="cancellationToken">Cancels the wait. The lock may still be broken.</param>
-    public Task<LockBreakRecord?> BreakAsync(string name, string reason, string? by = null, bool isSemaphore = false, CancellationToken cancellationToken = default)
+    public Task<LockBreakRecord?> BreakAsync(
+        string name, string reason, string? by = null, bool isSemaphore = false, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(reason);
         return Shard(LockShards.Of(Checked(name)))
@@ -134,7 +144,8 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
     /// <summary>Gets the audit trail of broken locks, oldest first.</summary>
     public async Task<IReadOnlyList<LockBreakRecord>> BreaksAsync(CancellationToken cancellationToken = default)
     {
-        var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).BreaksAsync())).WaitAsync(cancellationToken).ConfigureAwait(false);
+        var parts = await Task.WhenAll(Enumerable.Range(0, LockShards.Count).Select(i => Shard(i).BreaksAsync()))
+            .WaitAsync(cancellationToken).ConfigureAwait(false);
         return [.. parts.SelectMany(part => part).OrderBy(record => record.At)];
     }
 
@@ -144,8 +155,9 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
 
     IDistributedReaderWriterLock IDistributedReaderWriterLockProvider.CreateReaderWriterLock(string name) => ReaderWriterLock(name);
 
-    IDistributedUpgradeableReaderWriterLock IDistributedUpgradeableReaderWriterLockProvider.CreateUpgradeableReaderWriterLock(string name) =>
-        ReaderWriterLock(name);
+    IDistributedUpgradeableReaderWriterLock IDistributedUpgradeableReaderWriterLockProvider.CreateUpgradeableReaderWriterLock(
+        string name) =>
+            ReaderWriterLock(name);
 
     IDistributedSemaphore IDistributedSemaphoreProvider.CreateSemaphore(string name, int maxCount) => Semaphore(name, maxCount);
 
@@ -154,7 +166,8 @@ public sealed partial class ClusterLocks : IFencedLockProvider, IDistributedUpgr
         ArgumentException.ThrowIfNullOrEmpty(name);
         return name.Length <= LongestName
             ? name
-            : throw new ArgumentException($"The name of a lock may have at most {LongestName} characters; this one has {name.Length}.", nameof(name));
+            : throw new ArgumentException(
+                $"The name of a lock may have at most {LongestName} characters; this one has {name.Length}.", nameof(name));
     }
 
     internal LockSession Session => _session;

@@ -42,13 +42,17 @@ public sealed class ClusterReaderWriterLock : IDistributedUpgradeableReaderWrite
     /// Tries to acquire a read lock that can be upgraded to a write lock. Withdraws the request and returns null if the lock is not granted
     /// within <paramref name="timeout"/>. The default timeout, zero, tries once.
     /// </summary>
-    public async ValueTask<UpgradeableLockHandle?> TryAcquireUpgradeableReadLockAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        (UpgradeableLockHandle?)await _session.TryAcquireAsync(_upgradeable, sticky: false, timeout, cancellationToken).ConfigureAwait(false);
+    public async ValueTask<UpgradeableLockHandle?> TryAcquireUpgradeableReadLockAsync(
+        TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
+            (UpgradeableLockHandle?)await _session.TryAcquireAsync(_upgradeable, sticky: false, timeout, cancellationToken)
+                .ConfigureAwait(false);
 
     /// <summary>Acquires a read lock that can be upgraded to a write lock.</summary>
     /// <exception cref="TimeoutException">The lock was not granted within <paramref name="timeout"/>. The request is withdrawn.</exception>
-    public async ValueTask<UpgradeableLockHandle> AcquireUpgradeableReadLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
-        (UpgradeableLockHandle)await _session.AcquireAsync(_upgradeable, sticky: false, timeout, cancellationToken).ConfigureAwait(false);
+    public async ValueTask<UpgradeableLockHandle> AcquireUpgradeableReadLockAsync(
+        TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
+            (UpgradeableLockHandle)await _session.AcquireAsync(_upgradeable, sticky: false, timeout, cancellationToken)
+                .ConfigureAwait(false);
 
     /// <summary>
     /// Tries to acquire the lock for writing. Withdraws the request and returns null if the lock is not granted within
@@ -62,29 +66,37 @@ public sealed class ClusterReaderWriterLock : IDistributedUpgradeableReaderWrite
     public ValueTask<LockHandle> AcquireWriteLockAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         _session.AcquireAsync(_write, sticky: false, timeout, cancellationToken);
 
-    async ValueTask<IDistributedSynchronizationHandle?> IDistributedReaderWriterLock.TryAcquireReadLockAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
-        await DistributedLockCalls.AskAsync(() => TryAcquireReadLockAsync(timeout, cancellationToken)).ConfigureAwait(false);
+    async ValueTask<IDistributedSynchronizationHandle?> IDistributedReaderWriterLock.TryAcquireReadLockAsync(
+        TimeSpan timeout, CancellationToken cancellationToken) =>
+            await DistributedLockCalls.AskAsync(() => TryAcquireReadLockAsync(timeout, cancellationToken)).ConfigureAwait(false);
 
-    async ValueTask<IDistributedSynchronizationHandle> IDistributedReaderWriterLock.AcquireReadLockAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        await DistributedLockCalls.AskAsync(() => AcquireReadLockAsync(timeout, cancellationToken)).ConfigureAwait(false);
+    async ValueTask<IDistributedSynchronizationHandle> IDistributedReaderWriterLock.AcquireReadLockAsync(
+        TimeSpan? timeout, CancellationToken cancellationToken) =>
+            await DistributedLockCalls.AskAsync(() => AcquireReadLockAsync(timeout, cancellationToken)).ConfigureAwait(false);
 
-    IDistributedSynchronizationHandle? IDistributedReaderWriterLock.TryAcquireReadLock(TimeSpan timeout, CancellationToken cancellationToken) =>
-        DistributedLockCalls.Ask(() => TryAcquireReadLockAsync(timeout, cancellationToken));
+    IDistributedSynchronizationHandle? IDistributedReaderWriterLock.TryAcquireReadLock(
+        TimeSpan timeout, CancellationToken cancellationToken) =>
+            DistributedLockCalls.Ask(() => TryAcquireReadLockAsync(timeout, cancellationToken));
 
-    IDistributedSynchronizationHandle IDistributedReaderWriterLock.AcquireReadLock(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        DistributedLockCalls.Ask(() => AcquireReadLockAsync(timeout, cancellationToken));
+    IDistributedSynchronizationHandle IDistributedReaderWriterLock.AcquireReadLock(
+        TimeSpan? timeout, CancellationToken cancellationToken) =>
+            DistributedLockCalls.Ask(() => AcquireReadLockAsync(timeout, cancellationToken));
 
-    async ValueTask<IDistributedSynchronizationHandle?> IDistributedReaderWriterLock.TryAcquireWriteLockAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
-        await DistributedLockCalls.AskAsync(() => TryAcquireWriteLockAsync(timeout, cancellationToken)).ConfigureAwait(false);
+    async ValueTask<IDistributedSynchronizationHandle?> IDistributedReaderWriterLock.TryAcquireWriteLockAsync(
+        TimeSpan timeout, CancellationToken cancellationToken) =>
+            await DistributedLockCalls.AskAsync(() => TryAcquireWriteLockAsync(timeout, cancellationToken)).ConfigureAwait(false);
 
-    async ValueTask<IDistributedSynchronizationHandle> IDistributedReaderWriterLock.AcquireWriteLockAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        await DistributedLockCalls.AskAsync(() => AcquireWriteLockAsync(timeout, cancellationToken)).ConfigureAwait(false);
+    async ValueTask<IDistributedSynchronizationHandle> IDistributedReaderWriterLock.AcquireWriteLockAsync(
+        TimeSpan? timeout, CancellationToken cancellationToken) =>
+            await DistributedLockCalls.AskAsync(() => AcquireWriteLockAsync(timeout, cancellationToken)).ConfigureAwait(false);
 
-    IDistributedSynchronizationHandle? IDistributedReaderWriterLock.TryAcquireWriteLock(TimeSpan timeout, CancellationToken cancellationToken) =>
-        DistributedLockCalls.Ask(() => TryAcquireWriteLockAsync(timeout, cancellationToken));
+    IDistributedSynchronizationHandle? IDistributedReaderWriterLock.TryAcquireWriteLock(
+        TimeSpan timeout, CancellationToken cancellationToken) =>
+            DistributedLockCalls.Ask(() => TryAcquireWriteLockAsync(timeout, cancellationToken));
 
-    IDistributedSynchronizationHandle IDistributedReaderWriterLock.AcquireWriteLock(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        DistributedLockCalls.Ask(() => AcquireWriteLockAsync(timeout, cancellationToken));
+    IDistributedSynchronizationHandle IDistributedReaderWriterLock.AcquireWriteLock(
+        TimeSpan? timeout, CancellationToken cancellationToken) =>
+            DistributedLockCalls.Ask(() => AcquireWriteLockAsync(timeout, cancellationToken));
 
     async ValueTask<IDistributedLockUpgradeableHandle?> IDistributedUpgradeableReaderWriterLock.TryAcquireUpgradeableReadLockAsync(
         TimeSpan timeout, CancellationToken cancellationToken) =>
@@ -94,9 +106,11 @@ public sealed class ClusterReaderWriterLock : IDistributedUpgradeableReaderWrite
         TimeSpan? timeout, CancellationToken cancellationToken) =>
         await DistributedLockCalls.AskAsync(() => AcquireUpgradeableReadLockAsync(timeout, cancellationToken)).ConfigureAwait(false);
 
-    IDistributedLockUpgradeableHandle? IDistributedUpgradeableReaderWriterLock.TryAcquireUpgradeableReadLock(TimeSpan timeout, CancellationToken cancellationToken) =>
-        DistributedLockCalls.Ask(() => TryAcquireUpgradeableReadLockAsync(timeout, cancellationToken));
+    IDistributedLockUpgradeableHandle? IDistributedUpgradeableReaderWriterLock.TryAcquireUpgradeableReadLock(
+        TimeSpan timeout, CancellationToken cancellationToken) =>
+            DistributedLockCalls.Ask(() => TryAcquireUpgradeableReadLockAsync(timeout, cancellationToken));
 
-    IDistributedLockUpgradeableHandle IDistributedUpgradeableReaderWriterLock.AcquireUpgradeableReadLock(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        DistributedLockCalls.Ask(() => AcquireUpgradeableReadLockAsync(timeout, cancellationToken));
+    IDistributedLockUpgradeableHandle IDistributedUpgradeableReaderWriterLock.AcquireUpgradeableReadLock(
+        TimeSpan? timeout, CancellationToken cancellationToken) =>
+            DistributedLockCalls.Ask(() => AcquireUpgradeableReadLockAsync(timeout, cancellationToken));
 }

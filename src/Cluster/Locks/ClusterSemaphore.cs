@@ -30,8 +30,9 @@ public sealed class ClusterSemaphore : IDistributedSemaphore
     /// default timeout, zero, tries once.
     /// </summary>
     /// <exception cref="LockRefusedException">The semaphore is in use with a different total number of permits.</exception>
-    public ValueTask<LockHandle?> TryAcquireAsync(TimeSpan timeout = default, int permits = 1, CancellationToken cancellationToken = default) =>
-        _session.TryAcquireAsync(For(permits), sticky: false, timeout, cancellationToken);
+    public ValueTask<LockHandle?> TryAcquireAsync(
+        TimeSpan timeout = default, int permits = 1, CancellationToken cancellationToken = default) =>
+            _session.TryAcquireAsync(For(permits), sticky: false, timeout, cancellationToken);
 
     /// <summary>
     /// Acquires permits, all at once. Requests are granted in arrival order, so a small request does not overtake a large one.
@@ -46,15 +47,18 @@ public sealed class ClusterSemaphore : IDistributedSemaphore
     private LockTerms For(int permits)
     {
         if (permits < 1 || permits > MaxCount)
-            throw new ArgumentOutOfRangeException(nameof(permits), permits, $"The semaphore {Name} has {MaxCount} permits; ask for 1 to {MaxCount}.");
+            throw new ArgumentOutOfRangeException(
+                nameof(permits), permits, $"The semaphore {Name} has {MaxCount} permits; ask for 1 to {MaxCount}.");
         return permits == 1 ? _terms : _terms with { Permits = permits };
     }
 
-    async ValueTask<IDistributedSynchronizationHandle?> IDistributedSemaphore.TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
-        await DistributedLockCalls.AskAsync(() => TryAcquireAsync(timeout, cancellationToken: cancellationToken)).ConfigureAwait(false);
+    async ValueTask<IDistributedSynchronizationHandle?> IDistributedSemaphore.TryAcquireAsync(
+        TimeSpan timeout, CancellationToken cancellationToken) =>
+            await DistributedLockCalls.AskAsync(() => TryAcquireAsync(timeout, cancellationToken: cancellationToken)).ConfigureAwait(false);
 
-    async ValueTask<IDistributedSynchronizationHandle> IDistributedSemaphore.AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        await DistributedLockCalls.AskAsync(() => AcquireAsync(timeout, cancellationToken: cancellationToken)).ConfigureAwait(false);
+    async ValueTask<IDistributedSynchronizationHandle> IDistributedSemaphore.AcquireAsync(
+        TimeSpan? timeout, CancellationToken cancellationToken) =>
+            await DistributedLockCalls.AskAsync(() => AcquireAsync(timeout, cancellationToken: cancellationToken)).ConfigureAwait(false);
 
     IDistributedSynchronizationHandle? IDistributedSemaphore.TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
         DistributedLockCalls.Ask(() => TryAcquireAsync(timeout, cancellationToken: cancellationToken));

@@ -14,8 +14,12 @@ namespace Cluster.Locks;
 /// <para>While clocks drift by less than 1% and <see cref="IsHeld"/> is true, no other client holds the lock in a conflicting mode.
 /// However, a process can be paused, and lose the lock, between checking <see cref="IsHeld"/> and acting on it.</para>
 /// </remarks>
-[SuppressMessage("Design", "CA1063:Implement IDisposable correctly", Justification = "There is no finalizer, and the only derived type is here.")]
-[SuppressMessage("Usage", "CA1816:Dispose methods should call SuppressFinalize", Justification = "There is no finalizer, and the only derived type is here.")]
+[SuppressMessage(
+    "Design", "CA1063:Implement IDisposable correctly", Justification = "There is no finalizer, and the only derived type is here.")]
+[SuppressMessage(
+    "Usage",
+    "CA1816:Dispose methods should call SuppressFinalize",
+    Justification = "There is no finalizer, and the only derived type is here.")]
 public class LockHandle : IFencedLockHandle
 {
     private readonly ILockOwner _owner;
@@ -66,7 +70,8 @@ public class LockHandle : IFencedLockHandle
     /// Gets whether the lock is still held: it is neither released nor lost, and its lease has not expired. Time during which the machine
     /// is suspended counts against the lease.
     /// </summary>
-    public bool IsHeld => Volatile.Read(ref _isReleased) == 0 && Volatile.Read(ref _whyLost) is null && Shard.Session.Now < Shard.Link.HeldUntil;
+    public bool IsHeld =>
+        Volatile.Read(ref _isReleased) == 0 && Volatile.Read(ref _whyLost) is null && Shard.Session.Now < Shard.Link.HeldUntil;
 
     /// <summary>
     /// Gets a token that is canceled if the lock is lost before the handle is disposed, because the lease was not renewed in time or the
@@ -100,7 +105,8 @@ public class LockHandle : IFencedLockHandle
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _isReleased) != 0, this);
         if (!IsHeld)
-            throw new LeaseLostException($"The lock {Name} with token {FencingToken} is no longer held. {Volatile.Read(ref _whyLost) ?? "Its lease has ended."}");
+            throw new LeaseLostException(
+                $"The lock {Name} with token {FencingToken} is no longer held. {Volatile.Read(ref _whyLost) ?? "Its lease has ended."}");
     }
 
     /// <summary>

@@ -11,7 +11,8 @@ public sealed class LockHandles : IReadOnlyList<LockHandle>, IAsyncDisposable, I
     internal LockHandles(List<LockHandle> handles)
     {
         _handles = handles;
-        _lost = new Lazy<CancellationTokenSource>(() => CancellationTokenSource.CreateLinkedTokenSource([.. _handles.Select(handle => handle.Lost)]));
+        _lost = new Lazy<CancellationTokenSource>(
+            () => CancellationTokenSource.CreateLinkedTokenSource([.. _handles.Select(handle => handle.Lost)]));
     }
 
     /// <inheritdoc/>
@@ -31,7 +32,9 @@ public sealed class LockHandles : IReadOnlyList<LockHandle>, IAsyncDisposable, I
     /// <summary>Gets the lock with the specified name.</summary>
     /// <exception cref="KeyNotFoundException">The set has no lock with that name.</exception>
     public LockHandle this[string name] =>
-        _handles.Find(handle => handle.Name == name) ?? throw new KeyNotFoundException($"{name} is not among the locks that were acquired together: {string.Join(", ", _handles.Select(handle => handle.Name))}.");
+        _handles.Find(handle => handle.Name == name)
+            ?? throw new KeyNotFoundException(
+                $"{name} is not among the locks that were acquired together: {string.Join(", ", _handles.Select(handle => handle.Name))}.");
 
     /// <summary>Throws if any of the locks is not currently held.</summary>
     /// <exception cref="LeaseLostException">A lock was lost.</exception>

@@ -108,6 +108,7 @@ public sealed class LockOwner : IDisposable
     }
 
     internal static string? Checked(string? name) => name is { Length: > LongestName }
-        ? throw new ArgumentException($"The name of an owner or candidate may have at most {LongestName} characters; this one has {name.Length}.", nameof(name))
+        ? throw new ArgumentException(
+            $"The name of an owner or candidate may have at most {LongestName} characters; this one has {name.Length}.", nameof(name))
         : name;
 }

@@ -8,8 +8,9 @@ public sealed class UpgradeableLockHandle : LockHandle, IDistributedLockUpgradea
 {
     private readonly OwnLock _own;
 
-    internal UpgradeableLockHandle(ClientShard shard, OwnLock owner, string name, long token) : base(shard, owner, name, LockMode.Upgradeable, token) =>
-        _own = owner;
+    internal UpgradeableLockHandle(ClientShard shard, OwnLock owner, string name, long token)
+        : base(shard, owner, name, LockMode.Upgradeable, token) =>
+            _own = owner;
 
     /// <summary>
     /// Tries to upgrade to an exclusive lock, which succeeds once there are no other holders. Returns false and keeps the read lock if
@@ -44,7 +45,9 @@ public sealed class UpgradeableLockHandle : LockHandle, IDistributedLockUpgradea
             return await upgrade.ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         return atOnce
-            ? throw new ClusterUnreachableException($"No silo answered within {patience} whether the lock {Name} can be made exclusive. It is held as before while its lease lasts.")
+            ? throw new ClusterUnreachableException(
+                $"No silo answered within {patience} whether the lock {Name} can be made exclusive. "
+                + $"It is held as before while its lease lasts.")
             : false;
     }
 
@@ -66,8 +69,9 @@ public sealed class UpgradeableLockHandle : LockHandle, IDistributedLockUpgradea
     public void UpgradeToWriteLock(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         DistributedLockCalls.Wait(() => UpgradeAsync(timeout, cancellationToken));
 
-    async ValueTask<bool> IDistributedLockUpgradeableHandle.TryUpgradeToWriteLockAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
-        await DistributedLockCalls.AskAsync(() => TryUpgradeToWriteLockAsync(timeout, cancellationToken)).ConfigureAwait(false);
+    async ValueTask<bool> IDistributedLockUpgradeableHandle.TryUpgradeToWriteLockAsync(
+        TimeSpan timeout, CancellationToken cancellationToken) =>
+            await DistributedLockCalls.AskAsync(() => TryUpgradeToWriteLockAsync(timeout, cancellationToken)).ConfigureAwait(false);
 
     async ValueTask IDistributedLockUpgradeableHandle.UpgradeToWriteLockAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
         await DistributedLockCalls.AskAsync(() => UpgradeAsync(timeout, cancellationToken)).ConfigureAwait(false);

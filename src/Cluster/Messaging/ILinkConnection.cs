@@ -1,6 +1,8 @@
 namespace Cluster.Messaging;
 
-/// <summary>The bytes of a <see cref="Link"/> on their way to another process and back, in order and complete as long as it lasts.</summary>
+/// <summary>
+/// The bytes of a <see cref="Link"/> on their way to another process and back, in order and complete as long as it lasts.
+/// </summary>
 internal interface ILinkConnection
 {
     /// <summary>Waits for bytes.</summary>

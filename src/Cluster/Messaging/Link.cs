@@ -2,15 +2,20 @@ using System.Buffers.Binary;
 
 namespace Cluster.Messaging;
 
-/// <summary>Handles a question of the process at the other end, on the thread that read it: it never blocks, never runs users' code, and answers by <see cref="Link.Answer"/>, at once or later.</summary>
+/// <summary>
+/// Handles a question of the process at the other end, on the thread that read it: it never blocks, never runs users' code, and answers by
+/// <see cref="Link.Answer"/>, at once or later.
+/// </summary>
 internal delegate void LinkHandler(Link link, int number, byte[] question);
 
 /// <summary>
-/// A connection of our own between two processes that speak often. Questions and answers are frames: their length, a kind, a number and bytes. One thread reads, and handles what it reads; whoever has something to say adds it to what waits to
-/// leave, and one of them sends it. Safe for use by many threads at once.
+/// A connection of our own between two processes that speak often. Questions and answers are frames: their length, a kind, a number and
+/// bytes. One thread reads, and handles what it reads; whoever has something to say adds it to what waits to leave, and one of them sends
+/// it. Safe for use by many threads at once.
 /// </summary>
 /// <remarks>
-/// Questions of one process arrive in their order while the connection lasts. When it ends nobody knows which of those without an answer were heard. Nobody ever waits for the other end to read: what it does not take waits here, up to a limit.
+/// Questions of one process arrive in their order while the connection lasts. When it ends nobody knows which of those without an answer
+/// were heard. Nobody ever waits for the other end to read: what it does not take waits here, up to a limit.
 /// </remarks>
 /// <param name="connection">Carries the bytes.</param>
 /// <param name="handlers">Who handles questions, by their kind; the kinds below 16 are taken.</param>
@@ -81,9 +86,16 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
         }
     }
 
-    /// <summary>Asks the other end. The answer completes the task on the thread that reads it, within its pass: what follows is bound by the rules for handlers.</summary>
-    /// <returns>The answer; null when the question surely had no effect, because it was refused, the link had ended or too much waits.</returns>
-    /// <exception cref="IOException">In the task: the connection has ended, or the handler failed. The question may have had an effect.</exception>
+    /// <summary>
+    /// Asks the other end. The answer completes the task on the thread that reads it, within its pass: what follows is bound by the rules
+    /// for handlers.
+    /// </summary>
+    /// <returns>
+    /// The answer; null when the question surely had no effect, because it was refused, the link had ended or too much waits.
+    /// </returns>
+    /// <exception cref="IOException">
+    /// In the task: the connection has ended, or the handler failed. The question may have had an effect.
+    /// </exception>
     /// <exception cref="TimeoutException">In the task: there was no answer in time. The question may have had an effect.</exception>
     public Task<byte[]?> AskAsync(byte kind, ReadOnlySpan<byte> question, TimeSpan patience)
     {
@@ -209,7 +221,10 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
             Close();
     }
 
-    /// <summary>How long the reading thread has been at one pass, if that is longer than it may be; told once for each pass. A handler that blocks keeps everything waiting that comes from this process.</summary>
+    /// <summary>
+    /// How long the reading thread has been at one pass, if that is longer than it may be; told once for each pass. A handler that blocks
+    /// keeps everything waiting that comes from this process.
+    /// </summary>
     public TimeSpan? TakeBlockedFor(TimeSpan limit)
     {
         var since = Volatile.Read(ref _handledSince);

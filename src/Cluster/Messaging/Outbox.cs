@@ -5,7 +5,8 @@ namespace Cluster.Messaging;
 /// <param name="ItemsPerMessage">The most items of a message.</param>
 /// <param name="BytesPerMessage">A message is full with so many; a larger item closes it.</param>
 /// <param name="Kept">How many items may wait. Further ones are dropped, and their owner sends them again.</param>
-internal readonly record struct OutboxLimits(int UnderWay, int ItemsPerMessage = int.MaxValue, int BytesPerMessage = int.MaxValue, int Kept = int.MaxValue);
+internal readonly record struct OutboxLimits(
+    int UnderWay, int ItemsPerMessage = int.MaxValue, int BytesPerMessage = int.MaxValue, int Kept = int.MaxValue);
 
 /// <summary>When, and on which thread, an outbox makes a message that may leave.</summary>
 internal enum Departure
@@ -13,7 +14,10 @@ internal enum Departure
     /// <summary>On the thread that adds. The caller holds no lock.</summary>
     AtOnce,
 
-    /// <summary>At once if no work waits for the pool, else behind that work: callers that were answered together call again together. The caller holds no lock.</summary>
+    /// <summary>
+    /// At once if no work waits for the pool, else behind that work: callers that were answered together call again together. The caller
+    /// holds no lock.
+    /// </summary>
     BehindCallers,
 
     /// <summary>See <see cref="Pass.Defer"/>.</summary>
@@ -24,14 +28,16 @@ internal enum Departure
 }
 
 /// <summary>
-/// The batcher: gathers items into messages. Items that come while messages are under way go together in the next one. A further message leaves only when it carries no less than all that are under way,
-/// because few large messages cost far less than many small ones. Safe for use by many threads at once.
+/// The batcher: gathers items into messages. Items that come while messages are under way go together in the next one. A further message
+/// leaves only when it carries no less than all that are under way, because few large messages cost far less than many small ones. Safe for
+/// use by many threads at once.
 /// </summary>
 /// <param name="limits">The sizes.</param>
 /// <param name="departure">When messages leave.</param>
 /// <param name="carry">Sends a message and handles its answer. The message is under way until the task ends.</param>
 /// <param name="lost">Called when <paramref name="carry"/> fails. The message may have arrived.</param>
-internal sealed class Outbox<T>(OutboxLimits limits, Departure departure, Func<T[], Task> carry, Action<T[], Exception> lost) : IThreadPoolWorkItem
+internal sealed class Outbox<T>(OutboxLimits limits, Departure departure, Func<T[], Task> carry, Action<T[], Exception> lost)
+    : IThreadPoolWorkItem
 {
     private readonly Lock _gate = new();
     private readonly Queue<T> _queue = new();
@@ -90,7 +96,8 @@ internal sealed class Outbox<T>(OutboxLimits limits, Departure departure, Func<T
     }
 
     /// <summary>Sends the next message. One thread at a time does, so a message that ends at once does not deepen the stack.</summary>
-    public void Execute() => Pass.Together(this, static outbox => outbox.SendDue(), isFree: departure is Departure.AfterPass or Departure.OnPool);
+    public void Execute() =>
+        Pass.Together(this, static outbox => outbox.SendDue(), isFree: departure is Departure.AfterPass or Departure.OnPool);
 
     private bool MayLeave => _urgent > 0 && _messages < limits.UnderWay && _queue.Count >= Math.Min(_underWay, limits.ItemsPerMessage);
 

@@ -1,8 +1,8 @@
 namespace Cluster.Messaging;
 
 /// <summary>
-/// The work that one thread does in one go, such as handling all frames of one read. Messages of a pass leave when it ends, in one piece for each process.
-/// A pass begins and ends outside of all locks.
+/// The work that one thread does in one go, such as handling all frames of one read. Messages of a pass leave when it ends, in one piece
+/// for each process. A pass begins and ends outside of all locks.
 /// </summary>
 internal sealed class Pass
 {
@@ -16,7 +16,9 @@ internal sealed class Pass
     private readonly Queue<Link> _links = new();
     private bool _isOpen;
 
-    /// <summary>Whether the thread belongs to no grain and no user interface, which could be blocked or gone when an answer comes.</summary>
+    /// <summary>
+    /// Whether the thread belongs to no grain and no user interface, which could be blocked or gone when an answer comes.
+    /// </summary>
     public static bool IsThreadPlain => SynchronizationContext.Current is null && TaskScheduler.Current == TaskScheduler.Default;
 
     /// <summary>Runs work on the thread pool, after the current pass. The work may run users' code.</summary>
@@ -28,7 +30,10 @@ internal sealed class Pass
             ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
     }
 
-    /// <summary>Runs work on this thread at the end of the current pass, or on the pool when there is no pass. The work never blocks or throws, and runs no users' code.</summary>
+    /// <summary>
+    /// Runs work on this thread at the end of the current pass, or on the pool when there is no pass. The work never blocks or throws, and
+    /// runs no users' code.
+    /// </summary>
     public static void Defer(IThreadPoolWorkItem work)
     {
         if (_ofThread is { _isOpen: true } pass && IsThreadPlain)
@@ -38,7 +43,8 @@ internal sealed class Pass
     }
 
     /// <summary>Runs work on this thread without the caller's context, which may hold a transaction or a trace.</summary>
-    public static void RunDetached(IThreadPoolWorkItem work) => ExecutionContext.Run(NoContext, static work => ((IThreadPoolWorkItem)work!).Execute(), work);
+    public static void RunDetached(IThreadPoolWorkItem work) =>
+        ExecutionContext.Run(NoContext, static work => ((IThreadPoolWorkItem)work!).Execute(), work);
 
     /// <summary>Lets a link send when the pass ends; false when there is no pass.</summary>
     public static bool TryHold(Link link)
@@ -53,7 +59,9 @@ internal sealed class Pass
     /// <summary>Runs an action as a pass, or as part of the current one.</summary>
     /// <param name="state">The action's argument.</param>
     /// <param name="action">It waits for nothing.</param>
-    /// <param name="isFree">Whether this is a pool thread with nothing else to do. Then it also runs the work of <see cref="Begin"/>.</param>
+    /// <param name="isFree">
+    /// Whether this is a pool thread with nothing else to do. Then it also runs the work of <see cref="Begin"/>.
+    /// </param>
     public static void Together<T>(T state, Action<T> action, bool isFree)
     {
         var pass = _ofThread ??= new Pass();

@@ -2,7 +2,10 @@ using System.Net.Sockets;
 
 namespace Cluster.Messaging;
 
-/// <summary>A TCP connection, read with plain blocking calls. It must never have been used asynchronously: .NET would wait on another thread from then on.</summary>
+/// <summary>
+/// A TCP connection, read with plain blocking calls. It must never have been used asynchronously: .NET would wait on another thread from
+/// then on.
+/// </summary>
 internal sealed class SocketLinkConnection : ILinkConnection
 {
     /// <summary>A socket that is ready has room for a third of its buffer, which is far more than a piece.</summary>

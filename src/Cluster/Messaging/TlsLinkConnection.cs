@@ -5,7 +5,10 @@ using System.Security.Authentication;
 
 namespace Cluster.Messaging;
 
-/// <summary>TLS over a <see cref="SocketLinkConnection"/>. After the handshake <see cref="SslStream"/> writes into a buffer, so that sending never waits.</summary>
+/// <summary>
+/// TLS over a <see cref="SocketLinkConnection"/>. After the handshake <see cref="SslStream"/> writes into a buffer, so that sending never
+/// waits.
+/// </summary>
 internal sealed class TlsLinkConnection : ILinkConnection, IDisposable
 {
     private const int PieceBytes = 32 << 10;

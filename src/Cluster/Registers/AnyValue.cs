@@ -17,5 +17,8 @@ namespace Cluster.Registers;
 public sealed record AnyValue(string Type, string? Text, bool IsNull, int Bytes)
 {
     /// <summary>Returns the value as a string, or its type and size if it has no string form.</summary>
-    public override string ToString() => Text ?? (IsNull ? "null" : string.Create(CultureInfo.InvariantCulture, $"({(Type.Length > 0 ? Type : "a type that was not noted")}, {Bytes} bytes)"));
+    public override string ToString() => Text
+        ?? (IsNull
+            ? "null"
+            : string.Create(CultureInfo.InvariantCulture, $"({(Type.Length > 0 ? Type : "a type that was not noted")}, {Bytes} bytes)"));
 }

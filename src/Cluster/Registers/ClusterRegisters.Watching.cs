@@ -21,7 +21,8 @@ public sealed partial class ClusterRegisters
     /// <param name="limit">The maximum number of results.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="QuorumUnreachableException">The cluster cannot currently serve registers. The message gives the reason.</exception>
-    public async Task<IReadOnlyList<RegisterStatus>> ListAsync(string prefix = "", int limit = 1000, CancellationToken cancellationToken = default)
+    public async Task<IReadOnlyList<RegisterStatus>> ListAsync(
+        string prefix = "", int limit = 1000, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
@@ -37,7 +38,8 @@ public sealed partial class ClusterRegisters
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="QuorumUnreachableException">Too few replicas replied to determine whether the register exists.</exception>
     /// <inheritdoc cref="Get" path="/exception"/>
-    public async Task<RegisterStatus?> DescribeAsync(string name, RegisterType type = RegisterType.Value, CancellationToken cancellationToken = default)
+    public async Task<RegisterStatus?> DescribeAsync(
+        string name, RegisterType type = RegisterType.Value, CancellationToken cancellationToken = default)
     {
         var found = await Inspector.DescribeAsync(Checked(name)).WaitAsync(cancellationToken).ConfigureAwait(false);
         return found.FirstOrDefault(status => status.Type == type);
@@ -47,10 +49,12 @@ public sealed partial class ClusterRegisters
     /// Gets the latency and staleness of each consistency level, as measured by the silos since they started. Unreachable silos are
     /// omitted.
     /// </summary>
-    public Task<RegisterStatistics> StatisticsAsync(CancellationToken cancellationToken = default) => Inspector.StatisticsAsync().WaitAsync(cancellationToken);
+    public Task<RegisterStatistics> StatisticsAsync(CancellationToken cancellationToken = default) =>
+        Inspector.StatisticsAsync().WaitAsync(cancellationToken);
 
     /// <summary>Returns whether the cluster allows <see cref="StartPartitionDrillAsync"/>.</summary>
-    public Task<bool> AllowsDrillsAsync(CancellationToken cancellationToken = default) => Drill.IsAllowedAsync().WaitAsync(cancellationToken);
+    public Task<bool> AllowsDrillsAsync(CancellationToken cancellationToken = default) =>
+        Drill.IsAllowedAsync().WaitAsync(cancellationToken);
 
     /// <summary>
     /// Starts a drill that isolates some silos from the others, for register traffic only, and records how operations fare on both sides.
@@ -66,7 +70,8 @@ public sealed partial class ClusterRegisters
     /// Drills are not allowed (<c>Cluster:Registers:AllowDrills</c>), another drill is running, or the silos do not form one side of a
     /// partition.
     /// </exception>
-    public async Task StartPartitionDrillAsync(IReadOnlyCollection<string> cutOff, TimeSpan cutFor, CancellationToken cancellationToken = default)
+    public async Task StartPartitionDrillAsync(
+        IReadOnlyCollection<string> cutOff, TimeSpan cutFor, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(cutOff);
         if (cutFor < TimeSpan.FromSeconds(1) || cutFor > LongestCut)

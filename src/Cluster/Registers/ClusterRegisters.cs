@@ -18,17 +18,21 @@ public sealed partial class ClusterRegisters
     /// <summary>The maximum size of a value after Orleans serializes it, in bytes: 64 KiB.</summary>
     public const int MaxValueBytes = 64 << 10;
 
-    private static readonly Lazy<Serializer> Fallback = new(() => new ServiceCollection().AddSerializer().BuildServiceProvider().GetRequiredService<Serializer>());
+    private static readonly Lazy<Serializer> Fallback = new(
+        () => new ServiceCollection().AddSerializer().BuildServiceProvider().GetRequiredService<Serializer>());
 
     private readonly IGrainFactory _grains;
     private readonly TimeProvider _time;
     private readonly Lazy<RegisterClient> _client;
     private readonly Lazy<Serializer> _serializer;
 
-    internal ClusterRegisters(IGrainFactory grains, TimeProvider time, RegistersClientOptions options, Serializer? serializer, Func<INearRegisters?>? near = null, Links? links = null)
+    internal ClusterRegisters(
+        IGrainFactory grains, TimeProvider time, RegistersClientOptions options, Serializer? serializer, Func<INearRegisters?>? near = null,
+        Links? links = null)
     {
         (_grains, _time) = (grains, time);
-        _client = new Lazy<RegisterClient>(() => new RegisterClient(way => grains.GetGrain<IRegisterGateway>(way), time, options, near?.Invoke(), links));
+        _client = new Lazy<RegisterClient>(
+            () => new RegisterClient(way => grains.GetGrain<IRegisterGateway>(way), time, options, near?.Invoke(), links));
         _serializer = serializer is null ? Fallback : new Lazy<Serializer>(serializer);
     }
 
@@ -44,7 +48,8 @@ public sealed partial class ClusterRegisters
     /// The name is empty, longer than <see cref="MaxNameLength"/>, or reserved by the platform.
     /// </exception>
     /// <exception cref="ArgumentOutOfRangeException">The durability is not a defined value.</exception>
-    public Register<T> Get<T>(string name, RegisterDurability durability = RegisterDurability.Durable) => new(this, Checked(name), Checked(durability));
+    public Register<T> Get<T>(string name, RegisterDurability durability = RegisterDurability.Durable) =>
+        new(this, Checked(name), Checked(durability));
 
     /// <summary>Gets a counter that can increase and decrease.</summary>
     /// <inheritdoc cref="Get" path="/exception"/>
@@ -79,23 +84,31 @@ public sealed partial class ClusterRegisters
         if (needsMajority && needs.GoesOnWithoutMajority)
         {
             throw new ArgumentException(
-                "No level sees what others wrote, or bounds how old it is, and goes on without a majority: give up one of the two. A counter, set or map whose replicas merge may do instead.",
+                "No level sees what others wrote, or bounds how old it is, and goes on without a majority: give up one of the two. "
+                    + "A counter, set or map whose replicas merge may do instead.",
                 nameof(needs));
         }
 
         return needs switch
         {
             { ReadsBeforeItWrites: true } => new(
-                ConsistencyKind.Strong, ConsistencyKind.Strong, null, "What is written depends on what was read: use CompareAndSetAsync or UpdateAsync, which are strong."),
-            { SeesLatestWrite: true } => new(ConsistencyKind.Strong, ConsistencyKind.Strong, null, "Only a linearizable read sees every write that was acknowledged before it began."),
-            { MaxAge: { } age } when age == TimeSpan.Zero => new(ConsistencyKind.Strong, ConsistencyKind.Strong, null, "An age of zero is what a linearizable read gives."),
+                ConsistencyKind.Strong, ConsistencyKind.Strong, null,
+                    "What is written depends on what was read: use CompareAndSetAsync or UpdateAsync, which are strong."),
+            { SeesLatestWrite: true } => new(ConsistencyKind.Strong, ConsistencyKind.Strong, null,
+                "Only a linearizable read sees every write that was acknowledged before it began."),
+            { MaxAge: { } age } when age == TimeSpan.Zero =>
+                new(ConsistencyKind.Strong, ConsistencyKind.Strong, null, "An age of zero is what a linearizable read gives."),
             { MaxAge: { } age, ReadsItsOwnWrites: true } => new(
-                ConsistencyKind.Strong, ConsistencyKind.Strong, null, $"A read bounded to {age} may miss the user's own last write; only a strong one keeps both promises."),
+                ConsistencyKind.Strong, ConsistencyKind.Strong, null,
+                    $"A read bounded to {age} may miss the user's own last write; only a strong one keeps both promises."),
             { MaxAge: { } age } => new(
-                ConsistencyKind.BoundedStaleness, ConsistencyKind.Strong, age, $"The age is bounded for strong writes, and most reads within {age} of each other cost no round trip between silos."),
-            { ReadsItsOwnWrites: true } => new(ConsistencyKind.Session, ConsistencyKind.Session, null, "One replica is enough, if it has what the user's session has seen."),
+                ConsistencyKind.BoundedStaleness, ConsistencyKind.Strong, age,
+                    $"The age is bounded for strong writes, and most reads within {age} of each other cost no round trip between silos."),
+            { ReadsItsOwnWrites: true } => new(ConsistencyKind.Session, ConsistencyKind.Session, null,
+                "One replica is enough, if it has what the user's session has seen."),
             { MustNotLoseWrites: true } => new(
-                ConsistencyKind.Eventual, ConsistencyKind.Eventual, null, "One replica is enough; a write is on its disk before it is acknowledged. Replicas(read, write) puts it on more."),
+                ConsistencyKind.Eventual, ConsistencyKind.Eventual, null,
+                    "One replica is enough; a write is on its disk before it is acknowledged. Replicas(read, write) puts it on more."),
             _ => new(ConsistencyKind.Weak, ConsistencyKind.Weak, null, "Nothing is needed that the memory of one replica does not give."),
         };
     }
@@ -132,9 +145,11 @@ public sealed partial class ClusterRegisters
     {
         ArgumentNullException.ThrowIfNull(values);
         Checked(durability);
-        var ops = values.ToDictionary(StringComparer.Ordinal).Select(value => WriteOp(Checked(value.Key), durability, Bytes(value.Value), level, timeToLive)).ToList();
+        var ops = values.ToDictionary(StringComparer.Ordinal)
+            .Select(value => WriteOp(Checked(value.Key), durability, Bytes(value.Value), level, timeToLive)).ToList();
         var replies = await _client.Value.ExecuteAsync(ops, cancellationToken).ConfigureAwait(false);
-        return ops.Zip(replies, (op, reply) => KeyValuePair.Create(op.Name, Written(Checked(reply, op, level)))).ToDictionary(StringComparer.Ordinal);
+        return ops.Zip(replies, (op, reply) => KeyValuePair.Create(op.Name, Written(Checked(reply, op, level))))
+            .ToDictionary(StringComparer.Ordinal);
     }
 
     internal static RegisterWrite Written(RegisterReply reply) => new(reply.Version, reply.Replica);
@@ -143,8 +158,9 @@ public sealed partial class ClusterRegisters
     internal Register<T> GetReserved<T>(string name) => new(this, name, RegisterDurability.Durable);
 
     /// <summary>Reads many registers of the platform, strongly.</summary>
-    internal Task<IReadOnlyDictionary<string, RegisterValue<T>>> ReadReservedAsync<T>(IReadOnlyCollection<string> names, CancellationToken cancellationToken) =>
-        ReadEachAsync<T>(names, null, RegisterDurability.Durable, cancellationToken);
+    internal Task<IReadOnlyDictionary<string, RegisterValue<T>>> ReadReservedAsync<T>(
+        IReadOnlyCollection<string> names, CancellationToken cancellationToken) =>
+            ReadEachAsync<T>(names, null, RegisterDurability.Durable, cancellationToken);
 
     internal static string Checked(string name)
     {
@@ -167,7 +183,8 @@ public sealed partial class ClusterRegisters
     {
         var ops = names.Distinct(StringComparer.Ordinal).Select(name => ReadOp(name, durability, level)).ToList();
         var replies = await _client.Value.ExecuteAsync(ops, cancellationToken).ConfigureAwait(false);
-        return ops.Zip(replies, (op, reply) => KeyValuePair.Create(op.Name, Value<T>(Checked(reply, op, level), level))).ToDictionary(StringComparer.Ordinal);
+        return ops.Zip(replies, (op, reply) => KeyValuePair.Create(op.Name, Value<T>(Checked(reply, op, level), level)))
+            .ToDictionary(StringComparer.Ordinal);
     }
 
     private static RegisterDurability Checked(RegisterDurability durability) => Enum.IsDefined(durability)
@@ -183,7 +200,9 @@ public sealed partial class ClusterRegisters
         var length = TypedValue.LengthOf(bytes);
         return length <= MaxValueBytes
             ? bytes
-            : throw new ArgumentException($"The value of a register has at most {MaxValueBytes:N0} bytes when it is serialized; this one has {length:N0}.", nameof(value));
+            : throw new ArgumentException(
+                $"The value of a register has at most {MaxValueBytes:N0} bytes when it is serialized; this one has {length:N0}.",
+                nameof(value));
     }
 
     internal RegisterValue<T> Value<T>(RegisterReply reply, ConsistencyLevel? level) => new()
@@ -209,21 +228,38 @@ public sealed partial class ClusterRegisters
         VersionsBehind = 0,
     };
 
-    /// <exception cref="RegisterTypeException">It was written as a type that cannot be read as <typeparamref name="T"/> without changing it.</exception>
+    /// <exception cref="RegisterTypeException">
+    /// It was written as a type that cannot be read as <typeparamref name="T"/> without changing it.
+    /// </exception>
     internal T Value<T>(ReadOnlySpan<byte> bytes) =>
-        typeof(T) == typeof(AnyValue) ? (T)(object)TypedValue.Describe(_serializer.Value, bytes) : TypedValue.Read<T>(_serializer.Value, bytes);
+        typeof(T) == typeof(AnyValue)
+            ? (T)(object)TypedValue.Describe(_serializer.Value, bytes)
+            : TypedValue.Read<T>(_serializer.Value, bytes);
 
     internal async ValueTask ChangeAsync(string name, ConvergentChange change, CancellationToken cancellationToken) =>
-        await SendAsync(Op(name, RegisterDurability.Durable, RegisterOpKind.Write, ConsistencyLevel.Eventual) with { Convergent = change }, null, cancellationToken).ConfigureAwait(false);
+        await SendAsync(
+            Op(name, RegisterDurability.Durable, RegisterOpKind.Write, ConsistencyLevel.Eventual) with { Convergent = change },
+            null,
+            cancellationToken).ConfigureAwait(false);
 
     internal Task<RegisterReply> ReadAsync(string name, ConvergentChange what, CancellationToken cancellationToken) =>
-        SendAsync(Op(name, RegisterDurability.Durable, RegisterOpKind.Read, ConsistencyLevel.Eventual) with { Convergent = what }, null, cancellationToken);
+        SendAsync(
+            Op(name, RegisterDurability.Durable, RegisterOpKind.Read, ConsistencyLevel.Eventual) with { Convergent = what },
+            null,
+            cancellationToken);
 
-    internal RegisterOp ReadOp(string name, RegisterDurability durability, ConsistencyLevel? level) => Op(name, durability, RegisterOpKind.Read, level);
+    internal RegisterOp ReadOp(string name, RegisterDurability durability, ConsistencyLevel? level) =>
+        Op(name, durability, RegisterOpKind.Read, level);
 
-    internal RegisterOp WriteOp(string name, RegisterDurability durability, byte[]? value, ConsistencyLevel? level, TimeSpan? timeToLive) => timeToLive is null || timeToLive > TimeSpan.Zero
-        ? Op(name, durability, RegisterOpKind.Write, level) with { Value = value, TimeToLive = timeToLive, Replicas = level?.Write ?? 0 }
-        : throw new ArgumentException($"A time to live is positive; this one is {timeToLive}.", nameof(timeToLive));
+    internal RegisterOp WriteOp(string name, RegisterDurability durability, byte[]? value, ConsistencyLevel? level, TimeSpan? timeToLive) =>
+        timeToLive is null || timeToLive > TimeSpan.Zero
+            ? Op(name, durability, RegisterOpKind.Write, level) with
+            {
+                Value = value,
+                TimeToLive = timeToLive,
+                Replicas = level?.Write ?? 0,
+            }
+            : throw new ArgumentException($"A time to live is positive; this one is {timeToLive}.", nameof(timeToLive));
 
     /// <summary>A compare-and-set; without a value it deletes.</summary>
     internal RegisterOp CompareOp(string name, RegisterDurability durability, RegisterVersion expected, byte[]? value, TimeSpan? lasts) =>
@@ -240,13 +276,16 @@ public sealed partial class ClusterRegisters
         Checked(await _client.Value.ExecuteAsync(op, cancellationToken).ConfigureAwait(false), op, level);
 
     /// <summary>Carries out an operation and leaves it to the caller what to make of the reply.</summary>
-    internal Task<RegisterReply> ExecuteAsync(RegisterOp op, CancellationToken cancellationToken) => _client.Value.ExecuteAsync(op, cancellationToken);
+    internal Task<RegisterReply> ExecuteAsync(RegisterOp op, CancellationToken cancellationToken) =>
+        _client.Value.ExecuteAsync(op, cancellationToken);
 
     /// <summary>Carries out many operations, those for one silo in one message.</summary>
-    internal Task<RegisterReply[]> ExecuteAsync(IReadOnlyList<RegisterOp> ops, CancellationToken cancellationToken) => _client.Value.ExecuteAsync(ops, cancellationToken);
+    internal Task<RegisterReply[]> ExecuteAsync(IReadOnlyList<RegisterOp> ops, CancellationToken cancellationToken) =>
+        _client.Value.ExecuteAsync(ops, cancellationToken);
 
     /// <summary>A strong operation that is about a promise.</summary>
-    internal RegisterOp PromiseOp(string name, RegisterOpKind kind, RegisterPromise promise) => Op(name, RegisterDurability.Durable, kind, null) with { Promise = promise };
+    internal RegisterOp PromiseOp(string name, RegisterOpKind kind, RegisterPromise promise) =>
+        Op(name, RegisterDurability.Durable, kind, null) with { Promise = promise };
 
     private RegisterOp Op(string name, RegisterDurability durability, RegisterOpKind kind, ConsistencyLevel? level)
     {
@@ -269,7 +308,9 @@ public sealed partial class ClusterRegisters
 
     /// <summary>By what a session knows a register: the name, unless that might be taken for another's.</summary>
     private static string SessionKey(string name, RegisterDurability durability) =>
-        durability == RegisterDurability.Durable && name[0] != '\0' ? name : string.Concat("\0", durability == RegisterDurability.Durable ? "d" : "r", name);
+        durability == RegisterDurability.Durable && name[0] != '\0'
+            ? name
+            : string.Concat("\0", durability == RegisterDurability.Durable ? "d" : "r", name);
 
     private static RegisterReply Checked(RegisterReply reply, RegisterOp op, ConsistencyLevel? level)
     {
@@ -282,21 +323,26 @@ public sealed partial class ClusterRegisters
             RegisterReplyKind.TooStale => throw new StaleReplicasException(
                 $"No replica of register '{name}' that could be reached has what the session has seen. The operation had no effect."),
             RegisterReplyKind.ClockAhead => throw new ClusterException(
-                $"The session has seen a time that lies more than a minute ahead of the silo's clock: a clock of the cluster is wrong. Nothing was written to register '{name}'."),
+                $"The session has seen a time that lies more than a minute ahead of the silo's clock: a clock of the cluster is wrong. "
+                + $"Nothing was written to register '{name}'."),
             RegisterReplyKind.NoQuorum when reply.IsDenied => throw new AccessDeniedException(reply.Reason!),
             RegisterReplyKind.NoQuorum when reply.IsOverQuota => throw new RegisterQuotaException(
                 $"Nothing was written to register '{name}'. {reply.Reason}"),
             RegisterReplyKind.NoQuorum when reply.Reason is { } reason => throw new QuorumUnreachableException(
                 $"Register '{name}' is not served. {reason} The operation had no effect.", mayHaveTakenEffect: false),
             RegisterReplyKind.NoQuorum when op.IsWeak => throw new QuorumUnreachableException(
-                $"Not as many replicas of register '{name}' as were asked for answered in time. The operation had no effect.", mayHaveTakenEffect: false),
+                $"Not as many replicas of register '{name}' as were asked for answered in time. The operation had no effect.",
+                mayHaveTakenEffect: false),
             RegisterReplyKind.NoQuorum => throw new QuorumUnreachableException(
-                $"No majority of the replicas of register '{name}' answered in time. The operation had no effect.", mayHaveTakenEffect: false),
+                $"No majority of the replicas of register '{name}' answered in time. The operation had no effect.",
+                mayHaveTakenEffect: false),
             RegisterReplyKind.NoQuorumUnknown => throw new QuorumUnreachableException(
-                $"No majority of the replicas of register '{name}' answered in time. " + $"The write may have happened, may yet, or never will: read before you repeat it. {reply.Reason}".TrimEnd(),
+                $"No majority of the replicas of register '{name}' answered in time. "
+                    + $"The write may have happened, may yet, or never will: read before you repeat it. {reply.Reason}".TrimEnd(),
                 mayHaveTakenEffect: true),
             _ => throw new OutcomeUnknownException(
-                $"What became of the write to register '{name}' is not known: the silo that carried it out was lost, or another writer came between. Read before you repeat it."),
+                $"What became of the write to register '{name}' is not known: "
+                + $"the silo that carried it out was lost, or another writer came between. Read before you repeat it."),
         };
     }
 }

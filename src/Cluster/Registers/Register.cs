@@ -27,7 +27,8 @@ public sealed class Register<T>
 {
     private readonly ClusterRegisters _registers;
 
-    internal Register(ClusterRegisters registers, string name, RegisterDurability durability) => (_registers, Name, Durability) = (registers, name, durability);
+    internal Register(ClusterRegisters registers, string name, RegisterDurability durability) =>
+        (_registers, Name, Durability) = (registers, name, durability);
 
     /// <summary>Gets the name of the register.</summary>
     public string Name { get; }
@@ -69,7 +70,9 @@ public sealed class Register<T>
     public async ValueTask<RegisterWrite> WriteAsync(
         T value, ConsistencyLevel? level = null, TimeSpan? timeToLive = null, CancellationToken cancellationToken = default)
     {
-        var reply = await _registers.SendAsync(_registers.WriteOp(Name, Durability, _registers.Bytes(value), level, timeToLive), level, cancellationToken).ConfigureAwait(false);
+        var reply = await _registers
+            .SendAsync(_registers.WriteOp(Name, Durability, _registers.Bytes(value), level, timeToLive), level, cancellationToken)
+            .ConfigureAwait(false);
         return new RegisterWrite(reply.Version, reply.Replica);
     }
 
@@ -113,7 +116,8 @@ public sealed class Register<T>
         while (true)
         {
             var result = await CompareAndSetAsync(
-                current.Exists ? current.Version : RegisterVersion.None, change(current), cancellationToken: cancellationToken).ConfigureAwait(true);
+                current.Exists ? current.Version : RegisterVersion.None, change(current), cancellationToken: cancellationToken)
+                    .ConfigureAwait(true);
             if (result.Succeeded)
                 return result.Current;
             current = result.Current;
@@ -124,7 +128,8 @@ public sealed class Register<T>
     /// <inheritdoc cref="WriteAsync"/>
     public async ValueTask<RegisterWrite> DeleteAsync(ConsistencyLevel? level = null, CancellationToken cancellationToken = default)
     {
-        var reply = await _registers.SendAsync(_registers.WriteOp(Name, Durability, null, level, null), level, cancellationToken).ConfigureAwait(false);
+        var reply = await _registers.SendAsync(_registers.WriteOp(Name, Durability, null, level, null), level, cancellationToken)
+            .ConfigureAwait(false);
         return new RegisterWrite(reply.Version, reply.Replica);
     }
 

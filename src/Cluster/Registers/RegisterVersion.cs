@@ -79,7 +79,8 @@ public readonly record struct RegisterVersion : IComparable<RegisterVersion>
             && logical <= int.MaxValue
             && Hexadecimal(parts.ElementAtOrDefault(5) ?? "0", out var actor)
             ? new RegisterVersion(time, writer, step) { Physical = physical, Logical = (int)logical, Actor = actor }
-            : throw new FormatException($"'{text}' is no version of a register; one looks like 0.0.12 or 0.0.12.638995000000000000.0.9f86d081.");
+            : throw new FormatException(
+                $"'{text}' is no version of a register; one looks like 0.0.12 or 0.0.12.638995000000000000.0.9f86d081.");
     }
 
     /// <inheritdoc/>
@@ -96,9 +97,11 @@ public readonly record struct RegisterVersion : IComparable<RegisterVersion>
 
     private static int CompareTimes((long, long, long) one, (long, long, long) other) => one.CompareTo(other);
 
-    private static bool Number(string text, out long number) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
+    private static bool Number(string text, out long number) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
 
-    private static bool Hexadecimal(string text, out long number) => long.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out number);
+    private static bool Hexadecimal(string text, out long number) =>
+        long.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out number);
 
     /// <summary>Returns whether <paramref name="left"/> is earlier than <paramref name="right"/>.</summary>
     public static bool operator <(RegisterVersion left, RegisterVersion right) => left.CompareTo(right) < 0;

@@ -22,7 +22,8 @@ public sealed class ClusterSagas
 
     internal Serializer Serializer => _registers.Serializer;
 
-    private IEnumerable<ISagaShardGrain> Shards => Enumerable.Range(0, SagaShards.Count).Select(shard => _grains.GetGrain<ISagaShardGrain>(shard));
+    private IEnumerable<ISagaShardGrain> Shards =>
+        Enumerable.Range(0, SagaShards.Count).Select(shard => _grains.GetGrain<ISagaShardGrain>(shard));
 
     /// <summary>
     /// Starts a saga. When the call returns, the saga is durable: it ends completed or compensated even if silos or the caller fail. If a
@@ -65,7 +66,9 @@ public sealed class ClusterSagas
     {
         CheckLimit(limit);
         var shards = await Task.WhenAll(Shards.Select(shard => shard.ListAsync(limit, cancellationToken))).ConfigureAwait(false);
-        return await Task.WhenAll(InOrder(shards.SelectMany(shard => shard), null).Take(limit).Select(entry => StatusAsync(entry, cancellationToken))).ConfigureAwait(false);
+        return await Task
+            .WhenAll(InOrder(shards.SelectMany(shard => shard), null).Take(limit).Select(entry => StatusAsync(entry, cancellationToken)))
+            .ConfigureAwait(false);
     }
 
     /// <summary>
@@ -81,7 +84,9 @@ public sealed class ClusterSagas
         CheckLimit(limit);
         var shards = await Task.WhenAll(Shards.Select(shard => shard.FindAsync(filter, limit, cancellationToken))).ConfigureAwait(false);
         var total = shards.Sum(shard => shard.Total);
-        var endedSince = filter.MayHaveEnded && shards.Max(shard => shard.EndedSince) is { } since && !(filter.From >= since) ? since : (DateTimeOffset?)null;
+        var endedSince = filter.MayHaveEnded && shards.Max(shard => shard.EndedSince) is { } since && !(filter.From >= since)
+            ? since
+            : (DateTimeOffset?)null;
         var listed = InOrder(shards.SelectMany(shard => shard.Entries), filter.Text).Take(limit).ToList();
         var statuses = await Task.WhenAll(listed.Select(entry => StatusAsync(entry, cancellationToken))).ConfigureAwait(false);
 
@@ -89,7 +94,9 @@ public sealed class ClusterSagas
         List<SagaStatus> sagas = [.. statuses.Where(filter.Takes)];
         total -= statuses.Length - sagas.Count;
         if (endedSince is not null && filter.Text is { } id && SagaNames.IsId(id) && !listed.Exists(entry => entry.Id == id)
-            && await _grains.GetGrain<ISagaGrain>(id).GetStatusAsync(null, TimeSpan.Zero, cancellationToken).ConfigureAwait(false) is { } unlisted && filter.Takes(unlisted))
+            && await _grains.GetGrain<ISagaGrain>(id).GetStatusAsync(null, TimeSpan.Zero, cancellationToken)
+                .ConfigureAwait(false) is { } unlisted
+            && filter.Takes(unlisted))
         {
             sagas.Insert(0, unlisted.Summary());
             total++;
@@ -129,7 +136,8 @@ public sealed class ClusterSagas
     {
         if (entry.IsSettled)
             return entry.Status;
-        var live = await _grains.GetGrain<ISagaGrain>(entry.Id).GetStatusAsync(null, TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+        var live = await _grains.GetGrain<ISagaGrain>(entry.Id).GetStatusAsync(null, TimeSpan.Zero, cancellationToken)
+            .ConfigureAwait(false);
         return live?.Summary() ?? entry.Status;
     }
 }

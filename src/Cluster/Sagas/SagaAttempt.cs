@@ -7,4 +7,5 @@ namespace Cluster.Sagas;
 /// <param name="Error">The reason why the attempt failed, or null.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaAttempt")]
 public sealed record SagaAttempt(
-    [property: Id(0)] int Number, [property: Id(1)] DateTimeOffset StartedAt, [property: Id(2)] DateTimeOffset? EndedAt, [property: Id(3)] string? Error);
+    [property: Id(0)] int Number, [property: Id(1)] DateTimeOffset StartedAt, [property: Id(2)] DateTimeOffset? EndedAt, [property: Id(
+        3)] string? Error);

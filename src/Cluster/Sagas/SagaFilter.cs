@@ -34,7 +34,8 @@ public sealed record SagaFilter
     internal bool Takes(SagaStatus saga) => Takes(saga.Id, saga.Kind, saga.StartedAt) && Takes(saga.State, saga.NeedsAttention);
 
     internal bool Takes(string id, string kind, DateTimeOffset startedAt) =>
-        (string.IsNullOrEmpty(Text) || id.Contains(Text, StringComparison.OrdinalIgnoreCase)) && (Kind is null || kind == Kind) && (From is null || startedAt >= From) && (To is null || startedAt < To);
+        (string.IsNullOrEmpty(Text) || id.Contains(Text, StringComparison.OrdinalIgnoreCase)) && (Kind is null || kind == Kind)
+            && (From is null || startedAt >= From) && (To is null || startedAt < To);
 
     internal bool Takes(SagaState state, bool needsAttention) => (State is null || state == State) && (needsAttention || !NeedsAttention);
 }

@@ -12,7 +12,8 @@ public sealed class SagaHandle
     private readonly ClusterSagas _sagas;
     private readonly IGrainFactory _grains;
 
-    internal SagaHandle(ClusterSagas sagas, IGrainFactory grains, string id, bool isNew) => (_sagas, _grains, Id, IsNew) = (sagas, grains, id, isNew);
+    internal SagaHandle(ClusterSagas sagas, IGrainFactory grains, string id, bool isNew) =>
+        (_sagas, _grains, Id, IsNew) = (sagas, grains, id, isNew);
 
     /// <summary>Gets the ID of the saga.</summary>
     public string Id { get; }
@@ -196,5 +197,6 @@ public sealed class SagaHandle
     private async Task<SagaStatus> GetStatusAsync(string? known, CancellationToken cancellationToken) =>
         await Grain.GetStatusAsync(known, known is null ? TimeSpan.Zero : Pace, cancellationToken).ConfigureAwait(false) ?? throw Unknown();
 
-    private SagaNotFoundException Unknown() => new($"The cluster knows no saga {Id}. It remembers ended ones for a while only (Cluster:Sagas:KeepFor).");
+    private SagaNotFoundException Unknown() =>
+        new($"The cluster knows no saga {Id}. It remembers ended ones for a while only (Cluster:Sagas:KeepFor).");
 }

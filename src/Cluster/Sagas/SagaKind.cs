@@ -5,7 +5,8 @@ namespace Cluster.Sagas;
 /// <param name="Versions">The versions that the silo has. New sagas use the latest.</param>
 /// <param name="Steps">The step names of the latest version.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaKind")]
-public sealed record SagaKind([property: Id(0)] string Name, [property: Id(1)] IReadOnlyList<int> Versions, [property: Id(2)] IReadOnlyList<string> Steps)
+public sealed record SagaKind(
+    [property: Id(0)] string Name, [property: Id(1)] IReadOnlyList<int> Versions, [property: Id(2)] IReadOnlyList<string> Steps)
 {
     /// <summary>
     /// Gets a JSON template for the initial state of the latest version. It lists every member that can be set, with its default value.

@@ -42,6 +42,8 @@ public abstract class SagaStep
 
     internal SagaStepIdentity Identity { get; }
 
-    /// <summary>Whether this attempt has found or made an effect of the step: a refusal then does not mean that nothing has happened.</summary>
+    /// <summary>
+    /// Whether this attempt has found or made an effect of the step: a refusal then does not mean that nothing has happened.
+    /// </summary>
     internal bool HasTakenEffect { get; set; }
 }

@@ -12,7 +12,8 @@ public sealed class SagaStepRefusedException : ClusterException
     /// <param name="message">The reason for the refusal, written for people.</param>
     /// <param name="innerException">The exception that caused the refusal.</param>
     /// <param name="isClosed">Whether no other attempt of the step can take effect. See <see cref="IsClosed"/>.</param>
-    public SagaStepRefusedException(string message, Exception? innerException = null, bool isClosed = false) : base(message, innerException) => IsClosed = isClosed;
+    public SagaStepRefusedException(string message, Exception? innerException = null, bool isClosed = false)
+        : base(message, innerException) => IsClosed = isClosed;
 
     /// <summary>
     /// Gets whether the participant's barrier found that the step has not happened and closed it, so that no other attempt can take effect.
@@ -25,7 +26,10 @@ public sealed class SagaStepRefusedException : ClusterException
     [Id(0)]
     public bool IsClosed { get; }
 
-    /// <summary>Whether the attempt that threw it had taken effect elsewhere, by <see cref="StepRegisters.ApplyAsync"/>: then the step is compensated, whatever else was refused.</summary>
+    /// <summary>
+    /// Whether the attempt that threw it had taken effect elsewhere, by <see cref="StepRegisters.ApplyAsync"/>: then the step is
+    /// compensated, whatever else was refused.
+    /// </summary>
     [field: NonSerialized]
     internal bool HasTakenEffect { get; set; }
 }

@@ -12,7 +12,8 @@ public sealed class SagaStep<TState> : SagaStep
     private readonly List<Func<TState, TState>> _updates = [];
     private readonly List<(string Name, object Message)> _messages = [];
 
-    internal SagaStep(SagaStepIdentity identity, int attempt, IServiceProvider services, Serializer serializer, byte[] data) : base(identity, attempt, services)
+    internal SagaStep(SagaStepIdentity identity, int attempt, IServiceProvider services, Serializer serializer, byte[] data)
+        : base(identity, attempt, services)
     {
         _serializer = serializer;
         State = TypedValue.Read<TState>(serializer, data);

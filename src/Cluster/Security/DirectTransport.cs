@@ -11,8 +11,8 @@ using Orleans.Networking.Shared;
 namespace Cluster.Security;
 
 /// <summary>
-/// Opens and takes connections whose reader and writer use the socket themselves. Orleans' own have a pipe, and a change of threads, between them and the socket. Beneath TLS, which
-/// has buffers of its own, that cost more than the encryption.
+/// Opens and takes connections whose reader and writer use the socket themselves. Orleans' own have a pipe, and a change of threads,
+/// between them and the socket. Beneath TLS, which has buffers of its own, that cost more than the encryption.
 /// </summary>
 internal sealed class DirectTransport(IOptions<SocketConnectionOptions> options) : IConnectionFactory, IConnectionListenerFactory
 {
@@ -83,7 +83,8 @@ internal sealed class DirectTransport(IOptions<SocketConnectionOptions> options)
         {
             if (services[i] is { IsKeyedService: true, ServiceKey: { } key } service && service.ServiceType == typeof(TFactory))
             {
-                services[i] = ServiceDescriptor.KeyedSingleton(key, (provider, _) => (TFactory)(object)provider.GetRequiredService<DirectTransport>());
+                services[i] = ServiceDescriptor.KeyedSingleton(
+                    key, (provider, _) => (TFactory)(object)provider.GetRequiredService<DirectTransport>());
             }
         }
     }
@@ -114,7 +115,8 @@ internal sealed class DirectTransport(IOptions<SocketConnectionOptions> options)
                 {
                     return transport.Open(await socket.AcceptAsync(cancellationToken).ConfigureAwait(false));
                 }
-                catch (Exception e) when (e is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted or SocketError.Interrupted })
+                catch (Exception e) when (e is ObjectDisposedException
+                    or SocketException { SocketErrorCode: SocketError.OperationAborted or SocketError.Interrupted })
                 {
                     return null; // unbound
                 }

@@ -6,8 +6,8 @@ using System.Text;
 namespace Cluster.Security;
 
 /// <summary>
-/// Shows a silo that a call comes from the owner of a certificate, whichever connection brought it: the certificate with its intermediate ones, an end, and a signature
-/// by the certificate's key. As text: <c>end.certificate,intermediate.signature</c>.
+/// Shows a silo that a call comes from the owner of a certificate, whichever connection brought it: the certificate with its intermediate
+/// ones, an end, and a signature by the certificate's key. As text: <c>end.certificate,intermediate.signature</c>.
 /// </summary>
 internal static class Ticket
 {
@@ -17,13 +17,15 @@ internal static class Ticket
     public static string Sign(TlsCertificate certificate, string clusterId, DateTimeOffset end)
     {
         var seconds = end.ToUnixTimeSeconds();
-        var chain = certificate.Context.IntermediateCertificates.Prepend(certificate.Own).Select(each => Convert.ToBase64String(each.RawData));
+        var chain = certificate.Context.IntermediateCertificates.Prepend(certificate.Own)
+            .Select(each => Convert.ToBase64String(each.RawData));
         var signature = Convert.ToBase64String(Sign(certificate.Own, Signed(clusterId, seconds)));
         return $"{seconds.ToString(CultureInfo.InvariantCulture)}.{string.Join(',', chain)}.{signature}";
     }
 
     /// <summary>Whose ticket it is, and until when it holds. What is wrong with it is said in one sentence.</summary>
-    public static (X509Certificate2? Owner, DateTimeOffset End, string? Fault) Read(string ticket, TlsCertificate trusted, string clusterId, DateTimeOffset now)
+    public static (X509Certificate2? Owner, DateTimeOffset End, string? Fault) Read(
+        string ticket, TlsCertificate trusted, string clusterId, DateTimeOffset now)
     {
         X509Certificate2[] chain;
         long seconds;
@@ -51,10 +53,13 @@ internal static class Ticket
             return (null, default, "It is not signed with its certificate's key for this cluster.");
         }
 
-        return trusted.WhyNoClient(chain[0], chain) is { } reason ? (null, default, $"Its certificate ({TlsCertificate.Describe(chain[0])}) is not accepted: {reason}.") : (chain[0], end, null);
+        return trusted.WhyNoClient(chain[0], chain) is { } reason
+            ? (null, default, $"Its certificate ({TlsCertificate.Describe(chain[0])}) is not accepted: {reason}.")
+            : (chain[0], end, null);
     }
 
-    private static byte[] Signed(string clusterId, long seconds) => Encoding.UTF8.GetBytes($"Cluster ticket\n{clusterId}\n{seconds.ToString(CultureInfo.InvariantCulture)}");
+    private static byte[] Signed(string clusterId, long seconds) =>
+        Encoding.UTF8.GetBytes($"Cluster ticket\n{clusterId}\n{seconds.ToString(CultureInfo.InvariantCulture)}");
 
     private static byte[] Sign(X509Certificate2 certificate, byte[] data)
     {
@@ -64,7 +69,9 @@ internal static class Ticket
             return curve.SignData(data, HashAlgorithmName.SHA256);
         }
 
-        using var rsa = certificate.GetRSAPrivateKey() ?? throw new ClusterException($"A ticket needs a certificate with an RSA or ECDSA key, and {TlsCertificate.Describe(certificate)} has another one.");
+        using var rsa = certificate.GetRSAPrivateKey()
+            ?? throw new ClusterException(
+                $"A ticket needs a certificate with an RSA or ECDSA key, and {TlsCertificate.Describe(certificate)} has another one.");
         return rsa.SignData(data, HashAlgorithmName.SHA256, RSASignaturePadding.Pss);
     }
 

@@ -4,8 +4,12 @@ using Orleans.Runtime;
 
 namespace Cluster.Security;
 
-/// <summary>Sends this program's ticket along with its calls, once a silo has asked for one. Clusters without rules never do, and their calls carry nothing.</summary>
-internal sealed class TicketFilter(TlsCredentials credentials, IOptions<ClusterOptions> cluster, TimeProvider time) : IOutgoingGrainCallFilter
+/// <summary>
+/// Sends this program's ticket along with its calls, once a silo has asked for one. Clusters without rules never do, and their calls carry
+/// nothing.
+/// </summary>
+internal sealed class TicketFilter(TlsCredentials credentials, IOptions<ClusterOptions> cluster, TimeProvider time)
+    : IOutgoingGrainCallFilter
 {
     private static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
 
@@ -45,7 +49,8 @@ internal sealed class TicketFilter(TlsCredentials credentials, IOptions<ClusterO
             var certificate = credentials.Current;
             if (_ticket is not { } ticket || ticket.Certificate != certificate || ticket.End - now < Lifetime / 2)
             {
-                _ticket = ticket = new Issued(certificate, now + Lifetime, Ticket.Sign(certificate, cluster.Value.ClusterId, now + Lifetime));
+                _ticket = ticket = new Issued(
+                    certificate, now + Lifetime, Ticket.Sign(certificate, cluster.Value.ClusterId, now + Lifetime));
             }
 
             return ticket.Text;

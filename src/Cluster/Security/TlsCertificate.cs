@@ -31,7 +31,9 @@ internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificate
         return new TlsCertificate(own, SslStreamCertificateContext.Create(own, intermediates, offline: true), issuers);
     }
 
-    /// <summary>How the other side's certificate is judged. A new policy for each handshake, since its date is that of its making.</summary>
+    /// <summary>
+    /// How the other side's certificate is judged. A new policy for each handshake, since its date is that of its making.
+    /// </summary>
     public X509ChainPolicy Policy() => PolicyOf(Issuers);
 
     /// <summary>Whether a server's certificate, whose name was looked at already, comes from one of the issuers.</summary>
@@ -59,7 +61,9 @@ internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificate
         return chain.Build(certificate) ? null : Explain(chain.ChainStatus);
     }
 
-    /// <summary>Whether a certificate makes its owner a silo. A wildcard does not: it would make silos of clients whose names it covers.</summary>
+    /// <summary>
+    /// Whether a certificate makes its owner a silo. A wildcard does not: it would make silos of clients whose names it covers.
+    /// </summary>
     public static bool IsForSilo(X509Certificate2 certificate, string siloName) =>
         certificate.MatchesHostname(siloName, allowWildcards: false, allowCommonName: false);
 
@@ -73,7 +77,8 @@ internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificate
     {
         X509ChainStatusFlags.NotTimeValid => "it, or an issuer of it, has expired or is not valid yet",
         X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot =>
-            $"its issuer is not in {TlsSettings.SectionName}:{nameof(TlsSettings.TrustedIssuers)}, or an intermediate certificate is missing",
+            $"its issuer is not in {TlsSettings.SectionName}:{nameof(TlsSettings.TrustedIssuers)}, or an intermediate "
+            + $"certificate is missing",
         X509ChainStatusFlags.NotValidForUsage => "it is not issued for this use (TLS server and client authentication)",
         _ => status.StatusInformation.TrimEnd('.', ' ', '\r', '\n'),
     }).Distinct());
@@ -112,7 +117,9 @@ internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificate
             throw Unusable(settings, $"its key is encrypted, and {TlsSettings.SectionName}:{nameof(TlsSettings.Password)} is not set.");
         }
 
-        var certificate = isEncrypted ? X509Certificate2.CreateFromEncryptedPem(text, key, settings.Password) : X509Certificate2.CreateFromPem(text, key);
+        var certificate = isEncrypted
+            ? X509Certificate2.CreateFromEncryptedPem(text, key, settings.Password)
+            : X509Certificate2.CreateFromPem(text, key);
         if (!OperatingSystem.IsWindows())
         {
             return certificate;
@@ -129,13 +136,17 @@ internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificate
     {
         var all = X509CertificateLoader.LoadPkcs12Collection(files.Certificate, settings.Password);
         intermediates.AddRange(all.Where(certificate => !certificate.HasPrivateKey).ToArray());
-        return all.FirstOrDefault(certificate => certificate.HasPrivateKey) ?? throw Unusable(settings, "it contains no certificate with its key.");
+        return all.FirstOrDefault(certificate => certificate.HasPrivateKey)
+            ?? throw Unusable(settings, "it contains no certificate with its key.");
     }
 
     /// <summary>
-    /// Finds here what the other side would refuse, where the message can name the key. A client's issuer may be one that silos alone trust.
+    /// Finds here what the other side would refuse, where the message can name the key. A client's issuer may be one that silos alone
+    /// trust.
     /// </summary>
-    private static void Check(TlsSettings settings, X509Certificate2 own, X509Certificate2Collection intermediates, X509Certificate2Collection issuers, bool isSilo)
+    private static void Check(
+        TlsSettings settings, X509Certificate2 own, X509Certificate2Collection intermediates, X509Certificate2Collection issuers,
+        bool isSilo)
     {
         using var chain = new X509Chain { ChainPolicy = PolicyOf(issuers) };
         chain.ChainPolicy.ExtraStore.AddRange(intermediates);
@@ -157,7 +168,9 @@ internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificate
         if (isSilo && !IsForSilo(own, settings.SiloName))
         {
             throw Unusable(
-                settings, $"a silo needs a certificate for the DNS name '{settings.SiloName}' ({TlsSettings.SectionName}:{nameof(TlsSettings.SiloName)}), and this is another's ({Describe(own)}).");
+                settings,
+                $"a silo needs a certificate for the DNS name '{settings.SiloName}' "
+                    + $"({TlsSettings.SectionName}:{nameof(TlsSettings.SiloName)}), and this is another's ({Describe(own)}).");
         }
     }
 
@@ -178,6 +191,7 @@ internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificate
     private static bool IsPem(byte[] file) => file.AsSpan().IndexOf("-----BEGIN "u8) >= 0;
 
     private static ClusterException Unusable(TlsSettings settings, string reason, Exception? cause = null) => new(
-        $"{TlsSettings.SectionName}:{nameof(TlsSettings.CertificateFile)}: {settings.CertificateFile}{(settings.KeyFile is null ? "" : $" with the key {settings.KeyFile}")} cannot be used: {reason}",
+        $"{TlsSettings.SectionName}:{nameof(TlsSettings.CertificateFile)}: "
+            + $"{settings.CertificateFile}{(settings.KeyFile is null ? "" : $" with the key {settings.KeyFile}")} cannot be used: {reason}",
         cause);
 }

@@ -30,7 +30,9 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
 
     private readonly ConcurrentDictionary<string, bool> _unanswered = new(StringComparer.Ordinal);
 
-    /// <summary>Why a silo's certificate was not accepted when it was last seen. A later handshake may time out before it gets that far.</summary>
+    /// <summary>
+    /// Why a silo's certificate was not accepted when it was last seen. A later handshake may time out before it gets that far.
+    /// </summary>
     private readonly ConcurrentDictionary<string, string> _distrusted = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
     private string? _logged;
@@ -98,7 +100,8 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
                 }
                 else
                 {
-                    _distrusted[silo] = $"This program does not accept the silo's certificate ({TlsCertificate.Describe(certificate)}): {reason}.";
+                    _distrusted[silo] =
+                        $"This program does not accept the silo's certificate ({TlsCertificate.Describe(certificate)}): {reason}.";
                 }
 
                 return reason is null;
@@ -113,7 +116,8 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
             },
         });
 
-        // With TLS 1.3 a client's handshake ends before the silo has judged its certificate: only an answer shows that the silo accepted it.
+        // With TLS 1.3 a client's handshake ends before the silo has judged its certificate: only an answer shows that the silo accepted
+        // it.
         connection.Use(next => async context =>
         {
             var transport = context.Transport;
@@ -206,7 +210,10 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
     });
 
     /// <summary>Whether a connection begins with a TLS handshake; null when it ends, or says nothing, before that shows.</summary>
-    /// <remarks>TLS begins with a record of type 22 and version 3.x. Read as the length that begins a clear connection of Orleans, these bytes are far above its limit.</remarks>
+    /// <remarks>
+    /// TLS begins with a record of type 22 and version 3.x. Read as the length that begins a clear connection of Orleans, these bytes are
+    /// far above its limit.
+    /// </remarks>
     private async Task<bool?> IsEncryptedAsync(ConnectionContext context)
     {
         var input = context.Transport.Input;
@@ -242,7 +249,8 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
         {
             SslProtocols = Protocols,
             LocalCertificate = credentials.Current.Own,
-            RemoteCertificateMode = RemoteCertificateMode.AllowCertificate, // a caller without one is turned away below, with a line that says so
+            // a caller without one is turned away below, with a line that says so
+            RemoteCertificateMode = RemoteCertificateMode.AllowCertificate,
             RemoteCertificateValidation = (certificate, chain, errors) =>
             {
                 var reason = Judge(certificate, chain, errors, mustBeSilo);
@@ -258,7 +266,8 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
                 var current = credentials.Current;
                 var options = (SslServerAuthenticationOptions)tls.SslServerAuthenticationOptions;
                 options.ServerCertificate = null;
-                options.ServerCertificateSelectionCallback = null; // Orleans sets one that does nothing, and .NET takes no context beside it
+                // Orleans sets one that does nothing, and .NET takes no context beside it
+                options.ServerCertificateSelectionCallback = null;
                 options.ServerCertificateContext = current.Context;
                 options.CertificateChainPolicy = current.Policy();
 
@@ -285,7 +294,8 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
         return (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) != SslPolicyErrors.None
             ? chain is { ChainStatus.Length: > 0 } ? TlsCertificate.Explain(chain.ChainStatus) : errors.ToString()
             : isNamed ? null
-            : $"it is no silo's, since it is not for the DNS name '{credentials.Settings.SiloName}' ({TlsSettings.SectionName}:{nameof(TlsSettings.SiloName)})";
+            : $"it is no silo's, since it is not for the DNS name '{credentials.Settings.SiloName}' "
+                + $"({TlsSettings.SectionName}:{nameof(TlsSettings.SiloName)})";
     }
 
     private void Refused(string message)

@@ -4,7 +4,8 @@ namespace Cluster.Security;
 
 /// <summary>The certificate and the trusted issuers as they are on disk now.</summary>
 /// <remarks>
-/// Files are read again when a handshake asks, not watched: Kubernetes changes certificates by swapping a link to their folder, of which a watcher of the file learns nothing.
+/// Files are read again when a handshake asks, not watched: Kubernetes changes certificates by swapping a link to their folder, of which a
+/// watcher of the file learns nothing.
 /// </remarks>
 internal sealed partial class TlsCredentials(TlsSettings settings, bool isSilo, TimeProvider time, ILogger<TlsCredentials> logger)
 {
@@ -17,7 +18,9 @@ internal sealed partial class TlsCredentials(TlsSettings settings, bool isSilo, 
 
     public TlsSettings Settings => settings;
 
-    /// <exception cref="ClusterException">The first ones cannot be used. Later ones that cannot leave the last good ones in use.</exception>
+    /// <exception cref="ClusterException">
+    /// The first ones cannot be used. Later ones that cannot leave the last good ones in use.
+    /// </exception>
     public TlsCertificate Current
     {
         get
@@ -72,9 +75,12 @@ internal sealed partial class TlsCredentials(TlsSettings settings, bool isSilo, 
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "New connections use the changed certificate ({Subject}, valid until {End:u}) and {Issuers} trusted issuers")]
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "New connections use the changed certificate ({Subject}, valid until {End:u}) and {Issuers} trusted issuers")]
     private static partial void LogChanged(ILogger logger, string subject, DateTime end, int issuers);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The changed certificate files cannot be used, and the last good ones stay in use. {Reason}")]
+    [LoggerMessage(
+        Level = LogLevel.Warning, Message = "The changed certificate files cannot be used, and the last good ones stay in use. {Reason}")]
     private static partial void LogUnusable(ILogger logger, string reason);
 }

@@ -10,7 +10,8 @@ internal sealed record TlsFiles(byte[] Certificate, byte[] Key, byte[] Issuers)
         Read(nameof(settings.TrustedIssuers), settings.TrustedIssuers));
 
     public bool IsSameAs(TlsFiles? other) =>
-        other is not null && Certificate.AsSpan().SequenceEqual(other.Certificate) && Key.AsSpan().SequenceEqual(other.Key) && Issuers.AsSpan().SequenceEqual(other.Issuers);
+        other is not null && Certificate.AsSpan().SequenceEqual(other.Certificate) && Key.AsSpan().SequenceEqual(other.Key)
+            && Issuers.AsSpan().SequenceEqual(other.Issuers);
 
     private static byte[] Read(string key, string file)
     {

@@ -27,7 +27,10 @@ internal static class TlsServices
         }
 
         services.AddSingleton(provider => new TlsCredentials(
-            settings ?? throw fault!, isSilo, provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<TlsCredentials>>()));
+            settings ?? throw fault!,
+            isSilo,
+            provider.GetRequiredService<TimeProvider>(),
+            provider.GetRequiredService<ILogger<TlsCredentials>>()));
         services.AddSingleton<TlsConnections>();
         DirectTransport.Use(services);
         services.AddSingleton<IConfigurationValidator, TlsValidator>();

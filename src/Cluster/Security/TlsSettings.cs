@@ -27,7 +27,8 @@ internal enum TlsMode
 /// <param name="Password">The password of the key or the PKCS#12 file.</param>
 /// <param name="TrustedIssuers">A PEM file with the only issuers whose certificates are accepted.</param>
 /// <param name="SiloName">The DNS name in the certificates of all silos, regardless of their addresses.</param>
-internal sealed record TlsSettings(TlsMode Mode, string CertificateFile, string? KeyFile, string? Password, string TrustedIssuers, string SiloName)
+internal sealed record TlsSettings(
+    TlsMode Mode, string CertificateFile, string? KeyFile, string? Password, string TrustedIssuers, string SiloName)
 {
     public const string SectionName = "Cluster:Tls";
     public const string DefaultSiloName = "silo";
@@ -50,13 +51,16 @@ internal sealed record TlsSettings(TlsMode Mode, string CertificateFile, string?
 
         var siloName = Find(nameof(SiloName)) ?? DefaultSiloName;
         return Uri.CheckHostName(siloName) != UriHostNameType.Dns
-            ? throw new ClusterException($"{SectionName}:{nameof(SiloName)} is '{siloName}', which is no DNS name. Set it to the name in the certificates of the silos.")
+            ? throw new ClusterException(
+                $"{SectionName}:{nameof(SiloName)} is '{siloName}', which is no DNS name. "
+                + $"Set it to the name in the certificates of the silos.")
             : new TlsSettings(
                 mode,
                 Find(nameof(CertificateFile)) ?? throw Missing(nameof(CertificateFile), "the file with this program's certificate"),
                 Find(nameof(KeyFile)),
                 Find(nameof(Password)),
-                Find(nameof(TrustedIssuers)) ?? throw Missing(nameof(TrustedIssuers), "the PEM file of the issuers whose certificates are accepted"),
+                Find(nameof(TrustedIssuers))
+                    ?? throw Missing(nameof(TrustedIssuers), "the PEM file of the issuers whose certificates are accepted"),
                 siloName);
 
         string? Find(string key) => section[key] is { Length: > 0 } value ? value : null;

@@ -10,8 +10,10 @@ internal static class CellValue
     public static bool IsPlain(Type type)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
-        return type.IsPrimitive || type.IsEnum || type.IsArray || type == typeof(string) || type == typeof(decimal) || type == typeof(BigInteger) || type == typeof(Guid)
-            || type == typeof(DateTime) || type == typeof(DateTimeOffset) || type == typeof(DateOnly) || type == typeof(TimeOnly) || type == typeof(TimeSpan);
+        return type.IsPrimitive || type.IsEnum || type.IsArray || type == typeof(string) || type == typeof(decimal)
+            || type == typeof(BigInteger) || type == typeof(Guid)
+            || type == typeof(DateTime) || type == typeof(DateTimeOffset) || type == typeof(DateOnly) || type == typeof(TimeOnly)
+            || type == typeof(TimeSpan);
     }
 
     /// <exception cref="InvalidCastException">The value does not fit.</exception>
@@ -24,7 +26,8 @@ internal static class CellValue
         {
             return !type.IsValueType || target != type
                 ? null
-                : throw new InvalidCastException($"the value is NULL, which {type.Name} cannot be. Use {type.Name}?, or coalesce in the query.");
+                : throw new InvalidCastException(
+                    $"the value is NULL, which {type.Name} cannot be. Use {type.Name}?, or coalesce in the query.");
         }
 
         if (target.IsInstanceOfType(value))
@@ -34,7 +37,9 @@ internal static class CellValue
 
         if (target.IsEnum)
         {
-            return value is string name ? Enum.Parse(target, name, ignoreCase: true) : Enum.ToObject(target, Number(value, Enum.GetUnderlyingType(target)));
+            return value is string name
+                ? Enum.Parse(target, name, ignoreCase: true)
+                : Enum.ToObject(target, Number(value, Enum.GetUnderlyingType(target)));
         }
 
         return value switch
@@ -54,7 +59,8 @@ internal static class CellValue
     {
         if (!IsNumber(value.GetType()) || !IsNumber(target))
         {
-            throw new InvalidCastException($"a value of type {value.GetType().Name} does not fit {target.Name}. Ask for its type, or convert it in the query.");
+            throw new InvalidCastException(
+                $"a value of type {value.GetType().Name} does not fit {target.Name}. Ask for its type, or convert it in the query.");
         }
 
         if (target == typeof(BigInteger))
@@ -69,14 +75,19 @@ internal static class CellValue
 
         var converted = Convert.ChangeType(value, target, CultureInfo.InvariantCulture);
         var isWhole = target != typeof(double) && target != typeof(float) && target != typeof(decimal);
-        return isWhole && value is double or float or decimal && Convert.ToDecimal(converted, CultureInfo.InvariantCulture) != Convert.ToDecimal(value, CultureInfo.InvariantCulture)
-            ? throw new InvalidCastException($"{Convert.ToString(value, CultureInfo.InvariantCulture)} is no whole number. Ask for double or decimal, or round in the query.")
+        return isWhole && value is double or float or decimal
+            && Convert.ToDecimal(converted, CultureInfo.InvariantCulture) != Convert.ToDecimal(value, CultureInfo.InvariantCulture)
+            ? throw new InvalidCastException(
+                $"{Convert.ToString(value, CultureInfo.InvariantCulture)} is no whole number. "
+                + $"Ask for double or decimal, or round in the query.")
             : converted;
     }
 
-    private static bool IsNumber(Type type) => type == typeof(BigInteger) || Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.Decimal;
+    private static bool IsNumber(Type type) =>
+        type == typeof(BigInteger) || Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.Decimal;
 
-    private static Type? ElementType(Type type) => type.IsArray ? type.GetElementType() : type.IsGenericType && type.GetGenericArguments() is [var element] ? element : null;
+    private static Type? ElementType(Type type) =>
+        type.IsArray ? type.GetElementType() : type.IsGenericType && type.GetGenericArguments() is [var element] ? element : null;
 
     private static object Array(List<object?> list, Type element, Type target)
     {

@@ -24,7 +24,8 @@ public sealed class ClusterSql
     private long _queries;
 
     /// <summary>
-    /// The grain of the last query, while no query uses it. Its silo has a worker that is warm and may have copies of the files. Queries that run meanwhile get new grains, on any silo.
+    /// The grain of the last query, while no query uses it. Its silo has a worker that is warm and may have copies of the files. Queries
+    /// that run meanwhile get new grains, on any silo.
     /// </summary>
     private ISqlQueryGrain? _idle;
 
@@ -85,7 +86,8 @@ public sealed class ClusterSql
         // The number is taken after the grain, so that it is above that of the grain's last query.
         var grain = Interlocked.Exchange(ref _idle, null) ?? _grains.GetGrain<ISqlQueryGrain>(Guid.NewGuid());
         var question = new SqlQuestion(
-            query.Text, query.ParameterBytes(), query.Folder ?? Environment.CurrentDirectory, query.MaxRows ?? int.MaxValue, TakesPieces: true, asArrow, Interlocked.Increment(ref _queries));
+            query.Text, query.ParameterBytes(), query.Folder ?? Environment.CurrentDirectory, query.MaxRows ?? int.MaxValue,
+            TakesPieces: true, asArrow, Interlocked.Increment(ref _queries));
         try
         {
             var answer = await AskAsync(grain, question, cancellationToken).ConfigureAwait(false);
@@ -116,27 +118,31 @@ public sealed class ClusterSql
             cancellationToken.ThrowIfCancellationRequested();
             try
             {
-                if (await grain.RunAsync(question, Pace, cancellationToken).ConfigureAwait(false) is { } answer && await WholeAsync(grain, question.Number, answer, cancellationToken).ConfigureAwait(false) is { } whole)
+                if (await grain.RunAsync(question, Pace, cancellationToken).ConfigureAwait(false) is { } answer
+                    && await WholeAsync(grain, question.Number, answer, cancellationToken).ConfigureAwait(false) is { } whole)
                 {
                     return whole;
                 }
 
                 answered = TimeProvider.System.GetTimestamp();
             }
-            catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException or OutcomeUnknownException && TimeProvider.System.GetElapsedTime(answered) < Patience)
+            catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException or OutcomeUnknownException
+                && TimeProvider.System.GetElapsedTime(answered) < Patience)
             {
                 // The silo is gone or not to be reached. The next call finds the query's new silo.
                 await Task.Delay(Pace, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException)
             {
-                throw new ClusterUnreachableException($"No silo has answered the query for {Patience.TotalSeconds:0} s. Run it again when the cluster is healthy.", e);
+                throw new ClusterUnreachableException(
+                    $"No silo has answered the query for {Patience.TotalSeconds:0} s. Run it again when the cluster is healthy.", e);
             }
         }
     }
 
     /// <summary>Reads the rest of a large result; null when its silo is gone, and with it the result.</summary>
-    private static async Task<SqlAnswer?> WholeAsync(ISqlQueryGrain grain, long number, SqlAnswer answer, CancellationToken cancellationToken)
+    private static async Task<SqlAnswer?> WholeAsync(
+        ISqlQueryGrain grain, long number, SqlAnswer answer, CancellationToken cancellationToken)
     {
         if (answer.Table is not { } first || answer.Bytes <= first.Length)
         {

@@ -13,7 +13,8 @@ internal static partial class MarkedPlace
     {
         var mark = Mark().Match(message);
         var lines = query.Split('\n');
-        if (!mark.Success || !int.TryParse(mark.Groups["line"].ValueSpan, CultureInfo.InvariantCulture, out var line) || line < 1 || line > lines.Length)
+        if (!mark.Success || !int.TryParse(mark.Groups["line"].ValueSpan, CultureInfo.InvariantCulture, out var line) || line < 1
+            || line > lines.Length)
         {
             return null;
         }

@@ -31,7 +31,8 @@ internal static class RowMapper<T>
         {
             return columns.Count == 1
                 ? row => row.As(0, typeof(T))
-                : throw new SqlFailedException($"The query gives {columns.Count} columns, and {typeof(T).Name} takes one. Use a record, a tuple or a dictionary.");
+                : throw new SqlFailedException(
+                    $"The query gives {columns.Count} columns, and {typeof(T).Name} takes one. Use a record, a tuple or a dictionary.");
         }
 
         return typeof(ITuple).IsAssignableFrom(typeof(T)) && typeof(T).IsGenericType ? TupleMaker(columns) : ObjectMaker(columns);
@@ -53,21 +54,25 @@ internal static class RowMapper<T>
     private static Func<Row, object?> ObjectMaker(IReadOnlyList<SqlColumn> columns)
     {
         ThrowIfAmbiguous(columns);
-        var byName = columns.Select((column, i) => (Name: Plain(column.Name), Index: i)).GroupBy(column => column.Name).ToDictionary(group => group.Key, group => group.First().Index);
+        var byName = columns.Select((column, i) => (Name: Plain(column.Name), Index: i)).GroupBy(column => column.Name)
+            .ToDictionary(group => group.Key, group => group.First().Index);
         var constructors = typeof(T).GetConstructors().OrderByDescending(one => one.GetParameters().Length).ToArray();
         var constructor = Array.Find(constructors, one => Missing(one, byName) is null)
             ?? throw new SqlFailedException(constructors.Length == 0
                 ? $"{typeof(T).Name} has no public constructor, so that no row can become one."
-                : $"{typeof(T).Name} needs a column {Missing(constructors[^1], byName)}, and the query gives {string.Join(", ", columns.Select(column => column.Name))}. Name it in the query with AS.");
+                : $"{typeof(T).Name} needs a column {Missing(constructors[^1], byName)}, and the query gives "
+                    + $"{string.Join(", ", columns.Select(column => column.Name))}. Name it in the query with AS.");
         var parameters = constructor.GetParameters();
         var arguments = parameters.Select(parameter => byName.TryGetValue(Plain(parameter.Name!), out var index) ? index : -1).ToArray();
         var properties = typeof(T).GetProperties(BindingFlags.Public | BindingFlags.Instance)
-            .Where(property => property.SetMethod is { IsPublic: true } && byName.TryGetValue(Plain(property.Name), out var index) && !arguments.Contains(index))
+            .Where(property => property.SetMethod is { IsPublic: true } && byName.TryGetValue(Plain(property.Name), out var index)
+                && !arguments.Contains(index))
             .Select(property => (Property: property, Index: byName[Plain(property.Name)]))
             .ToArray();
         return row =>
         {
-            var made = constructor.Invoke([.. arguments.Select((index, i) => index < 0 ? parameters[i].DefaultValue : row.As(index, parameters[i].ParameterType))]);
+            var made = constructor.Invoke(
+                [.. arguments.Select((index, i) => index < 0 ? parameters[i].DefaultValue : row.As(index, parameters[i].ParameterType))]);
             foreach (var (property, index) in properties)
             {
                 property.SetValue(made, row.As(index, property.PropertyType));
@@ -79,7 +84,8 @@ internal static class RowMapper<T>
 
     /// <summary>The first parameter for which there is no column, or null.</summary>
     private static string? Missing(ConstructorInfo constructor, Dictionary<string, int> columns) =>
-        Array.Find(constructor.GetParameters(), parameter => !parameter.HasDefaultValue && !columns.ContainsKey(Plain(parameter.Name!)))?.Name;
+        Array.Find(constructor.GetParameters(), parameter => !parameter.HasDefaultValue && !columns.ContainsKey(Plain(parameter.Name!)))
+            ?.Name;
 
     private static void ThrowIfAmbiguous(IReadOnlyList<SqlColumn> columns)
     {

@@ -3,7 +3,8 @@ namespace Cluster.Sql;
 /// <summary>A query result in the Apache Arrow streaming format, which can be read by column without converting each value.</summary>
 public sealed class SqlArrowTable
 {
-    internal SqlArrowTable(byte[] table, string silo, TimeSpan duration, SqlPlan? plan) => (Content, IsCut, Silo, Duration, Plan) = (table.AsMemory(0, table.Length - 1), table[^1] == 1, silo, duration, plan);
+    internal SqlArrowTable(byte[] table, string silo, TimeSpan duration, SqlPlan? plan) =>
+        (Content, IsCut, Silo, Duration, Plan) = (table.AsMemory(0, table.Length - 1), table[^1] == 1, silo, duration, plan);
 
     /// <summary>
     /// Gets the schema and record batches. Read them with <c>new ArrowStreamReader(table.Content)</c>, from the <c>Apache.Arrow</c>

@@ -52,7 +52,9 @@ public sealed class SqlQuery
         {
             if (!IsName(name))
             {
-                throw new ArgumentException($"'{name}' cannot be the name of a parameter. Use letters, digits and underscores, with a letter first, and no $.", nameof(parameters));
+                throw new ArgumentException(
+                    $"'{name}' cannot be the name of a parameter. Use letters, digits and underscores, with a letter first, and no $.",
+                    nameof(parameters));
             }
 
             query.Add(name, value, name);
@@ -106,12 +108,16 @@ public sealed class SqlQuery
         catch (NotSupportedException e)
         {
             throw new ArgumentException(
-                $"{{{expression}}} is of type {value!.GetType()}, which cannot be a parameter. Use a number, text, date, time, Guid, enum, bytes or a list of these.", nameof(value), e);
+                $"{{{expression}}} is of type {value!.GetType()}, which cannot be a parameter. "
+                    + $"Use a number, text, date, time, Guid, enum, bytes or a list of these.",
+                nameof(value),
+                e);
         }
 
         _parameters[name] = value;
     }
 
     internal static bool IsName(string expression) =>
-        expression.Length > 0 && char.IsAsciiLetter(expression[0]) && expression.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_');
+        expression.Length > 0 && char.IsAsciiLetter(expression[0])
+            && expression.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_');
 }

@@ -3,7 +3,9 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Sql;
 
-/// <summary>The rows of a result. Each is decoded when it is read, so that a large result takes the memory of its bytes and not of its objects.</summary>
+/// <summary>
+/// The rows of a result. Each is decoded when it is read, so that a large result takes the memory of its bytes and not of its objects.
+/// </summary>
 internal sealed class SqlRows : IReadOnlyList<IReadOnlyList<object?>>
 {
     private readonly byte[] _bytes;

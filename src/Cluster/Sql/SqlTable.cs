@@ -59,7 +59,9 @@ public sealed class SqlTable
         var version = reader.ReadByte();
         if (version != SqlTableFormat.Version)
         {
-            throw new InvalidDataException($"A silo sent a result in format {version}; this version reads {SqlTableFormat.Version}. Use the client library in the silos' version.");
+            throw new InvalidDataException(
+                $"A silo sent a result in format {version}; this version reads {SqlTableFormat.Version}. "
+                + $"Use the client library in the silos' version.");
         }
 
         var columns = new SqlColumn[reader.ReadInt32()];
@@ -70,6 +72,11 @@ public sealed class SqlTable
 
         var rows = reader.ReadInt32();
         var isCut = reader.ReadBoolean();
-        return new SqlTable(columns, new SqlRows(bytes, (int)stream.Position, columns.Length, rows), isCut) { Silo = silo, Duration = duration, Plan = plan };
+        return new SqlTable(columns, new SqlRows(bytes, (int)stream.Position, columns.Length, rows), isCut)
+        {
+            Silo = silo,
+            Duration = duration,
+            Plan = plan,
+        };
     }
 }

@@ -19,15 +19,19 @@ internal static class ConnectionStrings
         var name = section["ServiceKey"] ?? section["ConnectionName"];
         if (string.IsNullOrEmpty(name))
         {
-            throw new ClusterException($"{section.Path} needs a database: set {section.Path}:ServiceKey to the name of a connection string, or {section.Path}:ConnectionString.");
+            throw new ClusterException(
+                $"{section.Path} needs a database: "
+                + $"set {section.Path}:ServiceKey to the name of a connection string, or {section.Path}:ConnectionString.");
         }
 
         return settings.GetConnectionString(name) is { Length: > 0 } named
             ? named
-            : throw new ClusterException($"{section.Path} names the connection string '{name}' but there is none; set ConnectionStrings:{name}.");
+            : throw new ClusterException(
+                $"{section.Path} names the connection string '{name}' but there is none; set ConnectionStrings:{name}.");
     }
 
-    public static IServiceCollection AddSqliteClusterDatabase(this IServiceCollection services, IConfiguration settings, IConfigurationSection section)
+    public static IServiceCollection AddSqliteClusterDatabase(
+        this IServiceCollection services, IConfiguration settings, IConfigurationSection section)
     {
         var connectionString = settings.RequireConnectionString(section);
         services.TryAddSingleton(_ => new SqliteClusterDatabase(connectionString));

@@ -9,8 +9,8 @@ using StackExchange.Redis;
 namespace Cluster.Storage;
 
 /// <summary>
-/// Registers the connections that Orleans' Redis providers ask for: an <see cref="IConnectionMultiplexer"/> keyed by the <c>ServiceKey</c> of each
-/// section under <c>Orleans</c> whose <c>ProviderType</c> is Redis. One that the host registered itself is left alone.
+/// Registers the connections that Orleans' Redis providers ask for: an <see cref="IConnectionMultiplexer"/> keyed by the <c>ServiceKey</c>
+/// of each section under <c>Orleans</c> whose <c>ProviderType</c> is Redis. One that the host registered itself is left alone.
 /// </summary>
 internal static class RedisConnections
 {
@@ -20,11 +20,14 @@ internal static class RedisConnections
         var sections = new[] { orleans.GetSection("Clustering"), orleans.GetSection("Reminders") }
             .Concat(orleans.GetSection("GrainStorage").GetChildren())
             .Concat(orleans.GetSection("GrainDirectory").GetChildren());
-        foreach (var name in sections.Where(section => section["ProviderType"] == "Redis").Select(section => section["ServiceKey"]).Distinct())
+        foreach (var name in sections.Where(section => section["ProviderType"] == "Redis").Select(section => section["ServiceKey"])
+            .Distinct())
         {
             if (!string.IsNullOrEmpty(name) && settings.GetConnectionString(name) is { Length: > 0 } connectionString)
             {
-                services.TryAddKeyedSingleton<IConnectionMultiplexer>(name, (provider, _) => ConnectionMultiplexer.Connect(ParseOptions(connectionString, provider.GetService<TlsCredentials>())));
+                services.TryAddKeyedSingleton<IConnectionMultiplexer>(
+                    name,
+                    (provider, _) => ConnectionMultiplexer.Connect(ParseOptions(connectionString, provider.GetService<TlsCredentials>())));
             }
         }
 
@@ -39,9 +42,12 @@ internal static class RedisConnections
         options.ReconnectRetryPolicy = new LinearRetry(maxRetryElapsedTimeAllowedMilliseconds: 500);
         if (options.Ssl && tls is not null)
         {
-            // A Redis of the cluster's own has a certificate of the cluster's issuer, and may ask for one; that of a provider has one that the machine trusts.
+            // A Redis of the cluster's own has a certificate of the cluster's issuer, and may ask for one; that of a provider has one that
+            // the machine trusts.
             options.CertificateValidation += (_, certificate, chain, errors) =>
-                errors == SslPolicyErrors.None || (certificate is X509Certificate2 shown && errors == SslPolicyErrors.RemoteCertificateChainErrors && tls.Current.IsServer(shown, chain));
+                errors == SslPolicyErrors.None
+                    || (certificate is X509Certificate2 shown && errors == SslPolicyErrors.RemoteCertificateChainErrors
+                        && tls.Current.IsServer(shown, chain));
             options.CertificateSelection += (_, _, _, _, _) => tls.Current.Own;
         }
 

@@ -7,8 +7,8 @@ namespace Cluster.Storage;
 /// Safe for use by many threads and processes at once.
 /// </summary>
 /// <remarks>
-/// The file is kept in write-ahead-log mode, so that readers and the one writer do not wait for each other. Every transaction that writes takes
-/// the write lock as it begins: one that begins by reading could be refused the lock later, with no way to wait for it.
+/// The file is kept in write-ahead-log mode, so that readers and the one writer do not wait for each other. Every transaction that writes
+/// takes the write lock as it begins: one that begins by reading could be refused the lock later, with no way to wait for it.
 /// </remarks>
 internal sealed class SqliteClusterDatabase(string connectionString) : IDisposable
 {

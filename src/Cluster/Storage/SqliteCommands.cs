@@ -17,7 +17,8 @@ internal static class SqliteCommands
         return command.ExecuteScalar() is T value ? value : default;
     }
 
-    public static List<T> Query<T>(this SqliteConnection connection, Func<SqliteDataReader, T> read, string sql, params ReadOnlySpan<object?> values)
+    public static List<T> Query<T>(
+        this SqliteConnection connection, Func<SqliteDataReader, T> read, string sql, params ReadOnlySpan<object?> values)
     {
         using var command = connection.Command(sql, values);
         using var reader = command.ExecuteReader();

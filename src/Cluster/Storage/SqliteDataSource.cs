@@ -7,8 +7,8 @@ namespace Cluster.Storage;
 internal sealed class SqliteDataSource : DbDataSource
 {
     /// <summary>
-    /// SQLite's own wait for a lock, which looks again after 1, 2, 5 ... ms. Beyond it the driver waits on, in steps of 150 ms, until the command's
-    /// time-out: by itself it would take such a step at the first collision.
+    /// SQLite's own wait for a lock, which looks again after 1, 2, 5 ... ms. Beyond it the driver waits on, in steps of 150 ms, until the
+    /// command's time-out: by itself it would take such a step at the first collision.
     /// </summary>
     private const string Wait = "PRAGMA busy_timeout = 5000";
 
@@ -18,7 +18,8 @@ internal sealed class SqliteDataSource : DbDataSource
         if (string.IsNullOrEmpty(builder.DataSource) || builder.DataSource == ":memory:" || builder.Mode == SqliteOpenMode.Memory)
         {
             throw new ClusterException(
-                $"The Sqlite providers need a file that all processes of the cluster can open, for example 'Data Source=.cluster/cluster.db'; they were given '{connectionString}'.");
+                $"The Sqlite providers need a file that all processes of the cluster can open, for example 'Data "
+                + $"Source=.cluster/cluster.db'; they were given '{connectionString}'.");
         }
 
         builder.DataSource = Path.GetFullPath(builder.DataSource);
@@ -54,7 +55,8 @@ internal sealed class SqliteDataSource : DbDataSource
     }
 
     // The driver has no asynchronous way in; a file opens at once.
-    protected override ValueTask<DbConnection> OpenDbConnectionAsync(CancellationToken cancellationToken = default) => new(OpenDbConnection());
+    protected override ValueTask<DbConnection> OpenDbConnectionAsync(CancellationToken cancellationToken = default) =>
+        new(OpenDbConnection());
 
     /// <summary>Closes what the driver keeps open for the next use.</summary>
     protected override void Dispose(bool disposing)

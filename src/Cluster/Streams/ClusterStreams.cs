@@ -45,7 +45,8 @@ public sealed class ClusterStreams
     public async Task<IReadOnlyList<StreamStatus>> ListAsync(CancellationToken cancellationToken = default)
     {
         var names = await Index.ListAsync(cancellationToken).ConfigureAwait(false);
-        var found = await Task.WhenAll(names.Select(name => _grains.GetGrain<IStreamGrain>(name).GetStatusAsync(cancellationToken))).ConfigureAwait(false);
+        var found = await Task.WhenAll(names.Select(name => _grains.GetGrain<IStreamGrain>(name).GetStatusAsync(cancellationToken)))
+            .ConfigureAwait(false);
         return [.. found.OfType<StreamStatus>().OrderBy(status => status.Name, StringComparer.Ordinal)];
     }
 
@@ -68,7 +69,8 @@ public sealed class ClusterStreams
     internal async Task<StreamUpgrade> PlanUpgradeAsync(string name, IReadOnlyList<Node> outputs, CancellationToken cancellationToken)
     {
         var plan = PlanOf(name, outputs, out var assemblies);
-        var running = await _grains.GetGrain<IStreamGrain>(name).LocateAsync(cancellationToken).ConfigureAwait(false) ?? throw Get(name).NotFound();
+        var running = await _grains.GetGrain<IStreamGrain>(name).LocateAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw Get(name).NotFound();
         var change = new PlanChange(running.Plan, plan);
         return new StreamUpgrade(change, token => StartAsync(plan, assemblies, [.. change.Dropped], token));
     }
@@ -81,7 +83,8 @@ public sealed class ClusterStreams
         {
             if (other.Name != plan.Name && other.Views.FirstOrDefault(views.Contains) is { } taken)
             {
-                throw new ArgumentException($"The view {taken} belongs to the stream {other.Name}. Choose another name, or forget that stream.");
+                throw new ArgumentException(
+                    $"The view {taken} belongs to the stream {other.Name}. Choose another name, or forget that stream.");
             }
         }
 
@@ -105,7 +108,8 @@ public sealed class ClusterStreams
         ThrowIfInvalid(name);
         var plan = StreamCode.Write(outputs, out assemblies);
         var pieces = StreamPieces.Of(StreamCode.Read(plan, assemblies));
-        return pieces.Where(piece => piece.Name is not null).GroupBy(piece => piece.Title, StringComparer.OrdinalIgnoreCase).FirstOrDefault(same => same.Count() > 1) is { } twice
+        return pieces.Where(piece => piece.Name is not null).GroupBy(piece => piece.Title, StringComparer.OrdinalIgnoreCase)
+            .FirstOrDefault(same => same.Count() > 1) is { } twice
             ? throw new ArgumentException($"The stream {name} has the {twice.Key} twice. Give each a name of its own.")
             : new StreamPlan(name, plan.Write(), null) { Pieces = pieces };
     }
@@ -113,9 +117,11 @@ public sealed class ClusterStreams
     private static void ThrowIfInvalid(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        if (name.Length > LongestName || name.Any(character => !char.IsAsciiLetterOrDigit(character) && character is not ('-' or '_' or '.')))
+        if (name.Length > LongestName
+            || name.Any(character => !char.IsAsciiLetterOrDigit(character) && character is not ('-' or '_' or '.')))
         {
-            throw new ArgumentException($"'{name}' cannot be the name of a stream. Use 1 to {LongestName} letters, digits, '-', '_' or '.'.", nameof(name));
+            throw new ArgumentException(
+                $"'{name}' cannot be the name of a stream. Use 1 to {LongestName} letters, digits, '-', '_' or '.'.", nameof(name));
         }
     }
 }

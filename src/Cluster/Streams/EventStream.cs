@@ -24,7 +24,8 @@ public sealed class EventStream<T>
     public EventStream<TResult> Select<TResult>(Func<T, TResult> selector) => new(new SelectNode<T, TResult>(Parts(selector)));
 
     /// <summary>Projects each event to a sequence and flattens the sequences.</summary>
-    public EventStream<TResult> SelectMany<TResult>(Func<T, IEnumerable<TResult>> selector) => new(new SelectManyNode<T, TResult>(Parts(selector)));
+    public EventStream<TResult> SelectMany<TResult>(Func<T, IEnumerable<TResult>> selector) =>
+        new(new SelectManyNode<T, TResult>(Parts(selector)));
 
     /// <summary>Filters the events by a predicate.</summary>
     public EventStream<T> Where(Func<T, bool> predicate) => new(new WhereNode<T>(Parts(predicate)));
@@ -143,7 +144,8 @@ public sealed class EventStream<T>
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (!SqlQuery.IsName(name))
         {
-            throw new ArgumentException($"'{name}' cannot be the name of a view. Use letters, digits and '_', with a letter first.", nameof(name));
+            throw new ArgumentException(
+                $"'{name}' cannot be the name of a view. Use letters, digits and '_', with a letter first.", nameof(name));
         }
 
         return keep is { TotalSeconds: < 1 } or { TotalDays: > 36_525 }

@@ -6,7 +6,9 @@ internal interface IStreamSink<T> : IAsyncDisposable
     /// <summary>The newest epoch that has been published, or 0.</summary>
     ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken);
 
-    /// <summary>Publishes all items of an epoch, or none. Epochs come in their order. One that was published before changes nothing.</summary>
+    /// <summary>
+    /// Publishes all items of an epoch, or none. Epochs come in their order. One that was published before changes nothing.
+    /// </summary>
     /// <exception cref="BadResultsException">The sink can never take some items. It may get the epoch again without them.</exception>
     ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken);
 }

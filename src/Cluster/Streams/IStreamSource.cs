@@ -6,7 +6,10 @@ internal interface IStreamSource<T>
     /// <summary>Whether any producer may write to any part, so that the silence of one part means nothing.</summary>
     bool HasSharedProducers => false;
 
-    /// <summary>The parts that silos can read apart from each other: files, partitions, ranges of a table. Asked again from time to time, since parts may appear.</summary>
+    /// <summary>
+    /// The parts that silos can read apart from each other: files, partitions, ranges of a table. Asked again from time to time, since
+    /// parts may appear.
+    /// </summary>
     ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken);
 
     /// <summary>Opens a part behind a position that <see cref="IStreamReader{T}.Position"/> gave, or at its beginning.</summary>
@@ -16,7 +19,9 @@ internal interface IStreamSource<T>
 /// <summary>Reads one part of a source.</summary>
 internal interface IStreamReader<T> : IAsyncDisposable
 {
-    /// <summary>Stands behind the last event that <see cref="ReadAsync"/> gave. From here, another reader gives the events that follow.</summary>
+    /// <summary>
+    /// Stands behind the last event that <see cref="ReadAsync"/> gave. From here, another reader gives the events that follow.
+    /// </summary>
     string Position { get; }
 
     /// <summary>Completes when there may be new events. Null when the reader cannot tell, and is polled.</summary>
@@ -46,6 +51,9 @@ internal interface IStreamReader<T> : IAsyncDisposable
     /// <summary>Names the place of an event of the last read, by its index among those that the read added. Null if unknown.</summary>
     string? PlaceOf(int index) => null;
 
-    /// <summary>Adds the events that are there now, at most <paramref name="limit"/>, and does not wait for more. False when the part has been read to its present end.</summary>
+    /// <summary>
+    /// Adds the events that are there now, at most <paramref name="limit"/>, and does not wait for more. False when the part has been read
+    /// to its present end.
+    /// </summary>
     ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken);
 }

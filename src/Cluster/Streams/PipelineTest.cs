@@ -41,7 +41,8 @@ public static class PipelineTest
     /// <exception cref="InvalidOperationException">
     /// A function threw an exception, or the results differed between runs because a function depends on more than its arguments.
     /// </exception>
-    public static IReadOnlyList<TResult> Run<T, TResult>(Func<EventStream<T>, EventStream<TResult>> pipeline, IEnumerable<T> events, int seeds = 100)
+    public static IReadOnlyList<TResult> Run<T, TResult>(
+        Func<EventStream<T>, EventStream<TResult>> pipeline, IEnumerable<T> events, int seeds = 100)
     {
         ArgumentNullException.ThrowIfNull(pipeline);
         ArgumentNullException.ThrowIfNull(events);
@@ -68,7 +69,8 @@ public static class PipelineTest
             {
                 throw new InvalidOperationException(
                     $"The pipeline has given {first.Count} results at first and {results.Count} in course {seed}, or others than at first. "
-                    + "A function depends on more than its arguments, such as the clock, chance, or a static variable: events are read again after a silo has died.");
+                    + "A function depends on more than its arguments, such as the clock, chance, or a static variable: "
+                    + "events are read again after a silo has died.");
             }
 
             if (simulation.Record.Events != all.Length || counts != firstCounts)

@@ -18,8 +18,8 @@ public abstract record StreamSink<T>
 }
 
 /// <summary>
-/// Which output of which stream a sink is. Under this name it keeps the number of the epoch that it published last. A stream that is forgotten and started anew under the same
-/// name has later epochs than before.
+/// Which output of which stream a sink is. Under this name it keeps the number of the epoch that it published last. A stream that is
+/// forgotten and started anew under the same name has later epochs than before.
 /// </summary>
 /// <param name="Stream">The stream's name: letters, digits, <c>-</c>, <c>_</c> and <c>.</c></param>
 /// <param name="Number">The output's slot in the stream.</param>

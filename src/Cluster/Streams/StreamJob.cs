@@ -48,7 +48,8 @@ public sealed class StreamJob
             contents.Add(JsonSerializer.SerializeToUtf8Bytes(item, EventJson.Shared));
             if ((bytes += contents[^1].Length) > MostPushedBytes)
             {
-                throw new ArgumentException($"The events have more than {MostPushedBytes >> 20} MiB. Push them in several calls.", nameof(events));
+                throw new ArgumentException(
+                    $"The events have more than {MostPushedBytes >> 20} MiB. Push them in several calls.", nameof(events));
             }
         }
 

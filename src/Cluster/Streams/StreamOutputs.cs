@@ -39,14 +39,16 @@ public sealed class StreamOutputs
     /// (see <see cref="PlanUpgradeAsync"/>), an operator or sink cannot handle updates from running groups, or the stream would read its
     /// own output.
     /// </exception>
-    public Task<StreamJob> StartAsync(string name, CancellationToken cancellationToken = default) => Owner.StartAsync(name, _outputs, cancellationToken);
+    public Task<StreamJob> StartAsync(string name, CancellationToken cancellationToken = default) =>
+        Owner.StartAsync(name, _outputs, cancellationToken);
 
     /// <summary>
     /// Reports what this pipeline would keep if it took over an existing stream. Changes nothing, and does not require the silos to have
     /// this build.
     /// </summary>
     /// <exception cref="StreamNotFoundException">The cluster has no stream with this name.</exception>
-    public Task<StreamUpgrade> PlanUpgradeAsync(string name, CancellationToken cancellationToken = default) => Owner.PlanUpgradeAsync(name, _outputs, cancellationToken);
+    public Task<StreamUpgrade> PlanUpgradeAsync(string name, CancellationToken cancellationToken = default) =>
+        Owner.PlanUpgradeAsync(name, _outputs, cancellationToken);
 
     private ClusterStreams Owner => _outputs.Select(OwnerOf).FirstOrDefault(owner => owner is not null)
         ?? throw new InvalidOperationException("These events are those of a test. Begin with cluster.Streams.From(...).");

@@ -121,4 +121,5 @@ public sealed record StreamStatus
 /// How long after the end of the epoch the stage finished it. The stage at which the delay jumps is the bottleneck.
 /// </param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamStage")]
-public sealed record StreamStage([property: Id(0)] string Name, [property: Id(1)] double PerSecond, [property: Id(2)] long Entries, [property: Id(3)] TimeSpan Delay);
+public sealed record StreamStage(
+    [property: Id(0)] string Name, [property: Id(1)] double PerSecond, [property: Id(2)] long Entries, [property: Id(3)] TimeSpan Delay);

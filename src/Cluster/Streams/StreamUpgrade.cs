@@ -38,7 +38,8 @@ public sealed class StreamUpgrade
     /// <summary>Returns one line for each part.</summary>
     public override string ToString() => string.Join(
         Environment.NewLine,
-        new[] { ("kept", Kept), ("changed", Changed), ("added", Added), ("dropped", Dropped) }.SelectMany(list => list.Item2, (list, title) => $"{list.Item1,-8} {title}"));
+        new[] { ("kept", Kept), ("changed", Changed), ("added", Added), ("dropped", Dropped) }.SelectMany(
+            list => list.Item2, (list, title) => $"{list.Item1,-8} {title}"));
 
     private static string[] Titles(IEnumerable<StreamPiece> pieces) => [.. pieces.Select(piece => piece.Title)];
 }

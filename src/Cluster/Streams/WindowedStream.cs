@@ -38,15 +38,20 @@ public sealed class WindowedStream<T>
     /// Session windows cannot be joined.
     /// </summary>
     public EventStream<TResult> Join<TOther, TKey, TResult>(
-        WindowedStream<TOther> other, Func<T, TKey> keySelector, Func<TOther, TKey> otherKeySelector, Func<T, TOther, TResult> resultSelector)
+        WindowedStream<TOther> other,
+        Func<T, TKey> keySelector,
+        Func<TOther, TKey> otherKeySelector,
+        Func<T, TOther, TResult> resultSelector)
     {
         ArgumentNullException.ThrowIfNull(other);
         ArgumentNullException.ThrowIfNull(keySelector);
         ArgumentNullException.ThrowIfNull(otherKeySelector);
         ArgumentNullException.ThrowIfNull(resultSelector);
         return other._settings != _settings || _settings.IsSession
-            ? throw new ArgumentException("Streams are joined within the same tumbling or sliding windows. Give both streams the same ones.", nameof(other))
-            : new(new JoinNode<T, TOther, TKey, TResult>(new NodeParts([Node, other.Node], [keySelector, otherKeySelector, resultSelector])));
+            ? throw new ArgumentException(
+                "Streams are joined within the same tumbling or sliding windows. Give both streams the same ones.", nameof(other))
+            : new(
+                new JoinNode<T, TOther, TKey, TResult>(new NodeParts([Node, other.Node], [keySelector, otherKeySelector, resultSelector])));
     }
 
     /// <summary>

@@ -13,7 +13,8 @@ public sealed class ClusterTransaction
     private readonly TransactionScope _scope;
     private int _messages;
 
-    internal ClusterTransaction(TransactionScope scope, CancellationToken cancellationToken) => (_scope, CancellationToken) = (scope, cancellationToken);
+    internal ClusterTransaction(TransactionScope scope, CancellationToken cancellationToken) =>
+        (_scope, CancellationToken) = (scope, cancellationToken);
 
     /// <summary>Gets the name of this attempt, which is unique among all attempts of all transactions.</summary>
     public string Name => _scope.Context.Id.Name;
@@ -48,12 +49,14 @@ public sealed class ClusterTransaction
     /// <summary>What is lost with the silos' memory cannot keep a promise that others have on disk.</summary>
     private static string NameOf<T>(Register<T> register) => register.Durability == RegisterDurability.Durable
         ? register.Name
-        : throw new ArgumentException($"Register '{register.Name}' is kept in memory; only durable registers take part in transactions.", nameof(register));
+        : throw new ArgumentException(
+            $"Register '{register.Name}' is kept in memory; only durable registers take part in transactions.", nameof(register));
 
     internal RegisterPromise Promise => _scope.Context.Id.ToPromise();
 
     internal OuterParticipants Outer => _scope.Outer ?? throw new InvalidOperationException(
-        $"Registers, databases, locks and participants of your own take part where the transaction was begun, not in a grain that was called in it (transaction {Name}).");
+        $"Registers, databases, locks and participants of your own take part where the transaction was begun, not in a grain that was "
+        + $"called in it (transaction {Name}).");
 
     /// <summary>
     /// Reads a register in the transaction. Returns the value that the transaction has already read or written, or else the result of a
@@ -119,7 +122,10 @@ public sealed class ClusterTransaction
     {
         ArgumentNullException.ThrowIfNull(handle);
         if (handle.Mode != LockMode.Exclusive)
-            throw new ArgumentException($"A transaction can require an exclusive lock only; '{handle.Name}' is held as {handle.Mode}, and others may hold it at the same time.", nameof(handle));
+            throw new ArgumentException(
+                $"A transaction can require an exclusive lock only; "
+                    + $"'{handle.Name}' is held as {handle.Mode}, and others may hold it at the same time.",
+                nameof(handle));
         Write(work => work.Require(new LockRequirement(handle)));
     }
 

@@ -44,18 +44,24 @@ public sealed partial class ClusterTransactions
     /// <exception cref="ArgumentException">
     /// The transaction declares no states or too many, Orleans cannot serialize it, or an option is out of range.
     /// </exception>
-    public async Task<TResult> RunDeclaredAsync<TResult>(IDeclaredTransaction<TResult> transaction, TransactionOptions? options = null, CancellationToken cancellationToken = default)
+    public async Task<TResult> RunDeclaredAsync<TResult>(
+        IDeclaredTransaction<TResult> transaction, TransactionOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);
         var chosen = (options ?? TransactionOptions.Default).Checked();
         if (TransactionScope.Current is { IsOpen: true })
-            throw new InvalidOperationException("A declared transaction is a transaction of its own and can't be part of another: run it outside of RunAsync and ReadAsync.");
+            throw new InvalidOperationException(
+                "A declared transaction is a transaction of its own and can't be part of another: "
+                + "run it outside of RunAsync and ReadAsync.");
         var states = transaction.States.Count();
         if (states is 0 or > MaxDeclaredStates)
-            throw new ArgumentException($"A declared transaction names 1 to {MaxDeclaredStates} states; {transaction.GetType()} names {states}.", nameof(transaction));
+            throw new ArgumentException(
+                $"A declared transaction names 1 to {MaxDeclaredStates} states; {transaction.GetType()} names {states}.",
+                nameof(transaction));
         cancellationToken.ThrowIfCancellationRequested();
         var code = Encode(transaction);
-        return await TransactionActivities.ObserveDeclaredAsync(transaction.GetType().Name, () => RunDeclaredAsync<TResult>(code, chosen.Timeout, cancellationToken)).ConfigureAwait(false);
+        return await TransactionActivities.ObserveDeclaredAsync(
+            transaction.GetType().Name, () => RunDeclaredAsync<TResult>(code, chosen.Timeout, cancellationToken)).ConfigureAwait(false);
     }
 
     private byte[] Encode<TResult>(IDeclaredTransaction<TResult> transaction)
@@ -66,7 +72,10 @@ public sealed partial class ClusterTransactions
         }
         catch (CodecNotFoundException failure)
         {
-            throw new ArgumentException($"{transaction.GetType()} can't be sent to a silo: {failure.Message} Mark it and its parts with [GenerateSerializer].", nameof(transaction), failure);
+            throw new ArgumentException(
+                $"{transaction.GetType()} can't be sent to a silo: {failure.Message} Mark it and its parts with [GenerateSerializer].",
+                nameof(transaction),
+                failure);
         }
     }
 
@@ -74,14 +83,18 @@ public sealed partial class ClusterTransactions
     {
         var began = _runner.Now;
         var wait = _runner.Declared.Begin(code);
-        await ((Task)wait.Answer).WaitAsync(timeout, _runner.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)wait.Answer).WaitAsync(timeout, _runner.Time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         if (!wait.Answer.IsCompleted)
         {
             var isUnsent = _runner.Declared.End(wait);
             cancellationToken.ThrowIfCancellationRequested();
-            _runner.Watch.CountDeclared(isUnsent ? TransactionOutcome.Aborted : TransactionOutcome.Unknown, AbortCause.Deadline, _runner.Now - began);
+            _runner.Watch.CountDeclared(
+                isUnsent ? TransactionOutcome.Aborted : TransactionOutcome.Unknown, AbortCause.Deadline, _runner.Now - began);
             throw isUnsent
-                ? new TransactionAbortedException($"No silo could be asked to carry out the declared transaction within {timeout}. Nothing took effect.", TransactionAbortCause.Deadline)
+                ? new TransactionAbortedException(
+                    $"No silo could be asked to carry out the declared transaction within {timeout}. Nothing took effect.",
+                    TransactionAbortCause.Deadline)
                 : InDoubt(wait, $"has no answer after {timeout}");
         }
 
@@ -110,5 +123,7 @@ public sealed partial class ClusterTransactions
     }
 
     private static TransactionInDoubtException InDoubt(DeclaredWait wait, string what) => new(
-        $"Declared transaction {wait.Session}.{wait.Number} {what}. It was carried out, or will be within seconds, or never; never in part.", $"{wait.Session}.{wait.Number}");
+        $"Declared transaction {wait.Session}.{wait.Number} {what}. It was carried out, or will be within seconds, or never; "
+            + $"never in part.",
+        $"{wait.Session}.{wait.Number}");
 }

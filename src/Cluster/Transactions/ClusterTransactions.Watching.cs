@@ -16,7 +16,8 @@ public sealed partial class ClusterTransactions
     /// <param name="state">The state to match, or null for all states.</param>
     /// <param name="limit">The maximum number of results, at least 1.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<IReadOnlyList<TransactionStatus>> ListAsync(TransactionState? state = null, int limit = 100, CancellationToken cancellationToken = default)
+    public async Task<IReadOnlyList<TransactionStatus>> ListAsync(
+        TransactionState? state = null, int limit = 100, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
         return await Inspector.ListAsync(state, limit).WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -49,7 +50,8 @@ public sealed partial class ClusterTransactions
     /// Gets transaction statistics from all reachable silos: commits, aborts by cause, latency, and the number of transactions that are
     /// currently active, prepared and in doubt.
     /// </summary>
-    public Task<TransactionStatistics> StatisticsAsync(CancellationToken cancellationToken = default) => Inspector.StatisticsAsync().WaitAsync(cancellationToken);
+    public Task<TransactionStatistics> StatisticsAsync(CancellationToken cancellationToken = default) =>
+        Inspector.StatisticsAsync().WaitAsync(cancellationToken);
 
     /// <summary>
     /// Makes a transaction's prepared participants resolve its outcome immediately, instead of after their usual delay, and waits for the

@@ -61,7 +61,8 @@ public sealed partial class ClusterTransactions
     }
 
     /// <inheritdoc cref="RunAsync{TResult}(Func{ClusterTransaction, Task{TResult}}, TransactionOptions?, CancellationToken)"/>
-    public Task RunAsync(Func<ClusterTransaction, Task> code, TransactionOptions? options = null, CancellationToken cancellationToken = default)
+    public Task RunAsync(
+        Func<ClusterTransaction, Task> code, TransactionOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(code);
         return RunAsync(
@@ -106,7 +107,8 @@ public sealed partial class ClusterTransactions
     public async Task<TransactionDecision> ResolveAsync(string transaction, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(transaction);
-        return await _runner.Decisions.DecideAsync(transaction, Decision.Aborted, cancellationToken).ConfigureAwait(true) == Decision.Committed
+        return await _runner.Decisions.DecideAsync(transaction, Decision.Aborted, cancellationToken).ConfigureAwait(true)
+            == Decision.Committed
             ? TransactionDecision.Committed
             : TransactionDecision.Aborted;
     }
@@ -125,23 +127,29 @@ public sealed partial class ClusterTransactions
         if (TransactionScope.Current is { IsOpen: true } outer)
         {
             return outer.Context.IsReadOnly && !isReadOnly
-                ? throw new InvalidOperationException("A transaction that may write can't be run within one that only reads: use RunAsync for the outer one, too.")
+                ? throw new InvalidOperationException(
+                    "A transaction that may write can't be run within one that only reads: use RunAsync for the outer one, too.")
                 : await NestedRun.RunAsync(outer, () => code(new ClusterTransaction(outer, cancellationToken))).ConfigureAwait(true);
         }
 
         var first = _runner.NextId();
-        return await TransactionActivities.ObserveAsync(first.Name, isReadOnly, () => RunAttemptsAsync(first, code, options, isReadOnly, cancellationToken)).ConfigureAwait(true);
+        return await TransactionActivities.ObserveAsync(
+            first.Name, isReadOnly, () => RunAttemptsAsync(first, code, options, isReadOnly, cancellationToken)).ConfigureAwait(true);
     }
 
     private async Task<TResult> RunAttemptsAsync<TResult>(
-        TransactionId first, Func<ClusterTransaction, Task<TResult>> code, TransactionOptions options, bool isReadOnly, CancellationToken cancellationToken)
+        TransactionId first, Func<ClusterTransaction, Task<TResult>> code, TransactionOptions options, bool isReadOnly,
+        CancellationToken cancellationToken)
     {
         var (deadline, owner) = (_runner.Now + options.Timeout, _runner.CurrentOwner());
         for (var id = first; ; id = id with { Attempt = id.Attempt + 1 })
         {
             cancellationToken.ThrowIfCancellationRequested();
             var left = deadline - _runner.Now;
-            var context = new TransactionContext(_runner.Origin(id, owner), isReadOnly && id.Attempt <= options.LockAfterAttempts, isReadOnly, left > TimeSpan.Zero ? left : TimeSpan.Zero);
+            var context = new TransactionContext(
+                _runner.Origin(id, owner), isReadOnly && id.Attempt <= options.LockAfterAttempts, isReadOnly, left > TimeSpan.Zero
+                ? left
+                : TimeSpan.Zero);
             var ended = await new AttemptRun<TResult>(_runner, context, code).RunAsync(cancellationToken).ConfigureAwait(true);
             switch (ended.Outcome)
             {
@@ -152,7 +160,8 @@ public sealed partial class ClusterTransactions
                     break;
                 case TransactionOutcome.Unknown when ended.Failure is null:
                     throw new TransactionInDoubtException(
-                        $"Transaction {id.Name} was being decided when its time of {options.Timeout} was over. It may have committed, may yet, or may be aborted; its participants decide it among themselves.",
+                        $"Transaction {id.Name} was being decided when its time of {options.Timeout} was over. "
+                            + $"It may have committed, may yet, or may be aborted; its participants decide it among themselves.",
                         id.Name);
                 case TransactionOutcome.Aborted when ended.Cause == AbortCause.Requested:
                     ExceptionDispatchInfo.Throw(ended.Failure!);
@@ -163,7 +172,8 @@ public sealed partial class ClusterTransactions
             if (_runner.Now + pause >= deadline)
             {
                 throw new TransactionAbortedException(
-                    $"Transaction {id.Name} was aborted: its time of {options.Timeout} was over after {id.Attempt} attempt(s), the last of which {Tell(ended.Cause)}. Nothing took effect.",
+                    $"Transaction {id.Name} was aborted: its time of {options.Timeout} was over after {id.Attempt} attempt(s), the last of "
+                        + $"which {Tell(ended.Cause)}. Nothing took effect.",
                     Public(ended.Cause),
                     ended.Failure);
             }

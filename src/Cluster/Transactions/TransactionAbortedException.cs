@@ -5,7 +5,8 @@ namespace Cluster.Transactions;
 public sealed class TransactionAbortedException : ClusterException
 {
     /// <summary>Initializes the exception with a message, a cause and an optional inner exception.</summary>
-    public TransactionAbortedException(string message, TransactionAbortCause cause, Exception? innerException = null) : base(message, innerException) => Cause = cause;
+    public TransactionAbortedException(string message, TransactionAbortCause cause, Exception? innerException = null)
+        : base(message, innerException) => Cause = cause;
 
     /// <summary>Gets the cause of the abort. If there were several attempts, this is the cause of the last one.</summary>
     [Id(0)]

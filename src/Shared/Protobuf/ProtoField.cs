@@ -29,7 +29,8 @@ internal readonly record struct ProtoField(int Number, long Value, ReadOnlyMemor
                 yield return Value;
                 yield break;
             }
-            for (var place = 0; place < packed.Length;) yield return (long)Varint(packed.Span, ref place);
+            for (var place = 0; place < packed.Length;)
+                yield return (long)Varint(packed.Span, ref place);
         }
     }
 
@@ -63,7 +64,8 @@ internal readonly record struct ProtoField(int Number, long Value, ReadOnlyMemor
 
     private static ReadOnlyMemory<byte> Take(ReadOnlyMemory<byte> message, ref int place, ulong length)
     {
-        if (length > (ulong)(message.Length - place)) throw Damaged();
+        if (length > (ulong)(message.Length - place))
+            throw Damaged();
         place += (int)length;
         return message.Slice(place - (int)length, (int)length);
     }
@@ -75,7 +77,8 @@ internal readonly record struct ProtoField(int Number, long Value, ReadOnlyMemor
         {
             var part = bytes[place++];
             value |= (ulong)(part & 127) << shift;
-            if (part < 128) return value;
+            if (part < 128)
+                return value;
         }
         throw Damaged();
     }

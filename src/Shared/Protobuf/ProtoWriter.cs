@@ -31,7 +31,8 @@ internal sealed class ProtoWriter
     /// <summary>Bytes that are encoded already. They must not change afterwards.</summary>
     public ProtoWriter Encoded(ReadOnlyMemory<byte> encoded)
     {
-        if (encoded.Length < ChunkBytes) return Write(encoded.Span);
+        if (encoded.Length < ChunkBytes)
+            return Write(encoded.Span);
         EndChunk();
         _chunks.Add(encoded);
         return this;
@@ -52,7 +53,8 @@ internal sealed class ProtoWriter
     public ProtoWriter Message(int field, ProtoWriter message)
     {
         Begin(field, message.Length);
-        foreach (var chunk in message._chunks) Encoded(chunk);
+        foreach (var chunk in message._chunks)
+            Encoded(chunk);
         return Encoded(message._bytes.WrittenMemory);
     }
 
@@ -60,7 +62,8 @@ internal sealed class ProtoWriter
     public ProtoWriter Numbers(int field, IEnumerable<long> values)
     {
         var packed = new ProtoWriter();
-        foreach (var value in values) packed.Varint((ulong)value);
+        foreach (var value in values)
+            packed.Varint((ulong)value);
         return Message(field, packed);
     }
 
@@ -82,14 +85,17 @@ internal sealed class ProtoWriter
 
     private ProtoWriter Varint(ulong value)
     {
-        for (; value >= 128; value >>= 7) Write([(byte)(value | 128)]);
+        for (; value >= 128; value >>= 7)
+            Write([(byte)(value | 128)]);
         return Write([(byte)value]);
     }
 
     private ProtoWriter Write(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.IsEmpty) return this;
-        if (_bytes.WrittenCount >= ChunkBytes) EndChunk();
+        if (bytes.IsEmpty)
+            return this;
+        if (_bytes.WrittenCount >= ChunkBytes)
+            EndChunk();
         bytes.CopyTo(_bytes.GetSpan(bytes.Length));
         _bytes.Advance(bytes.Length);
         return this;

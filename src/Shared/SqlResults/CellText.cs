@@ -7,7 +7,8 @@ namespace Cluster.Shared;
 /// <summary>Cells of a result as text, the same in every country.</summary>
 internal static class CellText
 {
-    public static bool IsNumber(object? value) => value is BigInteger || Type.GetTypeCode(value?.GetType()) is >= TypeCode.SByte and <= TypeCode.Decimal;
+    public static bool IsNumber(object? value) =>
+        value is BigInteger || Type.GetTypeCode(value?.GetType()) is >= TypeCode.SByte and <= TypeCode.Decimal;
 
     public static string Of(object value) => value switch
     {
@@ -15,7 +16,8 @@ internal static class CellText
         bool flag => flag ? "true" : "false",
         byte[] bytes => Convert.ToHexString(bytes),
         DateTime time => Time(time),
-        DateTimeOffset time => Time(time.DateTime) + (time.Offset == TimeSpan.Zero ? "Z" : time.ToString("zzz", CultureInfo.InvariantCulture)),
+        DateTimeOffset time =>
+            Time(time.DateTime) + (time.Offset == TimeSpan.Zero ? "Z" : time.ToString("zzz", CultureInfo.InvariantCulture)),
         DateOnly date => date.ToString("O", CultureInfo.InvariantCulture),
         TimeOnly time => time.ToString("HH:mm:ss.FFFFFFF", CultureInfo.InvariantCulture),
         IEnumerable => SqlJson.Of(value),

@@ -15,9 +15,11 @@ internal static class SqlJson
 
     /// <summary>The rows, each an object in one line.</summary>
     /// <exception cref="SqlFailedException">Two columns have one name.</exception>
-    public static IEnumerable<string> Lines(SqlTable table) => table.Columns.GroupBy(column => column.Name).FirstOrDefault(group => group.Count() > 1) is { } twice
-        ? throw new SqlFailedException($"Several columns are named {twice.Key}, but JSON needs unique names. Rename them with AS.")
-        : table.Rows.Select(row => Of(table.Columns.Select((column, i) => (column.Name, Value: row[i])).ToDictionary(cell => cell.Name, cell => cell.Value)));
+    public static IEnumerable<string> Lines(SqlTable table) =>
+        table.Columns.GroupBy(column => column.Name).FirstOrDefault(group => group.Count() > 1) is { } twice
+            ? throw new SqlFailedException($"Several columns are named {twice.Key}, but JSON needs unique names. Rename them with AS.")
+            : table.Rows.Select(row =>
+                Of(table.Columns.Select((column, i) => (column.Name, Value: row[i])).ToDictionary(cell => cell.Name, cell => cell.Value)));
 
     /// <summary>A single value, list or map.</summary>
     public static string Of(object? value)
@@ -35,11 +37,21 @@ internal static class SqlJson
     {
         switch (value)
         {
-            case null: writer.WriteNullValue(); break;
-            case bool flag: writer.WriteBooleanValue(flag); break;
-            case double number when !double.IsFinite(number): writer.WriteStringValue(number.ToString(CultureInfo.InvariantCulture)); break;
-            case float number when !float.IsFinite(number): writer.WriteStringValue(number.ToString(CultureInfo.InvariantCulture)); break;
-            case BigInteger number: writer.WriteRawValue(number.ToString(CultureInfo.InvariantCulture)); break;
+            case null:
+                writer.WriteNullValue();
+                break;
+            case bool flag:
+                writer.WriteBooleanValue(flag);
+                break;
+            case double number when !double.IsFinite(number):
+                writer.WriteStringValue(number.ToString(CultureInfo.InvariantCulture));
+                break;
+            case float number when !float.IsFinite(number):
+                writer.WriteStringValue(number.ToString(CultureInfo.InvariantCulture));
+                break;
+            case BigInteger number:
+                writer.WriteRawValue(number.ToString(CultureInfo.InvariantCulture));
+                break;
             case Dictionary<string, object?> map:
                 writer.WriteStartObject();
                 foreach (var (name, item) in map)
@@ -59,8 +71,12 @@ internal static class SqlJson
 
                 writer.WriteEndArray();
                 break;
-            case var number when CellText.IsNumber(number): writer.WriteRawValue(Convert.ToString(number, CultureInfo.InvariantCulture)!); break;
-            default: writer.WriteStringValue(CellText.Of(value)); break;
+            case var number when CellText.IsNumber(number):
+                writer.WriteRawValue(Convert.ToString(number, CultureInfo.InvariantCulture)!);
+                break;
+            default:
+                writer.WriteStringValue(CellText.Of(value));
+                break;
         }
     }
 }

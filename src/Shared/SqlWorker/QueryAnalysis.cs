@@ -5,7 +5,10 @@ using System.Text.Json.Serialization;
 namespace Cluster.Sql.Protocol;
 
 /// <summary>What the worker knows of a query that it has not run: enough to decide how several silos can share it.</summary>
-/// <param name="Query">The root of the tree that DuckDB's parser gives. Each table that is files has their <see cref="TableFiles"/> in the property <see cref="Files"/>.</param>
+/// <param name="Query">
+/// The root of the tree that DuckDB's parser gives. Each table that is files has their <see cref="TableFiles"/> in the property
+/// <see cref="Files"/>.
+/// </param>
 /// <param name="Columns">The columns of the result.</param>
 /// <param name="Inputs">The names of all columns that the tables of the outermost FROM have, with repetitions.</param>
 internal sealed record QueryAnalysis(JsonObject Query, IReadOnlyList<ResultColumn> Columns, IReadOnlyList<string> Inputs)
@@ -36,7 +39,8 @@ internal sealed record ResultColumn(string Name, string Type)
 /// <param name="Patterns">Names and globs as that function takes them.</param>
 /// <param name="Files">The files that match, in the order in which they are read.</param>
 /// <param name="Columns">The table's columns, where they have been found out; null elsewhere.</param>
-internal sealed record TableFiles(string Reader, IReadOnlyList<string> Patterns, IReadOnlyList<InputFile> Files, IReadOnlyList<ResultColumn>? Columns = null)
+internal sealed record TableFiles(
+    string Reader, IReadOnlyList<string> Patterns, IReadOnlyList<InputFile> Files, IReadOnlyList<ResultColumn>? Columns = null)
 {
     /// <summary>
     /// The settings by which a part reads some of the files. Null where a part can instead filter the table by file name; empty where

@@ -4,7 +4,9 @@ using System.Text.Json.Nodes;
 
 namespace Cluster.Sql.Protocol;
 
-/// <summary>Trees of DuckDB's parser as text. They are deeper than JSON usually is: a sum of a thousand numbers has a thousand levels.</summary>
+/// <summary>
+/// Trees of DuckDB's parser as text. They are deeper than JSON usually is: a sum of a thousand numbers has a thousand levels.
+/// </summary>
 internal static class QueryTree
 {
     public const int MaxDepth = 10_000;
@@ -14,7 +16,8 @@ internal static class QueryTree
 
     /// <summary>The root of the only query in what <c>json_serialize_sql</c> gives.</summary>
     public static JsonObject Root(string statements) =>
-        JsonNode.Parse(statements, documentOptions: new JsonDocumentOptions { MaxDepth = MaxDepth })!["statements"]![0]!["node"]!.AsObject();
+        JsonNode.Parse(statements, documentOptions: new JsonDocumentOptions { MaxDepth = MaxDepth })!["statements"]![0]!["node"]!
+            .AsObject();
 
     public static bool IsAnalysable(string statements)
     {

@@ -5,8 +5,8 @@ using System.Numerics;
 namespace Cluster.Sql.Protocol;
 
 /// <summary>
-/// The binary form of a value, for parameters and for cells: a byte for its kind, then the value. Written and read by the query worker and by the
-/// client; the silo between them passes the bytes on. Kinds are only ever added.
+/// The binary form of a value, for parameters and for cells: a byte for its kind, then the value. Written and read by the query worker and
+/// by the client; the silo between them passes the bytes on. Kinds are only ever added.
 /// </summary>
 internal static class SqlValues
 {
@@ -22,30 +22,101 @@ internal static class SqlValues
     {
         switch (value)
         {
-            case null or DBNull: Tag(Kind.Null); break;
-            case bool flag: Tag(flag ? Kind.True : Kind.False); break;
-            case sbyte number: Tag(Kind.SByte); writer.Write(number); break;
-            case byte number: Tag(Kind.Byte); writer.Write(number); break;
-            case short number: Tag(Kind.Int16); writer.Write(number); break;
-            case ushort number: Tag(Kind.UInt16); writer.Write(number); break;
-            case int number: Tag(Kind.Int32); writer.Write(number); break;
-            case uint number: Tag(Kind.UInt32); writer.Write(number); break;
-            case long number: Tag(Kind.Int64); writer.Write(number); break;
-            case ulong number: Tag(Kind.UInt64); writer.Write(number); break;
-            case BigInteger number: Tag(Kind.BigInteger); WriteBytes(writer, number.ToByteArray()); break;
-            case float number: Tag(Kind.Single); writer.Write(number); break;
-            case double number: Tag(Kind.Double); writer.Write(number); break;
-            case decimal number: Tag(Kind.Decimal); writer.Write(number); break;
-            case string text: Tag(Kind.Text); writer.Write(text); break;
-            case char letter: Tag(Kind.Text); writer.Write(letter.ToString()); break;
-            case Enum name: Tag(Kind.Text); writer.Write(name.ToString()); break;
-            case byte[] bytes: Tag(Kind.Bytes); WriteBytes(writer, bytes); break;
-            case DateTime time: Tag(Kind.DateTime); writer.Write(time.Ticks); break;
-            case DateTimeOffset time: Tag(Kind.DateTimeOffset); writer.Write(time.Ticks); writer.Write((short)time.TotalOffsetMinutes); break;
-            case DateOnly date: Tag(Kind.Date); writer.Write(date.DayNumber); break;
-            case TimeOnly time: Tag(Kind.Time); writer.Write(time.Ticks); break;
-            case TimeSpan duration: Tag(Kind.Duration); writer.Write(duration.Ticks); break;
-            case Guid guid: Tag(Kind.Guid); writer.Write(guid.ToByteArray()); break;
+            case null or DBNull:
+                Tag(Kind.Null);
+                break;
+            case bool flag:
+                Tag(flag ? Kind.True : Kind.False);
+                break;
+            case sbyte number:
+                Tag(Kind.SByte);
+                writer.Write(number);
+                break;
+            case byte number:
+                Tag(Kind.Byte);
+                writer.Write(number);
+                break;
+            case short number:
+                Tag(Kind.Int16);
+                writer.Write(number);
+                break;
+            case ushort number:
+                Tag(Kind.UInt16);
+                writer.Write(number);
+                break;
+            case int number:
+                Tag(Kind.Int32);
+                writer.Write(number);
+                break;
+            case uint number:
+                Tag(Kind.UInt32);
+                writer.Write(number);
+                break;
+            case long number:
+                Tag(Kind.Int64);
+                writer.Write(number);
+                break;
+            case ulong number:
+                Tag(Kind.UInt64);
+                writer.Write(number);
+                break;
+            case BigInteger number:
+                Tag(Kind.BigInteger);
+                WriteBytes(writer, number.ToByteArray());
+                break;
+            case float number:
+                Tag(Kind.Single);
+                writer.Write(number);
+                break;
+            case double number:
+                Tag(Kind.Double);
+                writer.Write(number);
+                break;
+            case decimal number:
+                Tag(Kind.Decimal);
+                writer.Write(number);
+                break;
+            case string text:
+                Tag(Kind.Text);
+                writer.Write(text);
+                break;
+            case char letter:
+                Tag(Kind.Text);
+                writer.Write(letter.ToString());
+                break;
+            case Enum name:
+                Tag(Kind.Text);
+                writer.Write(name.ToString());
+                break;
+            case byte[] bytes:
+                Tag(Kind.Bytes);
+                WriteBytes(writer, bytes);
+                break;
+            case DateTime time:
+                Tag(Kind.DateTime);
+                writer.Write(time.Ticks);
+                break;
+            case DateTimeOffset time:
+                Tag(Kind.DateTimeOffset);
+                writer.Write(time.Ticks);
+                writer.Write((short)time.TotalOffsetMinutes);
+                break;
+            case DateOnly date:
+                Tag(Kind.Date);
+                writer.Write(date.DayNumber);
+                break;
+            case TimeOnly time:
+                Tag(Kind.Time);
+                writer.Write(time.Ticks);
+                break;
+            case TimeSpan duration:
+                Tag(Kind.Duration);
+                writer.Write(duration.Ticks);
+                break;
+            case Guid guid:
+                Tag(Kind.Guid);
+                writer.Write(guid.ToByteArray());
+                break;
             case IDictionary map:
                 Tag(Kind.Map);
                 writer.Write(map.Count);
@@ -65,13 +136,16 @@ internal static class SqlValues
                 }
 
                 break;
-            default: throw new NotSupportedException($"Values of type {value.GetType()} cannot be sent.");
+            default:
+                throw new NotSupportedException($"Values of type {value.GetType()} cannot be sent.");
         }
 
         void Tag(Kind kind) => writer.Write((byte)kind);
     }
 
-    /// <summary>Reads a value as it was written; lists as <c>List&lt;object?&gt;</c>, structs and maps as <c>Dictionary&lt;string, object?&gt;</c>.</summary>
+    /// <summary>
+    /// Reads a value as it was written; lists as <c>List&lt;object?&gt;</c>, structs and maps as <c>Dictionary&lt;string, object?&gt;</c>.
+    /// </summary>
     /// <exception cref="InvalidDataException">A newer version wrote it.</exception>
     public static object? Read(BinaryReader reader)
     {
@@ -103,7 +177,9 @@ internal static class SqlValues
             Kind.Guid => new Guid(reader.ReadBytes(16)),
             Kind.List => ReadList(reader),
             Kind.Map => ReadMap(reader),
-            _ => throw new InvalidDataException($"A silo sent a value of kind {(int)kind}, which this version does not know. Use the client library in the silos' version."),
+            _ => throw new InvalidDataException(
+                $"A silo sent a value of kind {(int)kind}, which this version does not know. "
+                + $"Use the client library in the silos' version."),
         };
     }
 

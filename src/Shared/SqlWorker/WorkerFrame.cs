@@ -4,8 +4,8 @@ using System.Text.Json;
 namespace Cluster.Sql.Protocol;
 
 /// <summary>
-/// The frames between a silo and its query worker, on the worker's standard input and output: a kind, the length as four bytes (little endian), the content.
-/// The silo sends one request and waits for its answer before it sends the next.
+/// The frames between a silo and its query worker, on the worker's standard input and output: a kind, the length as four bytes (little
+/// endian), the content. The silo sends one request and waits for its answer before it sends the next.
 /// </summary>
 internal readonly record struct WorkerFrame(WorkerFrameKind Kind, byte[] Content)
 {
@@ -64,7 +64,8 @@ internal readonly record struct WorkerFrame(WorkerFrameKind Kind, byte[] Content
         return frame;
     }
 
-    private static WorkerFrame Announced(byte[] header) => new((WorkerFrameKind)header[0], new byte[BinaryPrimitives.ReadInt32LittleEndian(header.AsSpan(1))]);
+    private static WorkerFrame Announced(byte[] header) =>
+        new((WorkerFrameKind)header[0], new byte[BinaryPrimitives.ReadInt32LittleEndian(header.AsSpan(1))]);
 
     private byte[][] Pieces()
     {
@@ -94,7 +95,8 @@ internal enum WorkerFrameKind : byte
     Analysis,
 
     /// <summary>
-    /// The files with the rows of <see cref="WorkerRequest.StoreAs"/>, as a JSON list of paths: one, or one for each bucket. They belong to the silo, which deletes them.
+    /// The files with the rows of <see cref="WorkerRequest.StoreAs"/>, as a JSON list of paths: one, or one for each bucket. They belong to
+    /// the silo, which deletes them.
     /// </summary>
     Stored,
 

@@ -19,14 +19,21 @@ internal sealed record WorkerRequest
     public bool IsTree { get; init; }
 
     /// <summary>
-    /// A query that reads a table of at least so many bytes is not run but analysed (<see cref="WorkerFrameKind.Analysis"/>). None is by default. A tree is never run when this is given.
+    /// A query that reads a table of at least so many bytes is not run but analysed (<see cref="WorkerFrameKind.Analysis"/>). None is by
+    /// default. A tree is never run when this is given.
     /// </summary>
     public long AnalyseFrom { get; init; } = long.MaxValue;
 
-    /// <summary>When there are any, the rows are stored under these names of columns and not given as a table (<see cref="WorkerFrameKind.Stored"/>).</summary>
+    /// <summary>
+    /// When there are any, the rows are stored under these names of columns and not given as a table
+    /// (<see cref="WorkerFrameKind.Stored"/>).
+    /// </summary>
     public IReadOnlyList<string> StoreAs { get; init; } = [];
 
-    /// <summary>Into how many files the rows are divided by their column <see cref="Bucket"/>, if they are many. By default they have no such column.</summary>
+    /// <summary>
+    /// Into how many files the rows are divided by their column <see cref="Bucket"/>, if they are many. By default they have no such
+    /// column.
+    /// </summary>
     public int Buckets { get; init; } = 1;
 
     /// <summary>So many rows stay in one file: whoever needs a bucket of them reads them all.</summary>

@@ -9,14 +9,16 @@ namespace Cluster.Browser;
 public sealed class Chromium : IAsyncLifetime
 {
     /// <summary>The headless shell comes first: it needs half the processor time of the whole browser.</summary>
-    private static readonly string[] Names = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
+    private static readonly string[] Names =
+        ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
     private static readonly (int Width, int Height, ColorScheme Prefers)[] AllWays =
         [(390, 844, ColorScheme.Dark), (390, 844, ColorScheme.Light), (1280, 820, ColorScheme.Light), (1280, 820, ColorScheme.Dark)];
 
     private IPlaywright? _playwright;
     private IBrowser? _browser;
 
-    private static IEnumerable<(int Width, int Height, ColorScheme Prefers)> Ways => AllWays.Take(Environment.GetEnvironmentVariable("CLUSTER_PAGES") == "all" ? AllWays.Length : 1);
+    private static IEnumerable<(int Width, int Height, ColorScheme Prefers)> Ways =>
+        AllWays.Take(Environment.GetEnvironmentVariable("CLUSTER_PAGES") == "all" ? AllWays.Length : 1);
 
     public async ValueTask InitializeAsync()
     {
@@ -28,7 +30,11 @@ public sealed class Chromium : IAsyncLifetime
             {
                 ExecutablePath = path,
                 Headless = true,
-                Args = ["--no-sandbox", "--disable-gpu", "--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-first-run"],
+                Args =
+                [
+                    "--no-sandbox", "--disable-gpu", "--disable-background-networking", "--disable-component-update", "--disable-sync",
+                    "--no-first-run",
+                ],
             });
         }
     }
@@ -46,7 +52,8 @@ public sealed class Chromium : IAsyncLifetime
     /// <summary>Opens a tab of its own cookies on a site.</summary>
     public async Task<Tab> OpenAsync(string url, int width = 1280, int height = 820, ColorScheme prefers = ColorScheme.Light)
     {
-        Assert.SkipWhen(_browser is null, $"No Chromium was found on the PATH ({string.Join(", ", Names)}); install one to run the browser tests.");
+        Assert.SkipWhen(
+            _browser is null, $"No Chromium was found on the PATH ({string.Join(", ", Names)}); install one to run the browser tests.");
         var context = await _browser!.NewContextAsync(new BrowserNewContextOptions
         {
             BaseURL = url,
@@ -61,8 +68,9 @@ public sealed class Chromium : IAsyncLifetime
     }
 
     /// <summary>
-    /// Visits a page on a phone by night, where it has least room and most to get wrong, and with <c>CLUSTER_PAGES=all</c>, as <c>.ci/full</c> has it, on a phone and on a desk, by day and by
-    /// night each, and shoots it each time. Each visit has a tab of its own: one that was shown by day does not always turn dark for the next.
+    /// Visits a page on a phone by night, where it has least room and most to get wrong, and with <c>CLUSTER_PAGES=all</c>, as
+    /// <c>.ci/full</c> has it, on a phone and on a desk, by day and by night each, and shoots it each time. Each visit has a tab of its
+    /// own: one that was shown by day does not always turn dark for the next.
     /// </summary>
     /// <param name="url">The site.</param>
     /// <param name="path">The page.</param>

@@ -2,7 +2,9 @@ using System.Diagnostics;
 
 namespace Cluster.Browser;
 
-/// <summary>A named pipe that a query reads and never reaches the end of. It tells when the query's process has begun, and when it is gone.</summary>
+/// <summary>
+/// A named pipe that a query reads and never reaches the end of. It tells when the query's process has begun, and when it is gone.
+/// </summary>
 internal sealed class EndlessFile : IAsyncDisposable
 {
     private readonly string _path;
@@ -10,7 +12,8 @@ internal sealed class EndlessFile : IAsyncDisposable
 
     private EndlessFile(string path) => _path = path;
 
-    public string Query => $"SELECT count(*) AS lines FROM read_csv('{_path}', columns = {{'line': 'VARCHAR'}}, auto_detect = false, header = false)";
+    public string Query =>
+        $"SELECT count(*) AS lines FROM read_csv('{_path}', columns = {{'line': 'VARCHAR'}}, auto_detect = false, header = false)";
 
     public static async Task<EndlessFile> CreateAsync(string folder)
     {

@@ -9,7 +9,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Browser;
 
-/// <summary>A whole cluster, started by the AppHost as a newcomer starts it but for its data folder, and shared by the tests that look at it.</summary>
+/// <summary>
+/// A whole cluster, started by the AppHost as a newcomer starts it but for its data folder, and shared by the tests that look at it.
+/// </summary>
 public sealed class RunningCluster : IAsyncLifetime
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("cluster-browser-");
@@ -113,5 +115,6 @@ public sealed class RunningCluster : IAsyncLifetime
     internal ProgramRun Run(params string[] arguments) =>
         ProgramRun.Start(Repository.Cli, _folder.FullName, ["--data", Path.Combine(_folder.FullName, "data"), .. arguments]);
 
-    public async Task<ResourceStatus> ResourceAsync(string name) => (await Control.GetResourcesAsync()).Single(resource => resource.Name == name);
+    public async Task<ResourceStatus> ResourceAsync(string name) =>
+        (await Control.GetResourcesAsync()).Single(resource => resource.Name == name);
 }

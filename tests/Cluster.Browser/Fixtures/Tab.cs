@@ -3,10 +3,14 @@ using Microsoft.Playwright;
 
 namespace Cluster.Browser;
 
-/// <summary>A browser's tab on the dashboard, which takes note of what a page must never do: load from outside, or fail in its script.</summary>
+/// <summary>
+/// A browser's tab on the dashboard, which takes note of what a page must never do: load from outside, or fail in its script.
+/// </summary>
 public sealed class Tab : IAsyncDisposable
 {
-    /// <summary>In pixels. A list of 500 rows is ten times as tall on a phone, and painting all of it starves the silos for seconds.</summary>
+    /// <summary>
+    /// In pixels. A list of 500 rows is ten times as tall on a phone, and painting all of it starves the silos for seconds.
+    /// </summary>
     private const int TallestShot = 5000;
 
     private readonly IBrowserContext _context;
@@ -39,7 +43,8 @@ public sealed class Tab : IAsyncDisposable
     /// <summary>Goes to a page and waits until it is live, not only painted.</summary>
     public async Task GoAsync(string path)
     {
-        var live = Page.WaitForWebSocketAsync(new PageWaitForWebSocketOptions { Predicate = socket => socket.Url.Contains("/_blazor", StringComparison.Ordinal) });
+        var live = Page.WaitForWebSocketAsync(
+            new PageWaitForWebSocketOptions { Predicate = socket => socket.Url.Contains("/_blazor", StringComparison.Ordinal) });
         await Page.GotoAsync(path);
         await live;
         // What the server rendered first has no event handlers, and a click on it would be lost; the first batch of the live page has.
@@ -47,7 +52,10 @@ public sealed class Tab : IAsyncDisposable
         await Page.WaitForLoadStateAsync(LoadState.NetworkIdle);
     }
 
-    /// <summary>Writes a screenshot for people, and checks what holds for each: nothing from outside, no script error, nothing wider than the screen.</summary>
+    /// <summary>
+    /// Writes a screenshot for people, and checks what holds for each: nothing from outside, no script error, nothing wider than the
+    /// screen.
+    /// </summary>
     public async Task ShootAsync(string name, bool fullPage = true)
     {
         var top = new Clip { Width = Page.ViewportSize!.Width, Height = TallestShot };

@@ -10,13 +10,17 @@ internal static class Schedule
 
     /// <summary>How many schedules to try: so many, or as many times that as CLUSTER_LOCK_SCHEDULES says.</summary>
     public static int Times(int usual) =>
-        Environment.GetEnvironmentVariable("CLUSTER_LOCK_SCHEDULES") is { Length: > 0 } times ? usual * int.Parse(times, CultureInfo.InvariantCulture) : usual;
+        Environment.GetEnvironmentVariable("CLUSTER_LOCK_SCHEDULES") is { Length: > 0 } times
+            ? usual * int.Parse(times, CultureInfo.InvariantCulture)
+            : usual;
 
     /// <summary>Which strand goes on, what becomes of it, and a number for what is up to chance in its step.</summary>
-    public static Gen<(int Strand, int Fate, int Dice)[]> Any { get; } = Gen.Select(Gen.Int[0, 1000], Gen.Int[0, 99], Gen.Int[0, 99]).Array[0, 150];
+    public static Gen<(int Strand, int Fate, int Dice)[]> Any { get; } = Gen.Select(Gen.Int[0, 1000], Gen.Int[0, 99], Gen.Int[0, 99])
+        .Array[0, 150];
 
     /// <summary>
-    /// Whether one of so many schedules breaks a model with a planted fault. It ends with the first that does: nobody needs the shortest of them.
+    /// Whether one of so many schedules breaks a model with a planted fault. It ends with the first that does: nobody needs the shortest of
+    /// them.
     /// </summary>
     /// <param name="schedules">How many there are to try.</param>
     /// <param name="run">Runs the model by a schedule.</param>

@@ -3,7 +3,10 @@ using System.Diagnostics.CodeAnalysis;
 namespace Cluster.Contracts.Interleaving;
 
 /// <summary>One process of a model: code that goes on by one step when it is told to, and may be killed before any step.</summary>
-[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The semaphores have no handles; thousands are made and dropped.")]
+[SuppressMessage(
+    "Design",
+    "CA1001:Types that own disposable fields should be disposable",
+    Justification = "The semaphores have no handles; thousands are made and dropped.")]
 internal sealed class Strand
 {
     private readonly SemaphoreSlim _goOn = new(0);
@@ -24,7 +27,9 @@ internal sealed class Strand
 
     public Exception? Failure { get; private set; }
 
-    /// <summary>Called by the code before each of its effects. Gives a number that the schedule has chosen, for what is up to chance.</summary>
+    /// <summary>
+    /// Called by the code before each of its effects. Gives a number that the schedule has chosen, for what is up to chance.
+    /// </summary>
     public int Step()
     {
         _stopped.Release();

@@ -12,6 +12,7 @@ public sealed class FileSystemLockTests(FileSystemLockTests.Provider setting, IT
 
         protected override IReadOnlyList<string> Arguments => ["--provider", "file-system", "--at", Folder.File("locks")];
 
-        public override ValueTask<IFencedLockProvider> OpenAsync(TimeProvider? time = null) => new(new FileSystemLocks(Folder.File("locks"), time: time));
+        public override ValueTask<IFencedLockProvider> OpenAsync(TimeProvider? time = null) =>
+            new(new FileSystemLocks(Folder.File("locks"), time: time));
     }
 }

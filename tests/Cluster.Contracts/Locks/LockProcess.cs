@@ -51,7 +51,10 @@ internal sealed class LockProcess : IDisposable
         return HearTokenAsync();
     }
 
-    /// <summary>Tries to take the lock, and says what came of it; again while the lock's keeper can't be reached, as by a connection that ended while the process was stopped.</summary>
+    /// <summary>
+    /// Tries to take the lock, and says what came of it; again while the lock's keeper can't be reached, as by a connection that ended
+    /// while the process was stopped.
+    /// </summary>
     public async Task<string> TryAsync()
     {
         for (var began = Stopwatch.GetTimestamp(); ;)

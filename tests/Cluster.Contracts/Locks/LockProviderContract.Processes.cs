@@ -7,7 +7,9 @@ namespace Cluster.Contracts.Locks;
 public abstract partial class LockProviderContract<TSetting>
 {
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(
-        Environment.GetEnvironmentVariable("CLUSTER_LOCK_CONTRACT_SECONDS") is { Length: > 0 } seconds ? int.Parse(seconds, CultureInfo.InvariantCulture) : 8);
+        Environment.GetEnvironmentVariable("CLUSTER_LOCK_CONTRACT_SECONDS") is { Length: > 0 } seconds
+            ? int.Parse(seconds, CultureInfo.InvariantCulture)
+            : 8);
 
     [Fact]
     public async Task Holder_InAnotherProcess_ExcludesThisOne_UntilItReleases()
@@ -73,7 +75,9 @@ public abstract partial class LockProviderContract<TSetting>
         var before = run.Grants();
         await Eventually.TrueAsync(() => run.Grants() > before + 30, "locks are granted after all faults have ended");
         var history = run.Stop();
-        output.WriteLine($"{history.Entries.Count} operations, {run.Strikes} strikes, {resource.Accepted} accepted and {resource.Refused} refused at the resource");
+        output.WriteLine(
+            $"{history.Entries.Count} operations, {run.Strikes} strikes, {resource.Accepted} accepted and {resource.Refused} "
+            + $"refused at the resource");
         Assert.Empty(LockHistoryChecker.Check(history.Entries));
         Assert.True(resource.Accepted > 0);
     }

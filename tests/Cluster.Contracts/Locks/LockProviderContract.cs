@@ -4,7 +4,8 @@ using Medallion.Threading;
 namespace Cluster.Contracts.Locks;
 
 /// <summary>What every provider of fenced locks keeps, as seen by callers of several providers in one process.</summary>
-public abstract partial class LockProviderContract<TSetting>(TSetting setting, ITestOutputHelper output) : IClassFixture<TSetting>, IAsyncLifetime
+public abstract partial class LockProviderContract<TSetting>(TSetting setting, ITestOutputHelper output)
+    : IClassFixture<TSetting>, IAsyncLifetime
     where TSetting : LockProviderSetting
 {
     protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -121,7 +122,8 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
     {
         var mine = await LockAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await mine.AcquireAsync(cancellationToken: new CancellationToken(true)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            async () => await mine.AcquireAsync(cancellationToken: new CancellationToken(true)));
 
         await using var held = await (await LockAsync()).AcquireAsync(Patience, Cancellation);
     }
@@ -131,7 +133,8 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
     {
         var mine = await LockAsync();
 
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await mine.TryAcquireAsync(TimeSpan.FromSeconds(-5), Cancellation));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(
+            async () => await mine.TryAcquireAsync(TimeSpan.FromSeconds(-5), Cancellation));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await mine.AcquireAsync(TimeSpan.MaxValue, Cancellation));
 
         await using var held = await mine.AcquireAsync(Patience, Cancellation); // behind any request that was left

@@ -2,7 +2,9 @@ using Cluster.Locks;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>What a provider needs around it: a folder, a server, a cluster. Made once for the tests of a class, and gone with the last of them.</summary>
+/// <summary>
+/// What a provider needs around it: a folder, a server, a cluster. Made once for the tests of a class, and gone with the last of them.
+/// </summary>
 public abstract class LockProviderSetting : IAsyncLifetime
 {
     /// <summary>Why the tests cannot run here; null when they can.</summary>

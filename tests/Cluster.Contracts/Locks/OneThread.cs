@@ -2,7 +2,10 @@ using System.Collections.Concurrent;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>A thread with a synchronisation context, as user interfaces have: what was begun on it goes on there, once the thread is free. It lasts as long as the process.</summary>
+/// <summary>
+/// A thread with a synchronisation context, as user interfaces have: what was begun on it goes on there, once the thread is free. It lasts
+/// as long as the process.
+/// </summary>
 internal sealed class OneThread : SynchronizationContext
 {
     private readonly BlockingCollection<Action> _work = [];

@@ -51,7 +51,8 @@ public sealed class SharedMemoryLockTests(SharedMemoryLockTests.Provider setting
     [InlineData("ext4", false)]
     [InlineData("tmpfs", false)]
     [InlineData("overlay", false)]
-    public void FileSystem_ThatOtherMachinesMayShare_IsRefused(string type, bool isShared) => Assert.Equal(isShared, SharedFileSystems.Include(type));
+    public void FileSystem_ThatOtherMachinesMayShare_IsRefused(string type, bool isShared) =>
+        Assert.Equal(isShared, SharedFileSystems.Include(type));
 
     public sealed class Provider : LockProviderSetting
     {
@@ -65,6 +66,7 @@ public sealed class SharedMemoryLockTests(SharedMemoryLockTests.Provider setting
 
         protected override IReadOnlyList<string> Arguments => ["--provider", "shared-memory", "--at", Folder.File("locks")];
 
-        public override ValueTask<IFencedLockProvider> OpenAsync(TimeProvider? time = null) => new(new SharedMemoryLocks(Folder.File("locks")));
+        public override ValueTask<IFencedLockProvider> OpenAsync(TimeProvider? time = null) =>
+            new(new SharedMemoryLocks(Folder.File("locks")));
     }
 }

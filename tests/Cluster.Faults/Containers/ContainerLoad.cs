@@ -113,5 +113,6 @@ internal sealed class ContainerLoad : IAsyncDisposable
         }
     }
 
-    private Cluster.Registers.Register<long> Register(int caller) => _cluster.Registers.Get<long>(string.Create(CultureInfo.InvariantCulture, $"containers/{caller}"));
+    private Cluster.Registers.Register<long> Register(int caller) =>
+        _cluster.Registers.Get<long>(string.Create(CultureInfo.InvariantCulture, $"containers/{caller}"));
 }

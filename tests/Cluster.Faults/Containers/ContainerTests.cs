@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Faults.Containers;
 
 /// <summary>
-/// The images of the Dockerfile, run as compose.yaml runs them. Where no registry of images can be reached, deploy/base-images makes the base images, and
-/// the variables that it prints name them.
+/// The images of the Dockerfile, run as compose.yaml runs them. Where no registry of images can be reached, deploy/base-images makes the
+/// base images, and the variables that it prints name them.
 /// </summary>
 public sealed class ContainerTests
 {
@@ -22,7 +22,11 @@ public sealed class ContainerTests
         var whyNot = await Podman.WhyNotAsync();
         Assert.SkipWhen(whyNot is not null, whyNot ?? "");
         await using var podman = await Podman.StartAsync();
-        string[] bases = [.. new[] { "SDK_IMAGE", "RUNTIME_IMAGE" }.Where(name => Image(name) is not null).SelectMany(name => new[] { "--build-arg", $"{name}={Image(name)}" })];
+        string[] bases =
+        [
+            .. new[] { "SDK_IMAGE", "RUNTIME_IMAGE" }.Where(name => Image(name) is not null)
+                .SelectMany(name => new[] { "--build-arg", $"{name}={Image(name)}" }),
+        ];
         var first = await Podman.BuildAsync("silo", [.. bases, "--label", "release=1"]);
         var second = await Podman.BuildAsync("silo", [.. bases, "--label", "release=2"]);
         var command = await Podman.BuildAsync("command", bases);
@@ -32,10 +36,19 @@ public sealed class ContainerTests
         var issuer = podman.Volume("issuer");
         await Podman.RunToEndAsync(command, ["--volume", $"{issuer}:/data"], "certificates", "/data", "--name", "silo", "--name", "client");
         foreach (var file in new[] { "issuer.pem", "client.pem" })
-            await File.WriteAllTextAsync(tls.File(file), await Podman.RunToEndAsync(command, ["--volume", $"{issuer}:/data", "--entrypoint", "cat"], $"/data/{file}"), TestContext.Current.CancellationToken);
+            await File.WriteAllTextAsync(
+                tls.File(file),
+                await Podman.RunToEndAsync(command, ["--volume", $"{issuer}:/data", "--entrypoint", "cat"], $"/data/{file}"),
+                TestContext.Current.CancellationToken);
 
-        await podman.StartAsync("redis", Image("REDIS_IMAGE") ?? "redis:7", [], [], "redis-server", "--requirepass", Password, "--appendonly", "yes", "--protected-mode", "no");
-        await podman.StartAsync("postgres", Image("POSTGRES_IMAGE") ?? "postgres:17", [new("POSTGRES_USER", "cluster"), new("POSTGRES_DB", "cluster"), new("POSTGRES_PASSWORD", Password)], []);
+        await podman.StartAsync(
+            "redis", Image("REDIS_IMAGE") ?? "redis:7", [], [], "redis-server", "--requirepass", Password, "--appendonly", "yes",
+            "--protected-mode", "no");
+        await podman.StartAsync(
+            "postgres",
+            Image("POSTGRES_IMAGE") ?? "postgres:17",
+            [new("POSTGRES_USER", "cluster"), new("POSTGRES_DB", "cluster"), new("POSTGRES_PASSWORD", Password)],
+            []);
         Dictionary<string, string?> client = new()
         {
             ["Orleans:ClusterId"] = "containers",
@@ -52,7 +65,8 @@ public sealed class ContainerTests
             ["Orleans:Reminders:ServiceKey"] = "redis",
             ["Orleans:GrainStorage:Default:ProviderType"] = "PostgresDatabase",
             ["Orleans:GrainStorage:Default:ServiceKey"] = "grains",
-            ["ConnectionStrings:grains"] = $"Host={await podman.AddressAsync("postgres")};Username=cluster;Password={Password};Database=cluster",
+            ["ConnectionStrings:grains"] =
+                $"Host={await podman.AddressAsync("postgres")};Username=cluster;Password={Password};Database=cluster",
             ["Cluster:Tls:CertificateFile"] = "/tls/silo/silo.pem",
             ["Cluster:Tls:TrustedIssuers"] = "/tls/silo/issuer.pem",
         };
@@ -99,8 +113,11 @@ public sealed class ContainerTests
 
         await WorkAsync("three silos of the new image");
         await load.StopAsync();
-        Assert.Equal(["silo-1", "silo-2", "silo-3"], (await cluster.Silos.ListAsync(cancellationToken: TestContext.Current.CancellationToken)).Select(member => member.Name));
-        TestContext.Current.TestOutputHelper?.WriteLine($"{load.Locks} locks, {load.Added} additions, {load.Unknown} of unknown outcome; longest: {string.Join(", ", load.Longest)}");
+        Assert.Equal(
+            ["silo-1", "silo-2", "silo-3"],
+            (await cluster.Silos.ListAsync(cancellationToken: TestContext.Current.CancellationToken)).Select(member => member.Name));
+        TestContext.Current.TestOutputHelper?.WriteLine(
+            $"{load.Locks} locks, {load.Added} additions, {load.Unknown} of unknown outcome; longest: {string.Join(", ", load.Longest)}");
         Assert.Empty(load.Errors);
         Assert.InRange(await load.TotalAsync(), load.Added, load.Added + load.Unknown);
         await host.StopAsync(TestContext.Current.CancellationToken);
@@ -111,7 +128,13 @@ public sealed class ContainerTests
             {
                 var name = $"silo-{number}";
                 await podman.StartAsync(
-                    name, image, silo, ["--read-only", "--memory", "1g", "--volume", $"{podman.Volume(name)}:/data", "--volume", $"{issuer}:/tls/silo:ro", "--volume", "/tmp"]);
+                    name,
+                    image,
+                    silo,
+                    [
+                        "--read-only", "--memory", "1g", "--volume", $"{podman.Volume(name)}:/data", "--volume", $"{issuer}:/tls/silo:ro",
+                        "--volume", "/tmp",
+                    ]);
             }
 
             await SettleAsync(numbers);

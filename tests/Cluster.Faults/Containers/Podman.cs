@@ -41,19 +41,22 @@ internal sealed class Podman : IAsyncDisposable
         var root = new DirectoryInfo(AppContext.BaseDirectory);
         while (!File.Exists(Path.Combine(root.FullName, "Dockerfile")))
             root = root.Parent ?? throw new InvalidOperationException($"No folder above {AppContext.BaseDirectory} holds a Dockerfile.");
-        var said = await RunAsync(["build", "--quiet", "--isolation", "chroot", "--format", "docker", "--target", target, .. options, root.FullName]);
+        var said = await RunAsync(
+            ["build", "--quiet", "--isolation", "chroot", "--format", "docker", "--target", target, .. options, root.FullName]);
         return said.Split('\n')[^1];
     }
 
     /// <summary>Runs a container under a name, which is its host name and that of its volume, too.</summary>
-    public async Task StartAsync(string name, string image, IEnumerable<KeyValuePair<string, string?>> environment, string[] options, params string[] command)
+    public async Task StartAsync(
+        string name, string image, IEnumerable<KeyValuePair<string, string?>> environment, string[] options, params string[] command)
     {
         if (!_containers.Contains(name))
             _containers.Add(name);
         await RunAsync(
             [
                 "run", "--detach", "--name", NameOf(name), "--hostname", name, "--network", _network, .. Limits,
-                .. environment.SelectMany(variable => new[] { "--env", $"{variable.Key.Replace(":", "__", StringComparison.Ordinal)}={variable.Value}" }),
+                .. environment.SelectMany(
+                    variable => new[] { "--env", $"{variable.Key.Replace(":", "__", StringComparison.Ordinal)}={variable.Value}" }),
                 .. options, image, .. command,
             ]);
     }
@@ -70,7 +73,8 @@ internal sealed class Podman : IAsyncDisposable
         return NameOf(name);
     }
 
-    public Task<string> AddressAsync(string name) => RunAsync("inspect", "--format", $"{{{{(index .NetworkSettings.Networks \"{_network}\").IPAddress}}}}", NameOf(name));
+    public Task<string> AddressAsync(string name) =>
+        RunAsync("inspect", "--format", $"{{{{(index .NetworkSettings.Networks \"{_network}\").IPAddress}}}}", NameOf(name));
 
     public Task<string> LogAsync(string name) => RunAsync("logs", "--tail", "200", NameOf(name));
 
@@ -108,7 +112,8 @@ internal sealed class Podman : IAsyncDisposable
 
     private static async Task<(int ExitCode, string Said)> TryRunAsync(params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo("podman", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var process = Process.Start(
+            new ProcessStartInfo("podman", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         var error = process.StandardError.ReadToEndAsync();
         var output = (await process.StandardOutput.ReadToEndAsync()).Trim();
         await process.WaitForExitAsync();

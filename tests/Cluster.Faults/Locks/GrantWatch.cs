@@ -13,7 +13,8 @@ internal sealed class GrantWatch : IDisposable
     /// <summary>How often a lock was granted.</summary>
     public int Count { get; private set; }
 
-    public void Follow(string file) => _files.Add((new StreamReader(new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite)), new StringBuilder()));
+    public void Follow(string file) =>
+        _files.Add((new StreamReader(new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite)), new StringBuilder()));
 
     /// <summary>How many names were granted to somebody who asked after a moment.</summary>
     public int NamesSince(long momentNs) => _latest.Values.Count(asked => asked >= momentNs);

@@ -7,7 +7,8 @@ using Cluster.TestKit.Silos;
 namespace Cluster.Faults.Locks;
 
 /// <summary>One run: clients that lock, strikes against them and their silos, and the history of it all.</summary>
-internal sealed class LockFaultRun(NodeCluster cluster, FencedResourceServer resource, TemporaryFolder folder, int names, int workersPerClient) : IDisposable
+internal sealed class LockFaultRun(
+    NodeCluster cluster, FencedResourceServer resource, TemporaryFolder folder, int names, int workersPerClient) : IDisposable
 {
     private readonly Random _random = new(20240229);
     private readonly Dictionary<int, LoadProcess> _clients = [];
@@ -32,7 +33,8 @@ internal sealed class LockFaultRun(NodeCluster cluster, FencedResourceServer res
         _clients[slot] = LoadProcess.Start(
             _assembly,
             cluster.Settings,
-            "--client", Text(number), "--names", Text(names), "--workers", Text(workersPerClient), "--resource", Text(resource.Port), "--history", file);
+            "--client", Text(number), "--names", Text(names), "--workers", Text(workersPerClient), "--resource", Text(resource.Port),
+            "--history", file);
     }
 
     /// <summary>How often a lock was granted so far, about.</summary>
@@ -122,7 +124,9 @@ internal sealed class LockFaultRun(NodeCluster cluster, FencedResourceServer res
     {
         var grants = history.Entries.Where(e => e is { Op: "acquire", Ok: Outcome.Ok }).OrderBy(e => e.EndNs).ToList();
         var text = new StringBuilder();
-        text.AppendLine(CultureInfo.InvariantCulture, $"{history.Entries.Count} operations, {grants.Count} grants, {resource.Accepted} accepted and {resource.Refused} refused at the resource");
+        text.AppendLine(CultureInfo.InvariantCulture,
+            $"{history.Entries.Count} operations, {grants.Count} grants, {resource.Accepted} accepted and {resource.Refused} "
+                + $"refused at the resource");
         foreach (var (what, at, victim) in _strikes)
         {
             text.Append(what);
@@ -134,9 +138,12 @@ internal sealed class LockFaultRun(NodeCluster cluster, FencedResourceServer res
 
             void Tell(string ofWhat, IEnumerable<string?> concerned)
             {
-                var gaps = concerned.Select(name => grants.FirstOrDefault(g => g.Key == name && g.EndNs > at)?.EndNs - at).OfType<long>().Order().ToList();
+                var gaps = concerned.Select(name => grants.FirstOrDefault(g => g.Key == name && g.EndNs > at)?.EndNs - at).OfType<long>()
+                    .Order().ToList();
                 if (gaps.Count > 0)
-                    text.Append(CultureInfo.InvariantCulture, $": next grant {ofWhat} after {gaps[gaps.Count / 2] / 1e9:F2} s (median of {gaps.Count} names), {gaps[^1] / 1e9:F2} s (longest)");
+                    text.Append(CultureInfo.InvariantCulture,
+                        $": next grant {ofWhat} after {gaps[gaps.Count / 2] / 1e9:F2} s (median of {gaps.Count} names), "
+                            + $"{gaps[^1] / 1e9:F2} s (longest)");
             }
         }
 
@@ -150,7 +157,9 @@ internal sealed class LockFaultRun(NodeCluster cluster, FencedResourceServer res
         _watch.Dispose();
     }
 
-    /// <summary>The names that a client held at a moment, as far as its history says: its was the last grant, and it did not let go.</summary>
+    /// <summary>
+    /// The names that a client held at a moment, as far as its history says: its was the last grant, and it did not let go.
+    /// </summary>
     private static IEnumerable<string?> HeldBy(int client, long at, History history, List<HistoryEntry> grants)
     {
         var released = history.Entries.Where(e => e.Op == "release" && e.Client == client).Select(e => (e.Key, e.Token)).ToHashSet();

@@ -7,8 +7,9 @@ using Cluster.TestKit.Silos;
 namespace Cluster.Faults.Locks;
 
 /// <summary>
-/// Silos and clients as processes, killed and paused at random; what the clients did is checked afterwards. The size is small unless the environment
-/// says otherwise, as <c>.ci/full</c> does: CLUSTER_LOCK_FAULTS_CLIENTS (16 for the full size) and CLUSTER_LOCK_FAULTS_SECONDS (60), and CLUSTER_FAULTS=full for both stores and every silo. CLUSTER_HISTORY=history.jsonl keeps the histories as history.locks.jsonl
+/// Silos and clients as processes, killed and paused at random; what the clients did is checked afterwards. The size is small unless the
+/// environment says otherwise, as <c>.ci/full</c> does: CLUSTER_LOCK_FAULTS_CLIENTS (16 for the full size) and CLUSTER_LOCK_FAULTS_SECONDS
+/// (60), and CLUSTER_FAULTS=full for both stores and every silo. CLUSTER_HISTORY=history.jsonl keeps the histories as history.locks.jsonl
 /// and the like.
 /// </summary>
 [Collection(ThreeSilos.Name)]
@@ -53,7 +54,9 @@ public sealed class LockFaultTests(ThreeSilos silos, ITestOutputHelper output) :
                 var before = run.Grants();
                 await Eventually.TrueAsync(() => run.Grants() > before + (Clients * 20), "all clients work");
                 var killed = LockFaultRun.Now();
-                await run.KillSiloAsync(silo, () => Eventually.TrueAsync(() => run.AreAllGrantedSince(killed), $"every lock is granted again without {silo.Name}"));
+                await run.KillSiloAsync(
+                    silo,
+                    () => Eventually.TrueAsync(() => run.AreAllGrantedSince(killed), $"every lock is granted again without {silo.Name}"));
             }
         });
     }

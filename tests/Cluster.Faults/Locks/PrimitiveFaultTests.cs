@@ -23,7 +23,8 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
         var meeting = new Meeting(clients);
         var campaign = new Campaign(clients);
         var crossing = new Crossing(clients);
-        Task[] running = [counting.RunAsync(stop.Token), meeting.RunAsync(stop.Token), campaign.RunAsync(stop.Token), crossing.RunAsync(stop.Token)];
+        Task[] running =
+            [counting.RunAsync(stop.Token), meeting.RunAsync(stop.Token), campaign.RunAsync(stop.Token), crossing.RunAsync(stop.Token)];
 
         foreach (var silo in FullSize.OneOrAll(cluster.Nodes.ToArray()))
         {
@@ -37,7 +38,9 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
         await ProgressAsync("after all");
         await stop.CancelAsync();
         await Task.WhenAll(running).WaitAsync(Patience, TestContext.Current.CancellationToken);
-        output.WriteLine($"{counting.Rounds} latches, {meeting.Phases} phases, {campaign.Terms} terms, {crossing.Rounds} crossings with {crossing.Deadlocks} deadlocks, the longest found after {crossing.Longest.TotalMilliseconds:F0} ms");
+        output.WriteLine(
+            $"{counting.Rounds} latches, {meeting.Phases} phases, {campaign.Terms} terms, {crossing.Rounds} crossings with "
+            + $"{crossing.Deadlocks} deadlocks, the longest found after {crossing.Longest.TotalMilliseconds:F0} ms");
         Assert.True(crossing.Deadlocks > 0);
 
         async Task ProgressAsync(string when)
@@ -47,7 +50,8 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
                 () =>
                 {
                     Assert.All(running, task => Assert.False(task.IsFaulted, task.Exception?.ToString()));
-                    return counting.Rounds > before.Item1 && meeting.Phases > before.Item2 + 2 && campaign.Terms > before.Item3 + 2 && crossing.Rounds > before.Item4;
+                    return counting.Rounds > before.Item1 && meeting.Phases > before.Item2 + 2 && campaign.Terms > before.Item3 + 2
+                        && crossing.Rounds > before.Item4;
                 },
                 $"all get on {when}");
         }
@@ -63,7 +67,8 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
             while (!stop.IsCancellationRequested)
             {
                 var latches = clients.Select(client => client.Locks.CountDownLatch("latch")).ToArray();
-                Assert.True(await latches[0].TrySetCountAsync(12, CancellationToken.None), "The round before is over, so the count is zero.");
+                Assert.True(
+                    await latches[0].TrySetCountAsync(12, CancellationToken.None), "The round before is over, so the count is zero.");
                 var waits = latches[1].WaitAsync(Patience, CancellationToken.None);
                 var left = new List<int>();
                 for (var i = 0; i < 12; i++)
@@ -117,7 +122,8 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
         {
             while (!stop.IsCancellationRequested)
             {
-                await using var leads = await client.Locks.LeaderElection("election").CampaignAsync(cancellationToken: CancellationToken.None).WaitAsync(Patience, CancellationToken.None);
+                await using var leads = await client.Locks.LeaderElection("election")
+                    .CampaignAsync(cancellationToken: CancellationToken.None).WaitAsync(Patience, CancellationToken.None);
                 Assert.True(leads.Term > Interlocked.Exchange(ref _newest, leads.Term), "Terms rise.");
                 Interlocked.Increment(ref _terms);
                 await Task.Delay(5, CancellationToken.None);
@@ -125,7 +131,9 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
         }));
     }
 
-    /// <summary>Two owners who take two locks crosswise: one of them is refused, or none when they miss each other; and then both get on.</summary>
+    /// <summary>
+    /// Two owners who take two locks crosswise: one of them is refused, or none when they miss each other; and then both get on.
+    /// </summary>
     private sealed class Crossing(ClusterClient[] clients)
     {
         public int Rounds { get; private set; }
@@ -139,7 +147,8 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
             while (!stop.IsCancellationRequested)
             {
                 using var both = new CountdownEvent(2);
-                var refused = await Task.WhenAll(TakeAsync(clients[0], "cross/a", "cross/b", both), TakeAsync(clients[1], "cross/b", "cross/a", both))
+                var refused = await Task
+                    .WhenAll(TakeAsync(clients[0], "cross/a", "cross/b", both), TakeAsync(clients[1], "cross/b", "cross/a", both))
                     .WaitAsync(Patience, CancellationToken.None);
                 Assert.Equal(1, refused.Count(r => r));
                 Deadlocks++;

@@ -8,9 +8,10 @@ using Microsoft.Data.Sqlite;
 namespace Cluster.Faults.Registers;
 
 /// <summary>
-/// Silos as processes, killed and paused under load; the history of all operations is checked for linearizability. CLUSTER_REGISTER_FAULTS_OPERATIONS
-/// (40000 for the full size) has a tenth of so many operations answered between any two blows, and repeats the blows until all were. CLUSTER_HISTORY=history.jsonl keeps the histories as
-/// history.killed.jsonl, history.moved.jsonl and history.in-memory.jsonl.
+/// Silos as processes, killed and paused under load; the history of all operations is checked for linearizability.
+/// CLUSTER_REGISTER_FAULTS_OPERATIONS (40000 for the full size) has a tenth of so many operations answered between any two blows, and
+/// repeats the blows until all were. CLUSTER_HISTORY=history.jsonl keeps the histories as history.killed.jsonl, history.moved.jsonl and
+/// history.in-memory.jsonl.
 /// </summary>
 [Collection(ThreeSilos.Name)]
 public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper output) : IAsyncDisposable
@@ -25,7 +26,9 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
     private static int Pause => Operations > 10_000 ? 12 : 30;
 
     private static int Operations =>
-        Environment.GetEnvironmentVariable("CLUSTER_REGISTER_FAULTS_OPERATIONS") is { Length: > 0 } value ? int.Parse(value, CultureInfo.InvariantCulture) : 1;
+        Environment.GetEnvironmentVariable("CLUSTER_REGISTER_FAULTS_OPERATIONS") is { Length: > 0 } value
+            ? int.Parse(value, CultureInfo.InvariantCulture)
+            : 1;
 
     public ValueTask DisposeAsync() => silos.LeaveAsync();
 
@@ -135,9 +138,11 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
     public async Task Watcher_WithSilosKilledOneAfterTheOther_IsToldOfEveryChangeThatItWaitsFor()
     {
         var cluster = await silos.StandAsync();
-        var (writer, watcher) = ((await cluster.ConnectAsync()).Registers.Get<int>("watched"), (await cluster.ConnectAsync()).Registers.Get<int>("watched"));
+        var (writer, watcher) =
+            ((await cluster.ConnectAsync()).Registers.Get<int>("watched"), (await cluster.ConnectAsync()).Registers.Get<int>("watched"));
         await Eventually.TrueAsync(() => WriteAsync(writer), "the register can be written");
-        await using var changes = watcher.WatchAsync(cancellationToken: TestContext.Current.CancellationToken).GetAsyncEnumerator(TestContext.Current.CancellationToken);
+        await using var changes = watcher.WatchAsync(cancellationToken: TestContext.Current.CancellationToken)
+            .GetAsyncEnumerator(TestContext.Current.CancellationToken);
         Assert.True(await changes.MoveNextAsync());
         var (last, told) = (changes.Current, 1);
         foreach (var name in FullSize.OneOrAll(Three))
@@ -168,7 +173,9 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
         {
             // Membership is not to take the cut-off silo for dead: it reads the table on this machine's disk and would end itself.
             await using var cluster = NodeCluster.Embedded().Over(network)
-                .With("Cluster:Registers:Timeout", "00:00:02").With("Cluster:Silo:MissedProbes", "10").With("Cluster:Silo:ProbeTimeout", "00:00:05");
+                .With("Cluster:Registers:Timeout", "00:00:02")
+                .With("Cluster:Silo:MissedProbes", "10")
+                .With("Cluster:Silo:ProbeTimeout", "00:00:05");
             await Task.WhenAll(Three.Select(cluster.StartAsync));
             await CaughtUpAsync(cluster.Nodes);
             var (minority, majority) = ((await cluster.ConnectAsync("silo-3")).Registers, (await cluster.ConnectAsync("silo-1")).Registers);
@@ -183,18 +190,22 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
             // Registers of their own: a write that was refused may yet arrive.
             await Task.WhenAll(names.Take(6).Select(name => minority.Get<int>($"{name}/refused")).SelectMany(register => new[]
             {
-                Assert.ThrowsAsync<QuorumUnreachableException>(async () => await register.ReadAsync(cancellationToken: TestContext.Current.CancellationToken)),
-                Assert.ThrowsAsync<QuorumUnreachableException>(async () => await register.WriteAsync(9, cancellationToken: TestContext.Current.CancellationToken)),
+                Assert.ThrowsAsync<QuorumUnreachableException>(
+                    async () => await register.ReadAsync(cancellationToken: TestContext.Current.CancellationToken)),
+                Assert.ThrowsAsync<QuorumUnreachableException>(
+                    async () => await register.WriteAsync(9, cancellationToken: TestContext.Current.CancellationToken)),
             }));
 
             // What the minority had before is served and written on without the others.
             Assert.True(await ReadAllAsync(minority, names, 1));
             var counter = minority.Counter("cut/counter");
             foreach (var name in names)
-                await minority.Get<string>($"{name}/eventual").WriteAsync("from the minority", ConsistencyLevel.Eventual, cancellationToken: TestContext.Current.CancellationToken);
+                await minority.Get<string>($"{name}/eventual")
+                    .WriteAsync("from the minority", ConsistencyLevel.Eventual, cancellationToken: TestContext.Current.CancellationToken);
             await counter.AddAsync(5, TestContext.Current.CancellationToken);
             await majority.Counter("cut/counter").AddAsync(7, TestContext.Current.CancellationToken);
-            Assert.Equal((5, 7), (await counter.ReadAsync(TestContext.Current.CancellationToken), await majority.Counter("cut/counter").ReadAsync(TestContext.Current.CancellationToken)));
+            Assert.Equal((5, 7), (await counter.ReadAsync(TestContext.Current.CancellationToken), await majority.Counter("cut/counter")
+                .ReadAsync(TestContext.Current.CancellationToken)));
 
             Strike("silo-3 is back");
             var healed = System.Diagnostics.Stopwatch.StartNew();
@@ -203,7 +214,11 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
                 async () => await ReadAllAsync(minority, names, 2)
                     && await minority.Counter("cut/counter").ReadAsync(TestContext.Current.CancellationToken) == 12
                     && await majority.Counter("cut/counter").ReadAsync(TestContext.Current.CancellationToken) == 12
-                    && (await majority.ReadManyAsync<string>(names.Select(name => $"{name}/eventual"), ConsistencyLevel.Eventual, cancellationToken: TestContext.Current.CancellationToken)).Values
+                    && (await majority.ReadManyAsync<string>(
+                        names.Select(name => $"{name}/eventual"),
+                        ConsistencyLevel.Eventual,
+                        cancellationToken: TestContext.Current.CancellationToken))
+                        .Values
                         .All(value => value.Value == "from the minority"),
                 "both sides agree");
             output.WriteLine($"  both sides agree after {healed.Elapsed.TotalSeconds:0.0} s");
@@ -214,7 +229,8 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
     [LongFact]
     public async Task Minority_WithTwoOfThreeSilosPaused_RefusesStrongOperations()
     {
-        await using var cluster = NodeCluster.Embedded().With("Cluster:Registers:Timeout", "00:00:02").With("Cluster:Silo:MissedProbes", "10").With("Cluster:Silo:ProbeTimeout", "00:00:05");
+        await using var cluster = NodeCluster.Embedded().With("Cluster:Registers:Timeout", "00:00:02")
+            .With("Cluster:Silo:MissedProbes", "10").With("Cluster:Silo:ProbeTimeout", "00:00:05");
         await Task.WhenAll(Three.Select(cluster.StartAsync));
         var register = (await cluster.ConnectAsync()).Registers.Get<int>("minority");
         await Eventually.TrueAsync(() => WriteAsync(register), "the register can be written");
@@ -223,7 +239,8 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
             silo.Signal("STOP");
         try
         {
-            await Assert.ThrowsAsync<QuorumUnreachableException>(async () => await register.ReadAsync(cancellationToken: TestContext.Current.CancellationToken));
+            await Assert.ThrowsAsync<QuorumUnreachableException>(
+                async () => await register.ReadAsync(cancellationToken: TestContext.Current.CancellationToken));
         }
         finally
         {
@@ -249,13 +266,15 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
 
     /// <summary>Waits until each register has three replicas that are up to date, so that any silo may go.</summary>
     private static Task CaughtUpAsync(IEnumerable<NodeProcess> silos) => Task.WhenAll(
-        silos.Select(silo => Eventually.TrueAsync(async () => await silo.ReadHealthAsync() is { Status: "Healthy" }, $"{silo.Name} has caught up")));
+        silos.Select(
+            silo => Eventually.TrueAsync(async () => await silo.ReadHealthAsync() is { Status: "Healthy" }, $"{silo.Name} has caught up")));
 
     private static async Task<bool> WriteAllAsync(ClusterRegisters registers, string[] names, int value)
     {
         try
         {
-            await registers.WriteManyAsync(names.ToDictionary(name => name, _ => value), cancellationToken: TestContext.Current.CancellationToken);
+            await registers.WriteManyAsync(
+                names.ToDictionary(name => name, _ => value), cancellationToken: TestContext.Current.CancellationToken);
             return true;
         }
         catch (ClusterException)
@@ -265,7 +284,8 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
     }
 
     private static async Task<bool> ReadAllAsync(ClusterRegisters registers, string[] names, int value) =>
-        (await registers.ReadManyAsync<int>(names, ConsistencyLevel.Eventual, cancellationToken: TestContext.Current.CancellationToken)).Values.All(read => read.Value == value);
+        (await registers.ReadManyAsync<int>(names, ConsistencyLevel.Eventual, cancellationToken: TestContext.Current.CancellationToken))
+            .Values.All(read => read.Value == value);
 
     /// <summary>Writes over a version, and finds out if nobody can say whether it was written.</summary>
     private static async Task<RegisterVersion> WriteSurelyAsync(Register<int> register, RegisterVersion over, int value)
@@ -285,12 +305,15 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
         }
     }
 
-    /// <summary>Whether three silos answer for each register, and strong operations go on: then nothing depends on a silo that is gone.</summary>
+    /// <summary>
+    /// Whether three silos answer for each register, and strong operations go on: then nothing depends on a silo that is gone.
+    /// </summary>
     private static async Task<bool> HaveThreeReplicasAsync(RegisterLoad load)
     {
         try
         {
-            await load.Registers.ReadManyAsync<long>(load.Names, ConsistencyLevel.Replicas(read: 3, write: 1), cancellationToken: TestContext.Current.CancellationToken);
+            await load.Registers.ReadManyAsync<long>(
+                load.Names, ConsistencyLevel.Replicas(read: 3, write: 1), cancellationToken: TestContext.Current.CancellationToken);
             await Task.Delay(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken);
             await load.Registers.ReadManyAsync<long>(load.Names, cancellationToken: TestContext.Current.CancellationToken);
             return true;
@@ -313,7 +336,8 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
         }
     }
 
-    private static async Task<RegisterLoad> LoadAsync(NodeCluster cluster, string prefix, RegisterDurability durability = RegisterDurability.Durable)
+    private static async Task<RegisterLoad> LoadAsync(
+        NodeCluster cluster, string prefix, RegisterDurability durability = RegisterDurability.Durable)
     {
         var clients = await Task.WhenAll(cluster.ConnectAsync(), cluster.ConnectAsync());
         var load = new RegisterLoad([.. clients.Select(client => client.Registers)], prefix, Registers, Workers, durability, Pause);

@@ -7,8 +7,8 @@ using Cluster.TestKit.Histories;
 namespace Cluster.Faults.Registers;
 
 /// <summary>
-/// Workers that read, write, compare-and-set and delete registers one operation after the other, and write down what became of each. Every value is
-/// written once, so that what is read tells who wrote it; 0 stands for an absent register.
+/// Workers that read, write, compare-and-set and delete registers one operation after the other, and write down what became of each. Every
+/// value is written once, so that what is read tells who wrote it; 0 stands for an absent register.
 /// </summary>
 internal sealed class RegisterLoad : IAsyncDisposable
 {
@@ -29,7 +29,8 @@ internal sealed class RegisterLoad : IAsyncDisposable
     /// <param name="workers">How many workers.</param>
     /// <param name="durability">Of the registers.</param>
     /// <param name="pause">How long a worker rests after an operation at most, in milliseconds.</param>
-    public RegisterLoad(IReadOnlyList<ClusterRegisters> clients, string prefix, int registers, int workers, RegisterDurability durability, int pause)
+    public RegisterLoad(
+        IReadOnlyList<ClusterRegisters> clients, string prefix, int registers, int workers, RegisterDurability durability, int pause)
     {
         _durability = durability;
         _pause = pause;
@@ -58,7 +59,8 @@ internal sealed class RegisterLoad : IAsyncDisposable
     {
         if (_names.Any(name => _latest.GetValueOrDefault(name) < moment))
             return null;
-        var longest = _events.Where(e => e.Start >= moment && e.End is not null).GroupBy(e => e.Register).Max(answered => answered.Min(e => e.End!.Value));
+        var longest = _events.Where(e => e.Start >= moment && e.End is not null).GroupBy(e => e.Register)
+            .Max(answered => answered.Min(e => e.End!.Value));
         return TimeSpan.FromMilliseconds((longest - moment) / 1e6);
     }
 
@@ -78,7 +80,12 @@ internal sealed class RegisterLoad : IAsyncDisposable
                 Client = e.Client,
                 Key = e.Register,
                 Op = e.Kind switch { RegisterEvent.Operation.Read => "read", RegisterEvent.Operation.CompareAndSet => "cas", _ => "write" },
-                Arg = e.Kind switch { RegisterEvent.Operation.Read => null, RegisterEvent.Operation.CompareAndSet => [e.Expected, e.Argument], _ => [e.Argument] },
+                Arg = e.Kind switch
+                {
+                    RegisterEvent.Operation.Read => null,
+                    RegisterEvent.Operation.CompareAndSet => [e.Expected, e.Argument],
+                    _ => [e.Argument],
+                },
                 Value = e.Observed is 0 ? null : e.Observed,
                 StartNs = e.Start,
                 EndNs = e.End ?? e.Start,
@@ -111,7 +118,8 @@ internal sealed class RegisterLoad : IAsyncDisposable
             };
             var expected = seen.GetValueOrDefault(name);
             var call = new RegisterEvent(
-                worker, name, kind, kind == RegisterEvent.Operation.Read ? 0 : Interlocked.Increment(ref _values), expected?.Value ?? 0, null, Now(), null);
+                worker, name, kind, kind == RegisterEvent.Operation.Read ? 0 : Interlocked.Increment(ref _values), expected?.Value ?? 0,
+                null, Now(), null);
             try
             {
                 var (observed, value) = await CallAsync(register, call, expected);
@@ -136,7 +144,8 @@ internal sealed class RegisterLoad : IAsyncDisposable
         }
     }
 
-    private static async Task<(long? Observed, RegisterValue<long>? Value)> CallAsync(Register<long> register, RegisterEvent call, RegisterValue<long>? expected)
+    private static async Task<(long? Observed, RegisterValue<long>? Value)> CallAsync(
+        Register<long> register, RegisterEvent call, RegisterValue<long>? expected)
     {
         switch (call.Kind)
         {
@@ -147,7 +156,8 @@ internal sealed class RegisterLoad : IAsyncDisposable
                 await register.WriteAsync(call.Argument);
                 return (null, null);
             default:
-                var result = await register.CompareAndSetAsync(expected is { Exists: true } ? expected.Version : RegisterVersion.None, call.Argument);
+                var result = await register.CompareAndSetAsync(
+                    expected is { Exists: true } ? expected.Version : RegisterVersion.None, call.Argument);
                 return (result.Succeeded ? call.Expected : result.Current.Value, result.Current);
         }
     }

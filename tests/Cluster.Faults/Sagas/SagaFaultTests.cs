@@ -7,8 +7,8 @@ using Trips;
 namespace Cluster.Faults.Sagas;
 
 /// <summary>
-/// Silos as processes, killed at random while trips are booked. Every saga ends, and what the participants hold is what the sagas that completed have taken.
-/// CLUSTER_SAGA_FAULTS_SECONDS (60 for the full size) says how long silos are killed.
+/// Silos as processes, killed at random while trips are booked. Every saga ends, and what the participants hold is what the sagas that
+/// completed have taken. CLUSTER_SAGA_FAULTS_SECONDS (60 for the full size) says how long silos are killed.
 /// </summary>
 [Collection(ThreeSilos.Name)]
 public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper output) : IAsyncDisposable
@@ -18,7 +18,9 @@ public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper o
     private const int Stock = 100_000;
 
     private static TimeSpan KillFor => TimeSpan.FromSeconds(
-        Environment.GetEnvironmentVariable("CLUSTER_SAGA_FAULTS_SECONDS") is { Length: > 0 } value ? int.Parse(value, CultureInfo.InvariantCulture) : 6);
+        Environment.GetEnvironmentVariable("CLUSTER_SAGA_FAULTS_SECONDS") is { Length: > 0 } value
+            ? int.Parse(value, CultureInfo.InvariantCulture)
+            : 6);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -42,7 +44,9 @@ public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper o
 
         var ends = await Task.WhenAll(ids.Select(id => EndAsync(client, id)));
         Assert.All(cluster.Nodes, node => Assert.False(node.HasExited, $"{node.Name} has ended by itself"));
-        output.WriteLine($"{ends.Count(end => end.State == SagaState.Completed)} completed, {ends.Count(end => end.State == SagaState.Compensated)} compensated.");
+        output.WriteLine(
+            $"{ends.Count(end => end.State == SagaState.Completed)} completed, "
+            + $"{ends.Count(end => end.State == SagaState.Compensated)} compensated.");
         Assert.Contains(ends, end => end.State == SagaState.Completed);
         Assert.Contains(ends, end => end.State == SagaState.Compensated);
         foreach (var place in ends.GroupBy(end => end.Trip.Destination))
@@ -62,13 +66,20 @@ public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper o
         }
     }
 
-    /// <summary>Starts trips one after the other; every third traveller cannot pay. What was started is given even when nobody said so in time.</summary>
+    /// <summary>
+    /// Starts trips one after the other; every third traveller cannot pay. What was started is given even when nobody said so in time.
+    /// </summary>
     private static async Task<IReadOnlyList<string>> BookAsync(ClusterClient client, int caller, CancellationToken enough)
     {
         List<string> started = [];
         for (var i = 0; !enough.IsCancellationRequested; i++)
         {
-            var trip = new Trip { Traveller = $"{caller}-{i}", Destination = $"place-{(caller + i) % Destinations}", Budget = i % 3 == 2 ? 100 : 1000 };
+            var trip = new Trip
+            {
+                Traveller = $"{caller}-{i}",
+                Destination = $"place-{(caller + i) % Destinations}",
+                Budget = i % 3 == 2 ? 100 : 1000,
+            };
             var id = $"trip-{trip.Traveller}";
             started.Add(id);
             try
@@ -115,7 +126,9 @@ public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper o
             }
             catch (OperationCanceledException) when (patience.IsCancellationRequested)
             {
-                Assert.Fail($"The saga {id} has not ended. {failure?.GetType().Name} {failure?.Message} {last} {string.Join(", ", last?.Steps.Select(step => step.ToString()) ?? [])}");
+                Assert.Fail(
+                    $"The saga {id} has not ended. {failure?.GetType().Name} {failure?.Message} {last} "
+                    + $"{string.Join(", ", last?.Steps.Select(step => step.ToString()) ?? [])}");
             }
             catch (SagaNotFoundException)
             {
@@ -161,13 +174,15 @@ public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper o
         var income = await client.Registers.Get<Guarded<int>>(TripSaga.IncomeOf(destination)).ReadAsync(cancellationToken: Token);
         Assert.Equal(completed.Count * TripSaga.Price, income.Value?.Value ?? 0);
         await Eventually.TrueAsync(
-            async () => (await TicketsAsync(client, destination)).SequenceEqual(completed.Select(trip => trip.Traveller).Order(StringComparer.Ordinal)),
+            async () => (await TicketsAsync(client, destination))
+                .SequenceEqual(completed.Select(trip => trip.Traveller).Order(StringComparer.Ordinal)),
             $"every traveller to {destination} has one ticket");
     }
 
     private static async Task<IEnumerable<string>> TicketsAsync(ClusterClient client, string destination)
     {
-        var sent = await client.Registers.Get<SortedDictionary<string, string>>(TicketOffice.SentTo(destination)).ReadAsync(cancellationToken: Token);
+        var sent = await client.Registers.Get<SortedDictionary<string, string>>(TicketOffice.SentTo(destination))
+            .ReadAsync(cancellationToken: Token);
         return (sent.Value ?? []).Values.Order(StringComparer.Ordinal);
     }
 }

@@ -2,7 +2,10 @@ using System.Diagnostics;
 
 namespace Cluster.Faults.Silos;
 
-/// <summary>Callers that call again as soon as they are answered, but for a moment that leaves the silos some of the processor, and what became of each call.</summary>
+/// <summary>
+/// Callers that call again as soon as they are answered, but for a moment that leaves the silos some of the processor, and what became of
+/// each call.
+/// </summary>
 internal sealed class CallHistory : IAsyncDisposable
 {
     private readonly long _start = Stopwatch.GetTimestamp();
@@ -49,7 +52,8 @@ internal sealed class CallHistory : IAsyncDisposable
     /// <summary>The longest time in which a caller got no answer: from one of its answers to its next.</summary>
     public TimeSpan LongestOutage() => Enumerable.Range(0, Callers).Max(caller =>
     {
-        var answers = Calls.Where(call => call.Caller == caller && call.Failure is null).Select(call => call.End).Prepend(TimeSpan.Zero).ToArray();
+        var answers = Calls.Where(call => call.Caller == caller && call.Failure is null).Select(call => call.End).Prepend(TimeSpan.Zero)
+            .ToArray();
         return answers.Zip(answers.Skip(1), (one, next) => next - one).DefaultIfEmpty(Now).Max();
     });
 

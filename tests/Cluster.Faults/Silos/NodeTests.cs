@@ -16,7 +16,8 @@ public sealed class NodeTests
         await leaving.StopAsync();
 
         Assert.Equal(0, leaving.ExitCode);
-        Assert.Equal(["silo-1"], (await client.Silos.ListAsync(cancellationToken: TestContext.Current.CancellationToken)).Select(silo => silo.Name));
+        Assert.Equal(
+            ["silo-1"], (await client.Silos.ListAsync(cancellationToken: TestContext.Current.CancellationToken)).Select(silo => silo.Name));
     }
 
     [LongFact]
@@ -54,23 +55,32 @@ public sealed class NodeTests
     {
         FullSize.SkipUnlessWanted("A silo that is refused tries for ten seconds.");
         using var folder = new TemporaryFolder();
-        await Process.Start("dotnet", [NodeProcess.AssemblyOf("src", "Cluster.Cli"), "certificates", folder.File("ours"), "--name", "silo"]).WaitForExitAsync(TestContext.Current.CancellationToken);
-        await Process.Start("dotnet", [NodeProcess.AssemblyOf("src", "Cluster.Cli"), "certificates", folder.File("theirs"), "--name", "silo"]).WaitForExitAsync(TestContext.Current.CancellationToken);
+        await Process.Start("dotnet", [NodeProcess.AssemblyOf("src", "Cluster.Cli"), "certificates", folder.File("ours"), "--name", "silo"])
+            .WaitForExitAsync(TestContext.Current.CancellationToken);
+        await Process
+            .Start("dotnet", [NodeProcess.AssemblyOf("src", "Cluster.Cli"), "certificates", folder.File("theirs"), "--name", "silo"])
+            .WaitForExitAsync(TestContext.Current.CancellationToken);
         await using var cluster = NodeCluster.Embedded();
-        cluster.With("Cluster:Tls:CertificateFile", folder.File("ours/silo.pem")).With("Cluster:Tls:TrustedIssuers", folder.File("ours/issuer.pem"));
+        cluster.With("Cluster:Tls:CertificateFile", folder.File("ours/silo.pem"))
+            .With("Cluster:Tls:TrustedIssuers", folder.File("ours/issuer.pem"));
         await cluster.StartAsync("silo-1");
 
         // It trusts both issuers, as in a change of issuers whose steps were taken in the wrong order.
         await File.WriteAllTextAsync(
             folder.File("both.pem"),
-            await File.ReadAllTextAsync(folder.File("ours/issuer.pem"), TestContext.Current.CancellationToken) + await File.ReadAllTextAsync(folder.File("theirs/issuer.pem"), TestContext.Current.CancellationToken),
+            await File.ReadAllTextAsync(folder.File("ours/issuer.pem"), TestContext.Current.CancellationToken)
+                + await File.ReadAllTextAsync(folder.File("theirs/issuer.pem"), TestContext.Current.CancellationToken),
             TestContext.Current.CancellationToken);
-        cluster.With("Cluster:Tls:CertificateFile", folder.File("theirs/silo.pem")).With("Cluster:Tls:TrustedIssuers", folder.File("both.pem"));
+        cluster.With("Cluster:Tls:CertificateFile", folder.File("theirs/silo.pem"))
+            .With("Cluster:Tls:TrustedIssuers", folder.File("both.pem"));
         var refused = cluster.Launch("silo-2");
         await Eventually.TrueAsync(() => Task.FromResult(refused.HasExited), () => $"the refused silo ends; it said:\n{refused.Log}");
 
         Assert.Equal(1, refused.ExitCode);
-        Assert.StartsWith("This silo cannot join: no silo of the cluster accepts its connections.", refused.Log.TrimEnd().Split('\n')[^1], StringComparison.Ordinal);
+        Assert.StartsWith(
+            "This silo cannot join: no silo of the cluster accepts its connections.",
+            refused.Log.TrimEnd().Split('\n')[^1],
+            StringComparison.Ordinal);
         Assert.DoesNotContain("   at ", refused.Log, StringComparison.Ordinal);
     }
 }

@@ -20,8 +20,14 @@ public sealed class RedisKillTests
 
         foreach (var node in nodes)
         {
-            await Eventually.TrueAsync(async () => await node.ReadHealthAsync() is { Status: "Degraded" } health && health.Reasons.Contains("membership-store", StringComparison.Ordinal), $"{node.Name} says that its store is gone");
-            Assert.Contains("The membership store does not answer", await File.ReadAllTextAsync(node.LogFile, TestContext.Current.CancellationToken), StringComparison.Ordinal);
+            await Eventually.TrueAsync(
+                async () => await node.ReadHealthAsync() is { Status: "Degraded" } health
+                    && health.Reasons.Contains("membership-store", StringComparison.Ordinal),
+                $"{node.Name} says that its store is gone");
+            Assert.Contains(
+                "The membership store does not answer",
+                await File.ReadAllTextAsync(node.LogFile, TestContext.Current.CancellationToken),
+                StringComparison.Ordinal);
         }
 
         var down = history.Now;
@@ -31,11 +37,13 @@ public sealed class RedisKillTests
 
         foreach (var node in nodes)
         {
-            await Eventually.TrueAsync(async () => await node.ReadHealthAsync() is { Status: "Healthy" }, $"{node.Name} says that its store is back");
+            await Eventually.TrueAsync(
+                async () => await node.ReadHealthAsync() is { Status: "Healthy" }, $"{node.Name} says that its store is back");
         }
 
         await cluster.StartAsync("silo-3");
-        await Eventually.TrueAsync(async () => (await client.Silos.ListAsync()).Count(silo => silo.State == "Active") == 3, "a silo can join again");
+        await Eventually.TrueAsync(
+            async () => (await client.Silos.ListAsync()).Count(silo => silo.State == "Active") == 3, "a silo can join again");
         Assert.Empty(history.Calls.Where(call => call.Failure is not null).Select(call => call.Failure!.ToString()));
     }
 
@@ -61,6 +69,7 @@ public sealed class RedisKillTests
         // As whoever supervises them does.
         await Task.WhenAll(cluster.StartAsync("silo-1"), cluster.StartAsync("silo-2"));
         var client = await cluster.ConnectAsync();
-        await Eventually.TrueAsync(async () => (await client.Silos.ListAsync()).Count(silo => silo.State == "Active") == 2, "both silos are in one cluster");
+        await Eventually.TrueAsync(
+            async () => (await client.Silos.ListAsync()).Count(silo => silo.State == "Active") == 2, "both silos are in one cluster");
     }
 }

@@ -7,7 +7,9 @@ namespace Cluster.Faults.Silos;
 [Collection(ThreeSilos.Name)]
 public sealed class SiloKillTests(ThreeSilos silos, ITestOutputHelper output) : IAsyncDisposable
 {
-    /// <summary>The deadline of a call (<see cref="ClusterClientOptions.CallTimeout"/>), and much more than a busy machine takes to notice it.</summary>
+    /// <summary>
+    /// The deadline of a call (<see cref="ClusterClientOptions.CallTimeout"/>), and much more than a busy machine takes to notice it.
+    /// </summary>
     private static readonly TimeSpan Bound = new ClusterClientOptions().CallTimeout + TimeSpan.FromSeconds(20);
 
     public ValueTask DisposeAsync() => silos.LeaveAsync();
@@ -63,8 +65,11 @@ public sealed class SiloKillTests(ThreeSilos silos, ITestOutputHelper output) : 
         }
 
         var longest = history.Calls.Max(call => call.End - call.Start);
-        output.WriteLine($"longest outage {history.LongestOutage().TotalSeconds:0.00} s, longest call {longest.TotalSeconds:0.00} s, of {history.Calls.Count} calls");
-        Assert.Empty(history.Calls.Where(call => call.Failure is not null).Select(call => $"after {(call.End - call.Start).TotalSeconds:0.00} s: {call.Failure}"));
+        output.WriteLine(
+            $"longest outage {history.LongestOutage().TotalSeconds:0.00} s, longest call {longest.TotalSeconds:0.00} s, of "
+            + $"{history.Calls.Count} calls");
+        Assert.Empty(history.Calls.Where(call => call.Failure is not null)
+            .Select(call => $"after {(call.End - call.Start).TotalSeconds:0.00} s: {call.Failure}"));
         Assert.InRange(longest, TimeSpan.Zero, Bound);
     }
 
@@ -72,6 +77,7 @@ public sealed class SiloKillTests(ThreeSilos silos, ITestOutputHelper output) : 
     {
         var from = history.Now;
         return Eventually.TrueAsync(
-            () => Enumerable.Range(0, history.Callers).All(caller => history.AnsweredSince(from, caller) >= calls), "every caller is answered");
+            () => Enumerable.Range(0, history.Callers).All(caller => history.AnsweredSince(from, caller) >= calls),
+            "every caller is answered");
     }
 }

@@ -3,8 +3,8 @@ using Cluster.TestKit.Silos;
 namespace Cluster.Faults.Silos;
 
 /// <summary>
-/// Three silos over the embedded database, shared by tests that leave nothing behind but dead or paused silos: starting three takes most of the time of a short test. Each test begins with
-/// <see cref="StandAsync"/> and ends with <see cref="LeaveAsync"/>.
+/// Three silos over the embedded database, shared by tests that leave nothing behind but dead or paused silos: starting three takes most of
+/// the time of a short test. Each test begins with <see cref="StandAsync"/> and ends with <see cref="LeaveAsync"/>.
 /// </summary>
 public abstract class StandingSilos : IAsyncLifetime
 {
@@ -27,7 +27,8 @@ public abstract class StandingSilos : IAsyncLifetime
     {
         foreach (var silo in _cluster.Nodes.Where(silo => !silo.HasExited))
             silo.Signal("CONT");
-        await Task.WhenAll(Names.Except(_cluster.Nodes.Where(silo => !silo.HasExited).Select(silo => silo.Name)).Select(_cluster.StartAsync));
+        await Task.WhenAll(
+            Names.Except(_cluster.Nodes.Where(silo => !silo.HasExited).Select(silo => silo.Name)).Select(_cluster.StartAsync));
         foreach (var name in Names)
         {
             // One that was found dead while it was paused ends itself as soon as it knows.

@@ -8,7 +8,8 @@ namespace Cluster.Faults.Transactions;
 internal sealed class BankLedger(PostgresServer server) : IAsyncDisposable
 {
     public NpgsqlDataSource Source { get; } =
-        NpgsqlDataSource.Create(server.ConnectionString.Replace("Database=grains", "Database=postgres", StringComparison.Ordinal) + ";Maximum Pool Size=40;Timeout=5;Command Timeout=8");
+        NpgsqlDataSource.Create(server.ConnectionString.Replace("Database=grains", "Database=postgres", StringComparison.Ordinal)
+            + ";Maximum Pool Size=40;Timeout=5;Command Timeout=8");
 
     public static async Task<BankLedger> OpenAsync(PostgresServer server, IEnumerable<int> accounts, long opening)
     {
@@ -43,7 +44,8 @@ internal sealed class BankLedger(PostgresServer server) : IAsyncDisposable
     /// <summary>How many transactions are prepared now and not finished.</summary>
     public async Task<long> CountPreparedAsync(TimeSpan age)
     {
-        await using var command = Source.CreateCommand($"SELECT count(*) FROM pg_prepared_xacts WHERE clock_timestamp() - prepared >= interval '{age.TotalMilliseconds} ms'");
+        await using var command = Source.CreateCommand(
+            $"SELECT count(*) FROM pg_prepared_xacts WHERE clock_timestamp() - prepared >= interval '{age.TotalMilliseconds} ms'");
         return (long)(await command.ExecuteScalarAsync())!;
     }
 

@@ -8,8 +8,8 @@ using Npgsql;
 namespace Cluster.Faults.Transactions;
 
 /// <summary>
-/// Clients of a bank: transfers, transactions that read and append to lists, and one who audits all accounts. What each saw and what became of it is an entry of the history.
-/// The last accounts are in a database, where there is one.
+/// Clients of a bank: transfers, transactions that read and append to lists, and one who audits all accounts. What each saw and what became
+/// of it is an entry of the history. The last accounts are in a database, where there is one.
 /// </summary>
 internal sealed class BankLoad : IAsyncDisposable
 {
@@ -39,12 +39,14 @@ internal sealed class BankLoad : IAsyncDisposable
     {
         _bank = bank;
         (_clients, _accounts, _ledger, _inLedger) = (clients, accounts, ledger, inLedger);
-        _workers = [.. Enumerable.Range(0, workers).Select(worker => Task.Run(() => WorkAsync(worker))), Task.Run(() => AuditAsync(workers))];
+        _workers =
+            [.. Enumerable.Range(0, workers).Select(worker => Task.Run(() => WorkAsync(worker))), Task.Run(() => AuditAsync(workers))];
     }
 
     public History History { get; } = new();
 
-    public string Summary => string.Join(", ", _counts.OrderBy(count => count.Key, StringComparer.Ordinal).Select(count => $"{count.Value} {count.Key}"));
+    public string Summary =>
+        string.Join(", ", _counts.OrderBy(count => count.Key, StringComparer.Ordinal).Select(count => $"{count.Value} {count.Key}"));
 
     public int Count(string what) => _counts.GetValueOrDefault(what);
 
@@ -56,17 +58,24 @@ internal sealed class BankLoad : IAsyncDisposable
         foreach (var chunk in Enumerable.Range(0, accounts).Chunk(50))
         {
             await client.Transactions.RunAsync(
-                _ => Task.WhenAll(chunk.Select(account => Account(client, bank, account).AddAsync(Opening))), new TransactionOptions { Timeout = TimeSpan.FromMinutes(1) });
+                _ => Task.WhenAll(chunk.Select(account => Account(client, bank, account).AddAsync(Opening))),
+                new TransactionOptions { Timeout = TimeSpan.FromMinutes(1) });
         }
     }
 
-    /// <summary>What is wrong with the notices that transfers sent: each that committed is pinned up, and none that did not. Empty when all that is to come has come.</summary>
+    /// <summary>
+    /// What is wrong with the notices that transfers sent: each that committed is pinned up, and none that did not. Empty when all that is
+    /// to come has come.
+    /// </summary>
     public async Task<IReadOnlyList<string>> CheckNoticesAsync()
     {
         var pinned = new Dictionary<string, int>(StringComparer.Ordinal);
         foreach (var board in Enumerable.Range(_bank * Notice.Boards, Notice.Boards))
         {
-            foreach (var (notice, times) in (await _clients[0].Registers.Get<SortedDictionary<string, int>>(Notice.NameOf(board)).ReadAsync()).Value ?? [])
+            foreach (var (notice, times) in (await _clients[0].Registers.Get<SortedDictionary<string, int>>(Notice.NameOf(board))
+                .ReadAsync())
+                .Value
+                ?? [])
                 pinned.Add(notice, times);
         }
 
@@ -74,8 +83,10 @@ internal sealed class BankLoad : IAsyncDisposable
         _counts["notices handed over again"] = pinned.Values.Sum() - pinned.Count;
         return
         [
-            .. _notices.Where(notice => notice.Value == Outcome.Ok && !pinned.ContainsKey(notice.Key)).Select(notice => $"{notice.Key} committed and its notice is missing."),
-            .. pinned.Keys.Where(notice => !_notices.TryGetValue(notice, out var outcome) || outcome == Outcome.Failed).Select(notice => $"{notice} did not commit and has a notice."),
+            .. _notices.Where(notice => notice.Value == Outcome.Ok && !pinned.ContainsKey(notice.Key))
+                .Select(notice => $"{notice.Key} committed and its notice is missing."),
+            .. pinned.Keys.Where(notice => !_notices.TryGetValue(notice, out var outcome) || outcome == Outcome.Failed)
+                .Select(notice => $"{notice} did not commit and has a notice."),
         ];
     }
 
@@ -89,10 +100,12 @@ internal sealed class BankLoad : IAsyncDisposable
     public async Task SnapshotAsync(int caller, TimeSpan timeout)
     {
         var (client, start, options) = (_clients[0], Now(), new TransactionOptions { Timeout = timeout });
-        Task<long[]> GrainsAsync() => Task.WhenAll(Enumerable.Range(0, _accounts - _inLedger).Select(account => Account(client, account).BalanceAsync()));
+        Task<long[]> GrainsAsync() =>
+            Task.WhenAll(Enumerable.Range(0, _accounts - _inLedger).Select(account => Account(client, account).BalanceAsync()));
         var steps = _ledger is null
             ? await client.Transactions.ReadAsync(async _ => Steps(await GrainsAsync(), []), options)
-            : await client.Transactions.RunAsync(async transaction => Steps(await GrainsAsync(), await _ledger.ReadAsync(transaction)), options);
+            : await client.Transactions.RunAsync(
+                async transaction => Steps(await GrainsAsync(), await _ledger.ReadAsync(transaction)), options);
         Record(caller, start, Outcome.Ok, steps);
 
         static List<TransactionStep> Steps(long[] grains, Dictionary<int, long> rows) =>
@@ -105,7 +118,8 @@ internal sealed class BankLoad : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private static IBankAccount Account(ClusterClient client, int bank, int account) => client.Grains.GetGrain<IBankAccount>($"bank-{bank}/account/{account}");
+    private static IBankAccount Account(ClusterClient client, int bank, int account) =>
+        client.Grains.GetGrain<IBankAccount>($"bank-{bank}/account/{account}");
 
     private IBankAccount Account(ClusterClient client, int account) => Account(client, _bank, account);
 
@@ -132,7 +146,8 @@ internal sealed class BankLoad : IAsyncDisposable
             for (var longest = Volatile.Read(ref _longest); took > longest; longest = Volatile.Read(ref _longest))
                 Interlocked.CompareExchange(ref _longest, took, longest);
 
-            // Leaves the silos most of the processors: what is shown depends on kills, not on how many transactions there are between two of them.
+            // Leaves the silos most of the processors: what is shown depends on kills, not on how many transactions there are between two
+            // of them.
             await Task.Delay(random.Next(40));
         }
     }
@@ -152,7 +167,9 @@ internal sealed class BankLoad : IAsyncDisposable
             if (notice is not null)
                 transaction.Send(new Notice { Board = (_bank * Notice.Boards) + (from % Notice.Boards) }, notice);
             foreach (var (account, change) in parts)
-                await (account < _accounts - _inLedger ? Account(client, account).AddAsync(change) : _ledger!.AddAsync(transaction, account, change));
+                await (account < _accounts - _inLedger
+                    ? Account(client, account).AddAsync(change)
+                    : _ledger!.AddAsync(transaction, account, change));
         }));
         if (notice is not null)
             _notices[notice] = outcome;
@@ -160,7 +177,8 @@ internal sealed class BankLoad : IAsyncDisposable
 
     private async Task AppendAsync(int worker, ClusterClient client, Random random)
     {
-        var plan = Enumerable.Range(0, 1 + random.Next(3)).Select(_ => (List: random.Next(Lists), Appends: random.Next(2) == 0)).DistinctBy(step => step.List).ToArray();
+        var plan = Enumerable.Range(0, 1 + random.Next(3)).Select(_ => (List: random.Next(Lists), Appends: random.Next(2) == 0))
+            .DistinctBy(step => step.List).ToArray();
         var steps = new List<TransactionStep>();
         await RunAsync("list transactions", worker, steps, () => client.Transactions.RunAsync(async _ =>
         {
@@ -192,7 +210,8 @@ internal sealed class BankLoad : IAsyncDisposable
             Count(what, 1);
             return Outcome.Ok;
         }
-        catch (Exception refused) when (refused is InvalidOperationException or PostgresException { SqlState: PostgresErrorCodes.CheckViolation })
+        catch (Exception refused)
+            when (refused is InvalidOperationException or PostgresException { SqlState: PostgresErrorCodes.CheckViolation })
         {
             Record(worker, start, Outcome.Failed, steps);
             Count($"{what} without funds", 1);

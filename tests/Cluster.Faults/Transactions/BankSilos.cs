@@ -5,7 +5,8 @@ namespace Cluster.Faults.Transactions;
 
 /// <summary>Three silos with accounts.</summary>
 [CollectionDefinition(Name)]
-public sealed class BankSilos() : StandingSilos(NodeCluster.Embedded().Running(NodeProcess.AssemblyOf("tests", "Cluster.Bank"))), ICollectionFixture<BankSilos>
+public sealed class BankSilos()
+    : StandingSilos(NodeCluster.Embedded().Running(NodeProcess.AssemblyOf("tests", "Cluster.Bank"))), ICollectionFixture<BankSilos>
 {
     public const string Name = "three silos of a bank";
 }

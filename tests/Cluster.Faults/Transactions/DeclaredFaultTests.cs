@@ -9,8 +9,10 @@ using Orleans.Runtime;
 namespace Cluster.Faults.Transactions;
 
 /// <summary>
-/// Declared transactions over few hot accounts, with ordinary ones over the same, on silos as processes that are killed at random, the sequencer's too, and every other time while accounts are borrowed: each is carried out once, snapshots have the same
-/// total, and the histories of both kinds together are strictly serializable. CLUSTER_DECLARED_FAULTS_SECONDS (60 for the full size) is how long silos are killed.
+/// Declared transactions over few hot accounts, with ordinary ones over the same, on silos as processes that are killed at random, the
+/// sequencer's too, and every other time while accounts are borrowed: each is carried out once, snapshots have the same total, and the
+/// histories of both kinds together are strictly serializable. CLUSTER_DECLARED_FAULTS_SECONDS (60 for the full size) is how long silos are
+/// killed.
 /// </summary>
 [Collection(BankSilos.Name)]
 public sealed class DeclaredFaultTests(BankSilos silos, ITestOutputHelper output) : IAsyncDisposable
@@ -18,7 +20,9 @@ public sealed class DeclaredFaultTests(BankSilos silos, ITestOutputHelper output
     private const int Workers = 16;
 
     private static TimeSpan Duration => TimeSpan.FromSeconds(
-        Environment.GetEnvironmentVariable("CLUSTER_DECLARED_FAULTS_SECONDS") is { Length: > 0 } value ? int.Parse(value, CultureInfo.InvariantCulture) : 5);
+        Environment.GetEnvironmentVariable("CLUSTER_DECLARED_FAULTS_SECONDS") is { Length: > 0 } value
+            ? int.Parse(value, CultureInfo.InvariantCulture)
+            : 5);
 
     public ValueTask DisposeAsync() => silos.LeaveAsync();
 
@@ -48,11 +52,13 @@ public sealed class DeclaredFaultTests(BankSilos silos, ITestOutputHelper output
             silo.Kill();
             load.IsDeclaredOnly = false;
             var before = kinds.Select(load.Count).ToArray();
-            await Eventually.TrueAsync(() => kinds.Zip(before).All(kind => load.Count(kind.First) > kind.Second + 5), "transactions of both kinds commit with two silos");
+            await Eventually.TrueAsync(() => kinds.Zip(before).All(kind => load.Count(kind.First) > kind.Second + 5),
+                "transactions of both kinds commit with two silos");
             output.WriteLine($"{running.Elapsed.TotalSeconds:0.0} s: both kinds commit");
             await cluster.StartAsync(silo.Name);
             before = [.. kinds.Select(load.Count)];
-            await Eventually.TrueAsync(() => kinds.Zip(before).All(kind => load.Count(kind.First) > kind.Second + 10), "transactions of both kinds commit with three silos");
+            await Eventually.TrueAsync(() => kinds.Zip(before).All(kind => load.Count(kind.First) > kind.Second + 10),
+                "transactions of both kinds commit with three silos");
         }
 
         await load.StopAsync();
@@ -64,7 +70,8 @@ public sealed class DeclaredFaultTests(BankSilos silos, ITestOutputHelper output
         Assert.Empty(load.Compare(balances));
         Assert.Null(ListAppendChecker.Check(load.History));
         await Eventually.TrueAsync(
-            async () => (await clients[0].Transactions.UndecidedAsync(TimeSpan.Zero, TestContext.Current.CancellationToken)).Count == 0, "nothing is left undecided");
+            async () => (await clients[0].Transactions.UndecidedAsync(TimeSpan.Zero, TestContext.Current.CancellationToken)).Count == 0,
+            "nothing is left undecided");
     }
 
     /// <summary>The balances; if they cannot be read, it is told what stands in the way.</summary>

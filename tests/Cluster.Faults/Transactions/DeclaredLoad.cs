@@ -7,8 +7,8 @@ using Cluster.Transactions;
 namespace Cluster.Faults.Transactions;
 
 /// <summary>
-/// Clients with declared transactions over few accounts and lists, some with ordinary ones over the same, and one who audits. What each account should hold is counted, so that a transfer that was carried out
-/// twice, or not though it was answered, shows.
+/// Clients with declared transactions over few accounts and lists, some with ordinary ones over the same, and one who audits. What each
+/// account should hold is counted, so that a transfer that was carried out twice, or not though it was answered, shows.
 /// </summary>
 internal sealed class DeclaredLoad : IAsyncDisposable
 {
@@ -40,20 +40,25 @@ internal sealed class DeclaredLoad : IAsyncDisposable
 
     public IReadOnlyCollection<string> Violations => _violations;
 
-    public string Summary => string.Join(", ", _counts.OrderBy(count => count.Key, StringComparer.Ordinal).Select(count => $"{count.Value} {count.Key}"));
+    public string Summary =>
+        string.Join(", ", _counts.OrderBy(count => count.Key, StringComparer.Ordinal).Select(count => $"{count.Value} {count.Key}"));
 
     public int Count(string what) => _counts.GetValueOrDefault(what);
 
     public static Task OpenAsync(ClusterClient client) => client.Transactions.RunAsync(
-        _ => Task.WhenAll(Enumerable.Range(0, Accounts).Select(account => Account(client, account).AddAsync(Opening))), new TransactionOptions { Timeout = TimeSpan.FromMinutes(1) });
+        _ => Task.WhenAll(Enumerable.Range(0, Accounts).Select(account => Account(client, account).AddAsync(Opening))),
+        new TransactionOptions { Timeout = TimeSpan.FromMinutes(1) });
 
     public static Task<long[]> BalancesAsync(ClusterClient client) => client.Transactions.ReadAsync(
-        _ => Task.WhenAll(Enumerable.Range(0, Accounts).Select(account => Account(client, account).BalanceAsync())), new TransactionOptions { Timeout = TimeSpan.FromMinutes(1) });
+        _ => Task.WhenAll(Enumerable.Range(0, Accounts).Select(account => Account(client, account).BalanceAsync())),
+        new TransactionOptions { Timeout = TimeSpan.FromMinutes(1) });
 
     /// <summary>Whether a recent batch has committed without a word to an account that it names.</summary>
-    public static async Task<bool> IsBorrowingAsync(ClusterClient client) => (await client.Transactions.ListAsync(TransactionState.Committed, 10)).Any(batch =>
-        batch.Events.Any(seen => seen.Declared > 0)
-        && batch.Participants.Any(participant => participant.Contains("declared/account", StringComparison.Ordinal) && batch.Events.All(seen => seen.Participant != participant)));
+    public static async Task<bool> IsBorrowingAsync(ClusterClient client) =>
+        (await client.Transactions.ListAsync(TransactionState.Committed, 10)).Any(batch =>
+            batch.Events.Any(seen => seen.Declared > 0)
+            && batch.Participants.Any(participant => participant.Contains("declared/account", StringComparison.Ordinal)
+                && batch.Events.All(seen => seen.Participant != participant)));
 
     /// <summary>Each account holds what the answered transfers make of it, but for those whose outcome is not known.</summary>
     public IEnumerable<string> Compare(IReadOnlyList<long> balances)
@@ -62,7 +67,8 @@ internal sealed class DeclaredLoad : IAsyncDisposable
         {
             var off = Math.Abs(balances[account] - Opening - _sure[account]);
             if (off > _unsure[account])
-                yield return $"Account {account} holds {balances[account]}; answered transfers make it {Opening + _sure[account]}, and those without an answer moved at most {_unsure[account]}.";
+                yield return $"Account {account} holds {balances[account]}; answered transfers make it {Opening + _sure[account]}, and "
+                    + $"those without an answer moved at most {_unsure[account]}.";
         }
     }
 
@@ -78,7 +84,8 @@ internal sealed class DeclaredLoad : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private static IBankAccount Account(ClusterClient client, int account) => client.Grains.GetGrain<IBankAccount>($"declared/account/{account}");
+    private static IBankAccount Account(ClusterClient client, int account) =>
+        client.Grains.GetGrain<IBankAccount>($"declared/account/{account}");
 
     private static IBankAccount List(ClusterClient client, int list) => client.Grains.GetGrain<IBankAccount>($"declared/list/{list}");
 
@@ -95,7 +102,8 @@ internal sealed class DeclaredLoad : IAsyncDisposable
             else
                 await AppendAsync(client, random, isDeclared);
 
-            // Leaves the silos most of the processors: what is shown depends on kills, not on how many transactions there are between two of them.
+            // Leaves the silos most of the processors: what is shown depends on kills, not on how many transactions there are between two
+            // of them.
             await Task.Delay(random.Next(40));
         }
     }
@@ -143,7 +151,8 @@ internal sealed class DeclaredLoad : IAsyncDisposable
 
     private async Task AppendAsync(ClusterClient client, Random random, bool isDeclared)
     {
-        var steps = Enumerable.Range(0, 1 + random.Next(3)).Select(_ => (List: random.Next(Lists), Appends: random.Next(2) == 0)).DistinctBy(step => step.List).ToArray();
+        var steps = Enumerable.Range(0, 1 + random.Next(3)).Select(_ => (List: random.Next(Lists), Appends: random.Next(2) == 0))
+            .DistinctBy(step => step.List).ToArray();
         var entry = new ListAppendTransaction(Interlocked.Increment(ref _transactions), Now());
         var kind = isDeclared ? "declared list transactions" : "list transactions";
         try
@@ -168,30 +177,33 @@ internal sealed class DeclaredLoad : IAsyncDisposable
     private async Task AppendDeclaredAsync(ClusterClient client, (int List, bool Appends)[] steps, ListAppendTransaction entry)
     {
         int[] elements = [.. steps.Select(step => step.Appends ? Interlocked.Increment(ref _elements) : 0)];
-        entry.Appends.AddRange(steps.Zip(elements).Where(step => step.Second != 0).Select(step => ($"list/{step.First.List}", step.Second)));
-        var before = await client.Transactions.RunDeclaredAsync(new BankSteps([.. steps.Select(step => List(client, step.List))], elements));
+        entry.Appends.AddRange(
+            steps.Zip(elements).Where(step => step.Second != 0).Select(step => ($"list/{step.First.List}", step.Second)));
+        var before = await client.Transactions.RunDeclaredAsync(
+            new BankSteps([.. steps.Select(step => List(client, step.List))], elements));
         entry.Reads.AddRange(steps.Zip(before).Select(step => ($"list/{step.First.List}", step.Second)));
     }
 
-    private async Task AppendAsync(ClusterClient client, (int List, bool Appends)[] steps, ListAppendTransaction entry) => await client.Transactions.RunAsync(async _ =>
-    {
-        // An attempt that is run again has had no effect, and its elements are not used again.
-        entry.Reads.Clear();
-        entry.Appends.Clear();
-        foreach (var (list, appends) in steps)
+    private async Task AppendAsync(ClusterClient client, (int List, bool Appends)[] steps, ListAppendTransaction entry) =>
+        await client.Transactions.RunAsync(async _ =>
         {
-            if (appends)
+            // An attempt that is run again has had no effect, and its elements are not used again.
+            entry.Reads.Clear();
+            entry.Appends.Clear();
+            foreach (var (list, appends) in steps)
             {
-                var element = Interlocked.Increment(ref _elements);
-                entry.Appends.Add(($"list/{list}", element));
-                await List(client, list).AppendAsync(element);
+                if (appends)
+                {
+                    var element = Interlocked.Increment(ref _elements);
+                    entry.Appends.Add(($"list/{list}", element));
+                    await List(client, list).AppendAsync(element);
+                }
+                else
+                {
+                    entry.Reads.Add(($"list/{list}", await List(client, list).ListAsync()));
+                }
             }
-            else
-            {
-                entry.Reads.Add(($"list/{list}", await List(client, list).ListAsync()));
-            }
-        }
-    });
+        });
 
     private async Task AuditAsync()
     {

@@ -18,8 +18,10 @@ public sealed class ProductSumsTests
         for (var start = 0; start < 1300; start += SlicedColumns.Rows)
         {
             var end = Math.Min(1300, start + SlicedColumns.Rows);
-            for (var i = 0; i < columns.Length; i++) slices.Set(i, columns[i].AsSpan(start..end));
-            for (var i = 0; i < 3; i++) other.Set(i, columns[i].AsSpan(start..end));
+            for (var i = 0; i < columns.Length; i++)
+                slices.Set(i, columns[i].AsSpan(start..end));
+            for (var i = 0; i < 3; i++)
+                other.Set(i, columns[i].AsSpan(start..end));
             same.Add();
             different.Add();
         }
@@ -29,10 +31,12 @@ public sealed class ProductSumsTests
         {
             for (var j = 0; j < columns.Length; j++)
             {
-                var expected = columns[i].Zip(columns[j], (one, two) => new BigInteger(one) * new BigInteger(two)).Aggregate(BigInteger.Add);
+                var expected = columns[i].Zip(columns[j], (one, two) => new BigInteger(one) * new BigInteger(two))
+                    .Aggregate(BigInteger.Add);
                 var unit = slices.Formats[i].Unit + slices.Formats[j].Unit;
                 Assert.Equal(expected, Whole(sums[ProductSums.SymmetricIndex(columns.Length, i, j)], unit));
-                if (i < 3) Assert.Equal(expected, Whole(otherSums[i * columns.Length + j], unit));
+                if (i < 3)
+                    Assert.Equal(expected, Whole(otherSums[i * columns.Length + j], unit));
             }
         }
     }

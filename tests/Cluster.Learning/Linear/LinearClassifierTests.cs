@@ -19,7 +19,8 @@ public sealed class LinearClassifierTests
         var words = name.Split(' ');
         var c = double.Parse(words[2], System.Globalization.CultureInfo.InvariantCulture);
         var train = Tables.ReadSplit(words[0]).Train;
-        Near("logistic", name, Tables.Train(new LogisticRegressionTrainer { C = c }.Start(), words[1] == "raw" ? train : Tables.Standardise(train, train)));
+        Near("logistic", name, Tables.Train(
+            new LogisticRegressionTrainer { C = c }.Start(), words[1] == "raw" ? train : Tables.Standardise(train, train)));
     }
 
     [Theory]
@@ -32,7 +33,9 @@ public sealed class LinearClassifierTests
         var (train, test) = Tables.ReadSplit(name);
         var model = Tables.Train(new LogisticRegressionTrainer().Start(), Tables.Standardise(train, train));
         var golden = Tables.Golden(name, "LogisticRegression_scaled");
-        Assert.Equal(golden.GetProperty("test_pred").EnumerateArray().Select(label => label.GetInt32()), model.Predict(Tables.Standardise(test, train)));
+        Assert.Equal(
+            golden.GetProperty("test_pred").EnumerateArray().Select(label => label.GetInt32()),
+            model.Predict(Tables.Standardise(test, train)));
         var probabilities = model.PredictProbabilities(Tables.Standardise(test, train));
         for (var row = 0; row < 3; row++)
         {
@@ -66,17 +69,22 @@ public sealed class LinearClassifierTests
     {
         // Long enough to start with a sample of the rows. The rare class lies in rows that the sample leaves out.
         var random = new MersenneTwister(5);
-        double[][] columns = [.. Enumerable.Range(0, 3).Select(_ => Enumerable.Range(0, 100_000).Select(_ => random.NextBelow(1 << 20) / 1e5).ToArray())];
+        double[][] columns =
+            [.. Enumerable.Range(0, 3).Select(_ => Enumerable.Range(0, 100_000).Select(_ => random.NextBelow(1 << 20) / 1e5).ToArray())];
         var target = Enumerable.Range(0, 100_000)
-            .Select(row => isRare ? row is > 600 and < 1000 : columns[0][row] - columns[1][row] + random.NextBelow(1 << 20) / 1e5 > 5).Select(isOne => isOne ? 1.0 : 0).ToArray();
+            .Select(row => isRare ? row is > 600 and < 1000 : columns[0][row] - columns[1][row] + random.NextBelow(1 << 20) / 1e5 > 5)
+            .Select(isOne => isOne ? 1.0 : 0)
+            .ToArray();
         var table = new FeatureBlock(0, columns, target);
         var model = Tables.Train(new LogisticRegressionTrainer().Start(), table);
 
-        // At the optimum, all derivatives are zero: for the intercept the errors add up to nothing, for a coefficient to what the penalty takes.
+        // At the optimum, all derivatives are zero: for the intercept the errors add up to nothing, for a coefficient to what the penalty
+        // takes.
         var errors = model.PredictProbabilities(table)[1].Zip(target, (probability, truth) => probability - truth).ToArray();
         Assert.Equal(0, errors.Sum(), 1e-7);
         for (var column = 0; column < 3; column++)
-            Assert.Equal(-model.Functions[0].Coefficients[column], errors.Zip(columns[column], (error, value) => error * value).Sum(), 1e-6);
+            Assert.Equal(
+                -model.Functions[0].Coefficients[column], errors.Zip(columns[column], (error, value) => error * value).Sum(), 1e-6);
 
         var blocks = Tables.Cut(table, 7);
         var other = Tables.Train(new LogisticRegressionTrainer().Start(), [.. blocks.Reverse()]);
@@ -106,7 +114,9 @@ public sealed class LinearClassifierTests
         for (var column = 0; column < table.Columns.Length; column++)
         {
             // The derivative of the losses by a coefficient of the last class, and what the penalty takes.
-            var slope = table.Columns[column].Select((value, row) => value * (probabilities[row] - (table.Target[row] == model.Classes[^1] ? 1 : 0))).Sum();
+            var slope = table.Columns[column]
+                .Select((value, row) => value * (probabilities[row] - (table.Target[row] == model.Classes[^1] ? 1 : 0)))
+                .Sum();
             Assert.Equal(-model.Functions[^1].Coefficients[column] / 10, slope, 1e-9);
         }
         Assert.All(model.Functions, function => Assert.Equal(0, function.Intercept));
@@ -118,15 +128,24 @@ public sealed class LinearClassifierTests
         const double c = 1e10;
         var iris = Tables.Read("iris");
         var table = iris with { Target = [.. iris.Target.Select(label => label == 2 ? 1.0 : 0)] };
-        var more = table with { Columns = [.. table.Columns, [.. table.Columns[0].Select((value, row) => value + 1e-12 * (row % 3))], table.Columns[1]] };
-        var (one, other) = (Tables.Train(new LogisticRegressionTrainer { C = c }.Start(), table), Tables.Train(new LogisticRegressionTrainer { C = c }.Start(), more));
-        Assert.All(one.PredictProbabilities(table)[1].Zip(other.PredictProbabilities(more)[1]), pair => Assert.Equal(pair.First, pair.Second, 1e-3));
+        var more = table with
+        {
+            Columns = [.. table.Columns, [.. table.Columns[0].Select((value, row) => value + 1e-12 * (row % 3))], table.Columns[1]],
+        };
+        var (one, other) = (
+            Tables.Train(new LogisticRegressionTrainer { C = c }.Start(), table),
+            Tables.Train(new LogisticRegressionTrainer { C = c }.Start(), more));
+        Assert.All(
+            one.PredictProbabilities(table)[1].Zip(other.PredictProbabilities(more)[1]),
+            pair => Assert.Equal(pair.First, pair.Second, 1e-3));
     }
 
     [Fact]
     public void LogisticRegression_AnyPartitioning_GivesTheSameBits() =>
         // The same on every processor: with AVX-512, with AVX2 and without.
-        Assert.Equal("3BEC6CCA55037A25 642F3A0D9ADE8393", string.Join(' ', new[] { "breast_cancer", "wine" }.Select(name => HashOfAll(name, new LogisticRegressionTrainer().Start))));
+        Assert.Equal(
+            "3BEC6CCA55037A25 642F3A0D9ADE8393",
+            string.Join(' ', new[] { "breast_cancer", "wine" }.Select(name => HashOfAll(name, new LogisticRegressionTrainer().Start))));
 
     [Fact]
     public void LinearSVC_AnyPartitioning_GivesTheSameBits() =>
@@ -138,12 +157,18 @@ public sealed class LinearClassifierTests
     public void LogisticRegression_HugeAndTinyNumbers_AreTrainedOn(double unit)
     {
         var iris = Tables.Read("iris");
-        var model = Tables.Train(new LogisticRegressionTrainer().Start(), iris with { Columns = [.. iris.Columns.Take(3), [.. iris.Columns[3].Select(value => value * unit)]] });
+        var model = Tables.Train(
+            new LogisticRegressionTrainer().Start(),
+            iris with { Columns = [.. iris.Columns.Take(3), [.. iris.Columns[3].Select(value => value * unit)]] });
         var without = Tables.Train(new LogisticRegressionTrainer().Start(), iris with { Columns = iris.Columns[..3] });
         // A tiny number would need a huge coefficient, which the penalty forbids; that of a huge one costs nothing and grows
         // until the losses no longer change, since this column alone tells the first species from the others.
-        if (unit < 1) Assert.All(model.Functions.Zip(without.Functions), pair => Assert.Equal(pair.Second.Coefficients[0], pair.First.Coefficients[0], 1e-9));
-        else Assert.All(model.Functions, function => Assert.InRange(Math.Abs(function.Coefficients[3] * unit), 1, 1000));
+        if (unit < 1)
+            Assert.All(
+                model.Functions.Zip(without.Functions),
+                pair => Assert.Equal(pair.Second.Coefficients[0], pair.First.Coefficients[0], 1e-9));
+        else
+            Assert.All(model.Functions, function => Assert.InRange(Math.Abs(function.Coefficients[3] * unit), 1, 1000));
     }
 
     [Theory]
@@ -155,7 +180,8 @@ public sealed class LinearClassifierTests
     {
         var (train, test) = Tables.ReadSplit(name);
         var model = Tables.Train(new LinearSvcTrainer().Start(), Tables.Standardise(train, train));
-        var golden = Tables.Golden(name, "LinearSVC_scaled").GetProperty("test_pred").EnumerateArray().Select(label => label.GetInt32()).ToArray();
+        var golden = Tables.Golden(name, "LinearSVC_scaled").GetProperty("test_pred").EnumerateArray().Select(label => label.GetInt32())
+            .ToArray();
         Assert.Equal(golden, model.Predict(Tables.Standardise(test, train)));
     }
 
@@ -174,14 +200,16 @@ public sealed class LinearClassifierTests
     public void LogisticRegression_ClassNumbersWithGaps_AreKept()
     {
         var iris = Tables.Read("iris");
-        var model = Tables.Train(new LogisticRegressionTrainer().Start(), iris with { Target = [.. iris.Target.Select(label => label == 2 ? 9.0 : 4)] });
+        var model = Tables.Train(
+            new LogisticRegressionTrainer().Start(), iris with { Target = [.. iris.Target.Select(label => label == 2 ? 9.0 : 4)] });
         Assert.Equal([4, 9], model.Classes);
         Assert.Single(model.Functions);
         Assert.Equal([4, 9], model.Predict(iris).Distinct());
     }
 
     private static string HashOfAll(string table, Func<TrainingStep<LinearClassifier>> start) =>
-        Bits.HashOfAll(Tables.Read(table), start, model => Bits.Hash([.. model.Functions.SelectMany(function => function.Coefficients.Append(function.Intercept))]))[..16];
+        Bits.HashOfAll(Tables.Read(table), start, model =>
+            Bits.Hash([.. model.Functions.SelectMany(function => function.Coefficients.Append(function.Intercept))]))[..16];
 
     // Within a billionth of the largest coefficient.
     private static void Near(string part, string name, LinearClassifier model)

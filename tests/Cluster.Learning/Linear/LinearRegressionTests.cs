@@ -23,7 +23,9 @@ public sealed class LinearRegressionTests
     public void Fit_OtherOptions_GivesScikitLearnsCoefficients(string name, double alpha, bool intercept)
     {
         var model = Fit(Tables.ReadSplit("diabetes").Train,
-            alpha == 0 ? new LinearRegressionTrainer { FitIntercept = intercept }.Start() : new RidgeTrainer { Alpha = alpha, FitIntercept = intercept }.Start());
+            alpha == 0
+                ? new LinearRegressionTrainer { FitIntercept = intercept }.Start()
+                : new RidgeTrainer { Alpha = alpha, FitIntercept = intercept }.Start());
         NearReference(name, model, 1e-9);
     }
 
@@ -32,7 +34,10 @@ public sealed class LinearRegressionTests
     {
         var train = Tables.ReadSplit("diabetes").Train;
         var sum = train.Columns[0].Zip(train.Columns[1], (one, two) => one + two).ToArray();
-        NearReference("dependent", Fit(train with { Columns = [.. train.Columns, train.Columns[2], sum] }, new LinearRegressionTrainer().Start()), 1e-9);
+        NearReference(
+            "dependent",
+            Fit(train with { Columns = [.. train.Columns, train.Columns[2], sum] }, new LinearRegressionTrainer().Start()),
+            1e-9);
     }
 
     [Fact]
@@ -41,12 +46,16 @@ public sealed class LinearRegressionTests
         var iris = Tables.Read("iris");
         var species = Enumerable.Range(0, 3).Select(kind => iris.Target.Select(value => value == kind ? 1.0 : 0).ToArray());
         var lengths = iris.Columns.Take(3).Select((column, i) => column.Select(value => value * Math.Pow(10, i == 2 ? 3 : i)).ToArray());
-        NearReference("one-hot", Fit(new FeatureBlock(0, [.. species, .. lengths], iris.Columns[3]), new LinearRegressionTrainer().Start()), 1e-9);
+        NearReference(
+            "one-hot", Fit(new FeatureBlock(0, [.. species, .. lengths], iris.Columns[3]), new LinearRegressionTrainer().Start()), 1e-9);
     }
 
     [Fact]
     public void Fit_FewerRowsThanColumns_TakesTheSmallestCoefficients() =>
-        NearReference("few rows", Fit(Tables.Take(Tables.ReadSplit("diabetes").Train, [.. Enumerable.Range(0, 6)]), new LinearRegressionTrainer().Start()), 1e-9);
+        NearReference(
+            "few rows",
+            Fit(Tables.Take(Tables.ReadSplit("diabetes").Train, [.. Enumerable.Range(0, 6)]), new LinearRegressionTrainer().Start()),
+            1e-9);
 
     [Fact]
     public void Fit_Longley_GivesTheCertifiedCoefficients()
@@ -55,14 +64,21 @@ public sealed class LinearRegressionTests
         double[][] columns =
         [
             [83.0, 88.5, 88.2, 89.5, 96.2, 98.1, 99.0, 100.0, 101.2, 104.6, 108.4, 110.8, 112.6, 114.2, 115.7, 116.9],
-            [234289, 259426, 258054, 284599, 328975, 346999, 365385, 363112, 397469, 419180, 442769, 444546, 482704, 502601, 518173, 554894],
+            [
+                234289, 259426, 258054, 284599, 328975, 346999, 365385, 363112, 397469, 419180, 442769, 444546, 482704, 502601, 518173,
+                554894,
+            ],
             [2356, 2325, 3682, 3351, 2099, 1932, 1870, 3578, 2904, 2822, 2936, 4681, 3813, 3931, 4806, 4007],
             [1590, 1456, 1616, 1650, 3099, 3594, 3547, 3350, 3048, 2857, 2798, 2637, 2552, 2514, 2572, 2827],
-            [107608, 108632, 109773, 110929, 112075, 113270, 115094, 116219, 117388, 118734, 120445, 121950, 123366, 125368, 127852, 130081],
+            [
+                107608, 108632, 109773, 110929, 112075, 113270, 115094, 116219, 117388, 118734, 120445, 121950, 123366, 125368, 127852,
+                130081,
+            ],
             [.. Enumerable.Range(1947, 16)],
         ];
         double[] target = [60323, 61122, 60171, 61187, 63221, 63639, 64989, 63761, 66019, 67857, 68169, 66513, 68655, 69564, 69331, 70551];
-        double[] certified = [15.0618722713733, -0.0358191792925910, -2.02022980381683, -1.03322686717359, -0.0511041056535807, 1829.15146461355];
+        double[] certified =
+            [15.0618722713733, -0.0358191792925910, -2.02022980381683, -1.03322686717359, -0.0511041056535807, 1829.15146461355];
 
         var model = Fit(new FeatureBlock(0, columns, target), new LinearRegressionTrainer().Start());
         Assert.All(certified.Zip(model.Coefficients), pair => Assert.Equal(1, pair.Second / pair.First, 1e-14));
@@ -100,7 +116,8 @@ public sealed class LinearRegressionTests
         iris.Columns[1][90] = double.NaN;
         iris.Columns[1][30] = value;
         iris.Columns[2][3] = double.NaN;
-        var error = Assert.Throws<InvalidCellException>(() => Tables.Train(new LinearRegressionTrainer().Start(), [.. Tables.Cut(iris, 7).Reverse()]));
+        var error = Assert.Throws<InvalidCellException>(
+            () => Tables.Train(new LinearRegressionTrainer().Start(), [.. Tables.Cut(iris, 7).Reverse()]));
         Assert.StartsWith(message, error.Message, StringComparison.Ordinal);
     }
 

@@ -9,12 +9,14 @@ public sealed class ShardsTests
     public void Total_InAnyOrderAndGrouping_HasTheSameBits(int shards)
     {
         var random = new Random(shards);
-        var values = Enumerable.Range(0, shards).Select(_ => Enumerable.Range(0, 50).Select(_ => random.NextSingle() * 100).ToArray()).ToArray();
+        var values = Enumerable.Range(0, shards).Select(_ => Enumerable.Range(0, 50).Select(_ => random.NextSingle() * 100).ToArray())
+            .ToArray();
 
         var totals = Enumerable.Range(0, 200).Select(_ =>
         {
             var parts = values.Select(Partial (one, shard) => ShardSums.Of(shard, new Gradient(1, one[0], [.. one], [shard]))).ToArray();
-            for (; parts.Length > 1; parts = [parts[0].Merge(parts[1]), .. parts[2..]]) random.Shuffle(parts);
+            for (; parts.Length > 1; parts = [parts[0].Merge(parts[1]), .. parts[2..]])
+                random.Shuffle(parts);
             return ((ShardSums)parts[0]).Total();
         }).ToList();
 
@@ -31,9 +33,12 @@ public sealed class ShardsTests
     {
         var batches = new Batches(rows, shards, steps, RandomState: 0);
 
-        var taken = Enumerable.Range(steps, steps).SelectMany(step => Enumerable.Range(0, shards).SelectMany(shard => batches.Of(step, shard))).ToList();
+        var taken = Enumerable.Range(steps, steps)
+            .SelectMany(step => Enumerable.Range(0, shards).SelectMany(shard => batches.Of(step, shard))).ToList();
 
-        Assert.Equal(Enumerable.Range(0, rows), taken.SelectMany(share => Enumerable.Range((int)share.Window.FirstRow + share.From, share.To - share.From)).Order());
+        Assert.Equal(
+            Enumerable.Range(0, rows),
+            taken.SelectMany(share => Enumerable.Range((int)share.Window.FirstRow + share.From, share.To - share.From)).Order());
         Assert.Equal(rows, taken.Select(share => share.Window).Distinct().Sum(window => window.Rows));
         Assert.NotEqual(batches.Of(0, 0).First().Window.Seed, taken[0].Window.Seed);
     }

@@ -17,7 +17,8 @@ public sealed class PackTests
         Compare(diabetes, new SvrTrainer { C = 10 }.Start());
         Compare(diabetes, new TreeRegressorTrainer { RandomState = 1 }.Start());
         Compare(diabetes, new ScalerTrainer().Start());
-        foreach (var strategy in Enum.GetValues<ImputerStrategy>()) Compare(diabetes, new ImputerTrainer { Strategy = strategy }.Start());
+        foreach (var strategy in Enum.GetValues<ImputerStrategy>())
+            Compare(diabetes, new ImputerTrainer { Strategy = strategy }.Start());
         Compare(new FeatureBlock(0, [[1, 2, 2, 5], [3, 3, 4, 3]], [0, 0, 0, 0]), new OneHotTrainer().Start());
     }
 
@@ -64,11 +65,14 @@ public sealed class PackTests
         {
             var sent = Pack.ToBytes(pass, numbers, known);
             known = numbers.Count;
-            var answers = blocks.Select((block, silo) => Pack.ToBytes(Pack.FromBytes<Pass<TModel>>(sent, type => Local(silos[silo], type), kept[silo]).Compute(block))).ToList();
+            var answers = blocks.Select((block, silo) =>
+                Pack.ToBytes(Pack.FromBytes<Pass<TModel>>(sent, type => Local(silos[silo], type), kept[silo]).Compute(block)))
+                .ToList();
             step = pass.Complete(answers.Select(answer => Pack.FromBytes<Partial>(answer)).Aggregate((one, other) => one.Merge(other)));
         }
         Assert.Equal(Pack.ToBytes<object>(new Trained<TModel>(expected)), Pack.ToBytes<object>(step));
     }
 
-    private static object Local(Dictionary<Type, object> silo, Type type) => silo.TryGetValue(type, out var known) ? known : silo[type] = Activator.CreateInstance(type)!;
+    private static object Local(Dictionary<Type, object> silo, Type type) =>
+        silo.TryGetValue(type, out var known) ? known : silo[type] = Activator.CreateInstance(type)!;
 }

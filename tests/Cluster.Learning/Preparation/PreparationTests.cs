@@ -25,7 +25,10 @@ public sealed class PreparationTests
     public void SimpleImputer_AnyStrategy_IsScikitLearns(string name)
     {
         var (table, expected) = (WithMissing(name), Tables.Reference("preparation", name).GetProperty("imputed"));
-        foreach (var (strategy, key) in new[] { (ImputerStrategy.Mean, "mean"), (ImputerStrategy.Median, "median"), (ImputerStrategy.MostFrequent, "most_frequent") })
+        foreach (var (strategy, key) in new[]
+        {
+            (ImputerStrategy.Mean, "mean"), (ImputerStrategy.Median, "median"), (ImputerStrategy.MostFrequent, "most_frequent"),
+        })
         {
             var imputer = Tables.Train(new ImputerTrainer { Strategy = strategy }.Start(), Tables.Cut(table, 7));
             Near(expected.GetProperty(key).Numbers(), imputer.Values);
@@ -39,7 +42,8 @@ public sealed class PreparationTests
     public void Median_NegativeNumbers_IsInTheMiddle()
     {
         var table = new FeatureBlock(0, [[-5, 1e300, -0.5, -1e-300, double.NaN, 2], [3, 3, 3, 1, 2, 2]], new double[6]);
-        Assert.Equal([-1e-300, 2.5], Tables.Train(new ImputerTrainer { Strategy = ImputerStrategy.Median }.Start(), Tables.Cut(table, 2)).Values);
+        Assert.Equal(
+            [-1e-300, 2.5], Tables.Train(new ImputerTrainer { Strategy = ImputerStrategy.Median }.Start(), Tables.Cut(table, 2)).Values);
     }
 
     [Fact]
@@ -48,7 +52,8 @@ public sealed class PreparationTests
         var table = new FeatureBlock(0, [[1, 2], [double.NaN, double.NaN]], new double[2]);
         var error = Assert.Throws<EmptyColumnsException>(() => Tables.Train(new ImputerTrainer().Start(), table));
         Assert.Equal([1], error.Columns);
-        var filled = Tables.Train(new ImputerTrainer { Strategy = ImputerStrategy.Constant, FillValue = 7 }.Start(), table).Transform(table);
+        var filled = Tables.Train(new ImputerTrainer { Strategy = ImputerStrategy.Constant, FillValue = 7 }.Start(), table)
+            .Transform(table);
         Assert.Equal([7, 7], filled.Columns[1]);
     }
 
@@ -73,7 +78,8 @@ public sealed class PreparationTests
         {
             for (var row = 0; row < table.Rows; row++)
             {
-                if ((row + column) % 7 == 0) table.Columns[column][row] = double.NaN;
+                if ((row + column) % 7 == 0)
+                    table.Columns[column][row] = double.NaN;
             }
         }
         return table;

@@ -30,5 +30,6 @@ public sealed class MersenneTwisterTests
         Assert.Equal(rows, new MersenneTwister(42).Permutation(rows.Length));
     }
 
-    private static long[] Draw(MersenneTwister random, long bound, int count) => [.. Enumerable.Range(0, count).Select(_ => random.NextBelow(bound))];
+    private static long[] Draw(MersenneTwister random, long bound, int count) =>
+        [.. Enumerable.Range(0, count).Select(_ => random.NextBelow(bound))];
 }

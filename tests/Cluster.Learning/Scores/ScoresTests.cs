@@ -18,7 +18,8 @@ public sealed class ScoresTests
             .Merge(ConfusionMatrix.Of(truth.AsSpan(..cut), predicted.AsSpan(..cut), classes));
 
         for (var row = 0; row < classes; row++)
-            Assert.Equal(expected.GetProperty("confusion")[row].Numbers(), Enumerable.Range(0, classes).Select(column => (double)matrix[row, column]));
+            Assert.Equal(expected.GetProperty("confusion")[row].Numbers(), Enumerable.Range(0, classes)
+                .Select(column => (double)matrix[row, column]));
         Assert.Equal(expected.GetProperty("accuracy").GetDouble(), matrix.Accuracy, 1e-12);
         Same(expected.GetProperty("None"), [.. Enumerable.Range(0, classes).Select(matrix.Score)]);
         Same(expected.GetProperty("macro"), matrix.Score(Average.Macro));
@@ -44,7 +45,10 @@ public sealed class ScoresTests
         double[][] columns = [.. Enumerable.Range(0, rows[0].Length).Select(column => rows.Select(row => row[column]).ToArray())];
         Assert.Equal(expected.GetProperty("log_loss").GetDouble(), ProbabilityScores.LogLoss(Whole(expected, "truth"), columns), 1e-12);
         if (name == "breast_cancer")
-            Assert.Equal(expected.GetProperty("roc_auc").GetDouble(), ProbabilityScores.RocAuc([.. Whole(expected, "truth").Select(label => label == 1)], columns[1]), 1e-12);
+            Assert.Equal(
+                expected.GetProperty("roc_auc").GetDouble(),
+                ProbabilityScores.RocAuc([.. Whole(expected, "truth").Select(label => label == 1)], columns[1]),
+                1e-12);
     }
 
     [Fact]
@@ -58,11 +62,13 @@ public sealed class ScoresTests
         var expected = Tables.Reference("scores", "diabetes");
         var (truth, predicted) = (expected.GetProperty("truth").Numbers(), expected.GetProperty("predicted").Numbers());
         var whole = new RegressionScore().Add(truth, predicted);
-        var parts = new RegressionScore().Add(truth.AsSpan(100..), predicted.AsSpan(100..)).Add(new RegressionScore().Add(truth.AsSpan(..100), predicted.AsSpan(..100)));
+        var parts = new RegressionScore().Add(truth.AsSpan(100..), predicted.AsSpan(100..))
+            .Add(new RegressionScore().Add(truth.AsSpan(..100), predicted.AsSpan(..100)));
         Assert.Equal(expected.GetProperty("r2").GetDouble(), whole.R2, 1e-12);
         Assert.Equal(1, whole.MeanSquaredError / expected.GetProperty("mse").GetDouble(), 1e-12);
         Assert.Equal(1, whole.MeanAbsoluteError / expected.GetProperty("mae").GetDouble(), 1e-12);
-        Assert.Equal((whole.R2, whole.MeanSquaredError, whole.MeanAbsoluteError), (parts.R2, parts.MeanSquaredError, parts.MeanAbsoluteError));
+        Assert.Equal(
+            (whole.R2, whole.MeanSquaredError, whole.MeanAbsoluteError), (parts.R2, parts.MeanSquaredError, parts.MeanAbsoluteError));
     }
 
     [Fact]
@@ -76,11 +82,13 @@ public sealed class ScoresTests
     public void ExactTotal_NumbersThatCancel_LosesNothing()
     {
         var total = new ExactTotal();
-        foreach (var value in new[] { 1e300, 3.0, double.Epsilon, -1e300, 1e-20, -3.0, -1e-20 }) total.Add(value);
+        foreach (var value in new[] { 1e300, 3.0, double.Epsilon, -1e300, 1e-20, -3.0, -1e-20 })
+            total.Add(value);
         Assert.Equal(1, total.ToBigInteger());
     }
 
-    private static int[] Whole(JsonElement parent, string name) => [.. parent.GetProperty(name).EnumerateArray().Select(number => number.GetInt32())];
+    private static int[] Whole(JsonElement parent, string name) =>
+        [.. parent.GetProperty(name).EnumerateArray().Select(number => number.GetInt32())];
 
     private static void Same(JsonElement expected, params ClassScores[] scores)
     {
@@ -89,5 +97,6 @@ public sealed class ScoresTests
         Near(expected[2].Numbers(), scores.Select(score => score.F1));
     }
 
-    private static void Near(double[] expected, IEnumerable<double> actual) => Assert.All(expected.Zip(actual), pair => Assert.Equal(pair.First, pair.Second, 1e-12));
+    private static void Near(double[] expected, IEnumerable<double> actual) =>
+        Assert.All(expected.Zip(actual), pair => Assert.Equal(pair.First, pair.Second, 1e-12));
 }

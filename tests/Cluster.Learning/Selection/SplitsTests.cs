@@ -31,7 +31,8 @@ public sealed class SplitsTests
             Same([Splits.TrainTest(rows, seed, testSize: 3, trainSize: 2)], expected, "counts");
             Same(Splits.Folds(rows, 4, seed), expected, "kfold");
             Same(Splits.Shuffle(rows, seed, 3, testSize: 0.3), expected, "shuffle");
-            if (rows == 5) continue;
+            if (rows == 5)
+                continue;
             Same([Splits.TrainTest(rows, seed, testSize: 0.3, classes: classes)], expected, "stratified");
             Same(Splits.StratifiedFolds(classes, 3, seed), expected, "stratified kfold");
         }
@@ -61,14 +62,17 @@ public sealed class SplitsTests
     {
         var expected = parent.GetProperty(name);
         // One split is stored as itself, several as a list.
-        if (expected[0][0].ValueKind == JsonValueKind.Number) SameRows(splits.Single(), expected);
-        else Same(splits, expected);
+        if (expected[0][0].ValueKind == JsonValueKind.Number)
+            SameRows(splits.Single(), expected);
+        else
+            Same(splits, expected);
     }
 
     private static void Same(RowSplit[] splits, JsonElement expected)
     {
         Assert.Equal(expected.GetArrayLength(), splits.Length);
-        for (var i = 0; i < splits.Length; i++) SameRows(splits[i], expected[i]);
+        for (var i = 0; i < splits.Length; i++)
+            SameRows(splits[i], expected[i]);
     }
 
     private static void SameRows(RowSplit split, JsonElement expected)

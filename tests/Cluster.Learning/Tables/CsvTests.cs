@@ -39,7 +39,9 @@ public sealed class CsvTests
     {
         var random = new MersenneTwister(3);
         var text = new StringBuilder("name,n\n");
-        for (var row = 0; row < 500; row++) text.Append('"').Append('x', (int)random.NextBelow(90)).Append(random.NextBelow(2) == 0 ? "\n" : "\"\"").Append(row % 7).Append("\",").Append(row).Append('\n');
+        for (var row = 0; row < 500; row++)
+            text.Append('"').Append('x', (int)random.NextBelow(90)).Append(random.NextBelow(2) == 0 ? "\n" : "\"\"").Append(row % 7)
+                .Append("\",").Append(row).Append('\n');
         var whole = Read(text.ToString());
         Assert.Equal(Enumerable.Range(0, 500).Select(row => (double)row), whole.Values[1]);
         foreach (var bytes in new[] { 1, 100, 5000 })
@@ -81,7 +83,9 @@ public sealed class CsvTests
     {
         var names = string.Concat(Enumerable.Range(0, 1200).Select(row => $"{row},n{row},,{row % 3}\n"));
         var table = Read(",name,note,n\n" + names);
-        Assert.Equal([SourceColumnKind.RowNames, SourceColumnKind.Text, SourceColumnKind.Empty, SourceColumnKind.Number], table.Columns.Select(column => column.Kind));
+        Assert.Equal(
+            [SourceColumnKind.RowNames, SourceColumnKind.Text, SourceColumnKind.Empty, SourceColumnKind.Number],
+            table.Columns.Select(column => column.Kind));
     }
 
     [Theory]
@@ -91,7 +95,8 @@ public sealed class CsvTests
     [InlineData("id,name,amount\n1,tea,1,234\n2,jam,2,345\n", "Line 2 of table.csv has 4 fields; the table has 3 columns")]
     [InlineData("a,b\n1,01/02/2024\n", "'01/02/2024' in line 2 of table.csv, and no other date tells")]
     [InlineData("", "no rows")]
-    public void Fault_OfTheFile_IsNamedWithItsLine(string text, string message) => Assert.Contains(message, Assert.Throws<TableException>(() => Read(text)).Message);
+    public void Fault_OfTheFile_IsNamedWithItsLine(string text, string message) =>
+        Assert.Contains(message, Assert.Throws<TableException>(() => Read(text)).Message);
 
     [Theory]
     [InlineData("a,b\nx,1\ny,2\nTotal,3\n", "The last row of table.csv (line 4) looks like a row of totals")]
@@ -150,7 +155,9 @@ public sealed class CsvTests
         Assert.Contains("'a' holds numbers, but 'oops' in line 52 of table.csv", Assert.Throws<TableException>(() => Read(text)).Message);
         Assert.Equal(double.NaN, Read(text, new CsvSettings(Missing: ["oops"])).Values[0][50]);
         Assert.Equal(SourceColumnKind.Category, Read(text, new CsvSettings(Categories: ["a"])).Columns[0].Kind);
-        Assert.Contains("but 'unknown' in line 4", Assert.Throws<TableException>(() => Read("a,b\n1.5,1\n2.5,1\nunknown,1\n3,1\n3.5,1\n4,1\n")).Message);
+        Assert.Contains(
+            "but 'unknown' in line 4",
+            Assert.Throws<TableException>(() => Read("a,b\n1.5,1\n2.5,1\nunknown,1\n3,1\n3.5,1\n4,1\n")).Message);
         Assert.Equal(SourceColumnKind.Category, Read("floor,b\n1,1\n1,1\n2,1\n2B,1\n3,1\n").Columns[0].Kind);
     }
 

@@ -30,7 +30,10 @@ public sealed class TreesTests
     public void RandomForestClassifier_WithRandomState_IsScikitLearnsForest(string name)
     {
         var (train, test) = Tables.ReadSplit(name);
-        AssertAnswers(Tables.Golden(name, "RandomForestClassifier"), Tables.Train(new ForestClassifierTrainer { RandomState = 42 }.Start(), train), test);
+        AssertAnswers(
+            Tables.Golden(name, "RandomForestClassifier"),
+            Tables.Train(new ForestClassifierTrainer { RandomState = 42 }.Start(), train),
+            test);
     }
 
     [Fact]
@@ -40,7 +43,11 @@ public sealed class TreesTests
         var table = Tables.Train(RankedTable.Start(), train);
         var tree = new TreeRegressorTrainer { MaxDepth = 4, RandomState = 42 }.Fit(table, Cancellation);
         Assert.Equal(31, tree.Trees[0].Nodes);
-        foreach (var (model, trained) in new[] { ("DecisionTreeRegressor_d4", tree), ("RandomForestRegressor", new ForestRegressorTrainer { RandomState = 42 }.Fit(table, Cancellation)) })
+        foreach (var (model, trained) in new[]
+        {
+            ("DecisionTreeRegressor_d4", tree),
+            ("RandomForestRegressor", new ForestRegressorTrainer { RandomState = 42 }.Fit(table, Cancellation)),
+        })
         {
             var golden = Tables.Golden("diabetes", model);
             AssertNear(golden.GetProperty("first5").Numbers(), trained.Predict(test)[..5]);
@@ -54,14 +61,17 @@ public sealed class TreesTests
     {
         var reference = Reference.All[number];
         var (train, test) = Tables.ReadSplit(reference.Name.Split(' ')[0]);
-        if (reference.Name.EndsWith("root", StringComparison.Ordinal)) train = train with { Target = [.. train.Target.Select(target => Math.Sqrt(target + 0.1))] };
+        if (reference.Name.EndsWith("root", StringComparison.Ordinal))
+            train = train with { Target = [.. train.Target.Select(target => Math.Sqrt(target + 0.1))] };
         var trained = reference.Train(train);
         Assert.Equal(reference.Nodes, trained.Trees.Select(tree => tree.Nodes));
         AssertNear(reference.Importances, trained.FeatureImportances());
         if (trained is TreeClassifier classifier)
         {
             Assert.Equal(reference.Predicted, classifier.Predict(test).Select(label => (double)label));
-            AssertNear([.. reference.FirstProbabilities!.SelectMany(row => row)], [.. Enumerable.Range(0, 5).SelectMany(row => classifier.PredictProbabilities(test).Select(values => values[row]))]);
+            AssertNear(
+                [.. reference.FirstProbabilities!.SelectMany(row => row)],
+                [.. Enumerable.Range(0, 5).SelectMany(row => classifier.PredictProbabilities(test).Select(values => values[row]))]);
         }
         else
         {
@@ -73,15 +83,22 @@ public sealed class TreesTests
     public void RandomForest_AnyPartitioning_GivesTheSameBits()
     {
         // The same on every processor and operating system.
-        Assert.Equal("1DA354D9B19900D0", Bits.HashOfAll(Tables.Read("digits"), new ForestClassifierTrainer { NEstimators = 3, RandomState = 1, Criterion = ClassCriterion.Entropy }.Start, Hash)[..16]);
-        Assert.Equal("ABEE58F85297A9D7", Bits.HashOfAll(Tables.Read("diabetes"), new ForestRegressorTrainer { NEstimators = 3, RandomState = 1 }.Start, Hash)[..16]);
+        Assert.Equal("1DA354D9B19900D0", Bits.HashOfAll(
+            Tables.Read("digits"),
+            new ForestClassifierTrainer { NEstimators = 3, RandomState = 1, Criterion = ClassCriterion.Entropy }.Start,
+            Hash)[..16]);
+        Assert.Equal(
+            "ABEE58F85297A9D7",
+            Bits.HashOfAll(Tables.Read("diabetes"), new ForestRegressorTrainer { NEstimators = 3, RandomState = 1 }.Start, Hash)[..16]);
     }
 
     [Fact]
     public void DecisionTree_WithMaxBins_SplitsBetweenGroupsOfAboutAsManyRows()
     {
         double[] values = [.. Enumerable.Range(0, 100)];
-        var model = Tables.Train(new TreeRegressorTrainer { MaxBins = 4, RandomState = 0 }.Start(), new FeatureBlock(0, [values], [.. values.Select(value => value * value)]));
+        var model = Tables.Train(
+            new TreeRegressorTrainer { MaxBins = 4, RandomState = 0 }.Start(),
+            new FeatureBlock(0, [values], [.. values.Select(value => value * value)]));
 
         Assert.Equal([24.5, 49.5, 74.5], model.Trees[0].Thresholds.Where((_, node) => model.Trees[0].Features[node] >= 0).Order());
     }
@@ -125,12 +142,17 @@ public sealed class TreesTests
         Assert.Contains("Column 0 has numbers beyond", Failure(new FeatureBlock(0, [[1, 1e39]], [0, 1])));
         Assert.Contains("class numbers", Failure(new FeatureBlock(0, [[1, 2]], [0, 1.5])));
         Assert.Contains("no rows", Failure(new FeatureBlock(0, [[]], [])));
-        Assert.Contains("MinSamplesSplit is 1", Failure(new FeatureBlock(0, [[1, 2]], [0, 1]), new TreeClassifierTrainer { MinSamplesSplit = 1 }));
-        Assert.Contains("has 1 columns", Failure(new FeatureBlock(0, [[1, 2]], [0, 1]), new TreeClassifierTrainer { MaxFeatures = MaxFeatures.Exactly(2) }));
-        Assert.Contains("at least one tree", Assert.Throws<InvalidOperationException>(new ForestClassifierTrainer { NEstimators = 0 }.Start).Message);
+        Assert.Contains(
+            "MinSamplesSplit is 1", Failure(new FeatureBlock(0, [[1, 2]], [0, 1]), new TreeClassifierTrainer { MinSamplesSplit = 1 }));
+        Assert.Contains(
+            "has 1 columns",
+            Failure(new FeatureBlock(0, [[1, 2]], [0, 1]), new TreeClassifierTrainer { MaxFeatures = MaxFeatures.Exactly(2) }));
+        Assert.Contains(
+            "at least one tree", Assert.Throws<InvalidOperationException>(new ForestClassifierTrainer { NEstimators = 0 }.Start).Message);
 
         var model = Tables.Train(new TreeClassifierTrainer().Start(), new FeatureBlock(0, [[1, 2]], [0, 1]));
-        Assert.Contains("trained on 1 columns", Assert.Throws<ArgumentException>(() => model.Predict(new FeatureBlock(0, [[1], [2]], [0]))).Message);
+        Assert.Contains(
+            "trained on 1 columns", Assert.Throws<ArgumentException>(() => model.Predict(new FeatureBlock(0, [[1], [2]], [0]))).Message);
         Assert.Throws<InvalidCellException>(() => model.Predict(new FeatureBlock(0, [[double.NaN]], [0])));
     }
 
@@ -148,7 +170,9 @@ public sealed class TreesTests
     private static void AssertAnswers(JsonElement golden, TreeClassifier trained, FeatureBlock test)
     {
         Assert.Equal(golden.GetProperty("test_pred").Numbers(), trained.Predict(test).Select(label => (double)label));
-        AssertNear([.. golden.GetProperty("first3_proba").EnumerateArray().SelectMany(row => row.Numbers())], [.. Enumerable.Range(0, 3).SelectMany(row => trained.PredictProbabilities(test).Select(values => values[row]))]);
+        AssertNear(
+            [.. golden.GetProperty("first3_proba").EnumerateArray().SelectMany(row => row.Numbers())],
+            [.. Enumerable.Range(0, 3).SelectMany(row => trained.PredictProbabilities(test).Select(values => values[row]))]);
         AssertNear(golden.GetProperty("feature_importances").Numbers(), trained.FeatureImportances());
     }
 
@@ -166,17 +190,21 @@ public sealed class TreesTests
         [.. tree.Features.Select(feature => (double)feature), .. tree.Thresholds, .. tree.Values, .. tree.Impurities];
 
     /// <summary>What scikit-learn answered with one combination of settings.</summary>
-    private sealed record Reference(string Name, string Estimator, JsonElement Settings, int[] Nodes, double[] Predicted, double[] Importances, double[][]? FirstProbabilities)
+    private sealed record Reference(
+        string Name, string Estimator, JsonElement Settings, int[] Nodes, double[] Predicted, double[] Importances,
+        double[][]? FirstProbabilities)
     {
         private static readonly JsonSerializerOptions Options = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
-        public static readonly Reference[] All = JsonSerializer.Deserialize<Reference[]>(File.ReadAllText(Tables.PathOf("trees.json")), Options)!;
+        public static readonly Reference[] All = JsonSerializer.Deserialize<Reference[]>(
+            File.ReadAllText(Tables.PathOf("trees.json")), Options)!;
 
         public TreeModel Train(FeatureBlock train) => Estimator switch
         {
             "DecisionTreeClassifier" => Tables.Train(With(new TreeClassifierTrainer { Criterion = Criterion }).Start(), train),
             "DecisionTreeRegressor" => Tables.Train(With(new TreeRegressorTrainer()).Start(), train),
-            "RandomForestClassifier" => Tables.Train(With(new ForestClassifierTrainer { Criterion = Criterion, NEstimators = Setting("n_estimators", 100) }).Start(), train),
+            "RandomForestClassifier" => Tables.Train(
+                With(new ForestClassifierTrainer { Criterion = Criterion, NEstimators = Setting("n_estimators", 100) }).Start(), train),
             _ => Tables.Train(With(new ForestRegressorTrainer { NEstimators = Setting("n_estimators", 100) }).Start(), train),
         };
 

@@ -4,7 +4,8 @@ namespace Cluster.Learning.Training;
 
 public sealed class SupportVectorTests
 {
-    private static readonly JsonElement[] Stored = [.. JsonDocument.Parse(File.ReadAllText(Tables.PathOf("vectors.json"))).RootElement.EnumerateArray()];
+    private static readonly JsonElement[] Stored =
+        [.. JsonDocument.Parse(File.ReadAllText(Tables.PathOf("vectors.json"))).RootElement.EnumerateArray()];
 
     public static TheoryData<int> References => [.. Enumerable.Range(0, Stored.Length)];
 
@@ -19,9 +20,11 @@ public sealed class SupportVectorTests
         var (scaledTrain, scaledTest) = (Tables.Standardise(train, train), Tables.Standardise(test, train));
         Assert.Equal(Labels("SVC_rbf"), Tables.Train(new SvcTrainer().Start(), train).Predict(test));
         Assert.Equal(Labels("SVC_rbf_scaled"), Tables.Train(new SvcTrainer().Start(), scaledTrain).Predict(scaledTest));
-        Assert.Equal(Labels("SVC_linear_scaled"), Tables.Train(new SvcTrainer { Kernel = KernelKind.Linear }.Start(), scaledTrain).Predict(scaledTest));
+        Assert.Equal(Labels("SVC_linear_scaled"), Tables.Train(new SvcTrainer { Kernel = KernelKind.Linear }.Start(), scaledTrain)
+            .Predict(scaledTest));
 
-        int[] Labels(string model) => [.. Tables.Golden(name, model).GetProperty("test_pred").EnumerateArray().Select(label => label.GetInt32())];
+        int[] Labels(string model) =>
+            [.. Tables.Golden(name, model).GetProperty("test_pred").EnumerateArray().Select(label => label.GetInt32())];
     }
 
     [Theory]
@@ -33,7 +36,8 @@ public sealed class SupportVectorTests
         var settings = reference.GetProperty("settings");
         var (train, test) = Tables.ReadSplit(name.Split(' ')[0]);
         (train, test) = (Tables.Standardise(train, train), Tables.Standardise(test, train));
-        if (name.EndsWith("parity", StringComparison.Ordinal)) train = train with { Target = [.. train.Target.Select(target => target % 2)] };
+        if (name.EndsWith("parity", StringComparison.Ordinal))
+            train = train with { Target = [.. train.Target.Select(target => target % 2)] };
         var vectors = reference.GetProperty("vectors").GetInt32();
         var predicted = reference.GetProperty("predicted").Numbers();
         if (reference.GetProperty("estimator").GetString() == "SVC")
@@ -59,13 +63,20 @@ public sealed class SupportVectorTests
     {
         // The same on every processor: with AVX-512, with AVX2 and without.
         var digits = Tables.Read("digits");
-        Assert.Equal("01CE0DAAE2089E50", Bits.HashOfAll(digits with { Target = [.. digits.Target.Select(target => target % 2)] }, new SvcTrainer().Start, model => Hash(model.Functions))[..16]);
-        Assert.Equal("A69B39E34CED660C", Bits.HashOfAll(Tables.Read("wine"), new SvcTrainer { Kernel = KernelKind.Poly }.Start, model => Hash(model.Functions))[..16]);
+        Assert.Equal("01CE0DAAE2089E50", Bits.HashOfAll(
+            digits with { Target = [.. digits.Target.Select(target => target % 2)] },
+            new SvcTrainer().Start,
+            model => Hash(model.Functions))[..16]);
+        Assert.Equal(
+            "A69B39E34CED660C",
+            Bits.HashOfAll(Tables.Read("wine"), new SvcTrainer { Kernel = KernelKind.Poly }.Start, model => Hash(model.Functions))[..16]);
     }
 
     [Fact]
     public void SVR_AnyPartitioning_GivesTheSameBits() =>
-        Assert.Equal("E06E3471D5CB841F", Bits.HashOfAll(Tables.Read("diabetes"), new SvrTrainer { C = 10 }.Start, model => Hash(model.Functions))[..16]);
+        Assert.Equal(
+            "E06E3471D5CB841F",
+            Bits.HashOfAll(Tables.Read("diabetes"), new SvrTrainer { C = 10 }.Start, model => Hash(model.Functions))[..16]);
 
     [Fact]
     public void SVC_BlockIsLostInAnyRound_GivesTheSameBits()
@@ -78,12 +89,14 @@ public sealed class SupportVectorTests
         var rounds = 0;
         while (step is Pass<SupportVectorClassifier> pass)
         {
-            // A block read again is another object, of which the training knows nothing. A round asked for twice, and an older one again, change nothing.
+            // A block read again is another object, of which the training knows nothing. A round asked for twice, and an older one again,
+            // change nothing.
             var lost = rounds++ % blocks.Length;
             blocks[lost] = blocks[lost] with { };
             var repeated = pass.Compute(blocks[(lost + 1) % blocks.Length]);
             var next = pass.Complete(blocks.Select(pass.Compute).Aggregate((one, other) => one.Merge(other)));
-            if (next is Pass<SupportVectorClassifier> later) later.Compute(blocks[lost]);
+            if (next is Pass<SupportVectorClassifier> later)
+                later.Compute(blocks[lost]);
             step = pass.Complete(blocks.Select(pass.Compute).Aggregate((one, other) => one.Merge(other)));
         }
         Assert.True(rounds > 5);
@@ -112,7 +125,8 @@ public sealed class SupportVectorTests
     [Fact]
     public void Train_BadInput_SaysWhatIsWrong()
     {
-        static string Failure(SvcTrainer estimator, FeatureBlock block) => Assert.ThrowsAny<Exception>(() => Tables.Train(estimator.Start(), block)).Message;
+        static string Failure(SvcTrainer estimator, FeatureBlock block) =>
+            Assert.ThrowsAny<Exception>(() => Tables.Train(estimator.Start(), block)).Message;
 
         Assert.Contains("Column 0 has no value in row 1", Failure(new SvcTrainer(), new FeatureBlock(0, [[1, double.NaN]], [0, 1])));
         Assert.Contains("at least two", Failure(new SvcTrainer(), new FeatureBlock(0, [[1, 2]], [1, 1])));
@@ -122,7 +136,8 @@ public sealed class SupportVectorTests
         Assert.Contains("Epsilon is -1", Assert.Throws<InvalidOperationException>(new SvrTrainer { Epsilon = -1 }.Start).Message);
 
         var model = Tables.Train(new SvcTrainer().Start(), new FeatureBlock(0, [[1, 2]], [0, 1]));
-        Assert.Contains("trained on 1 columns", Assert.Throws<ArgumentException>(() => model.Predict(new FeatureBlock(0, [[1], [2]], [0]))).Message);
+        Assert.Contains(
+            "trained on 1 columns", Assert.Throws<ArgumentException>(() => model.Predict(new FeatureBlock(0, [[1], [2]], [0]))).Message);
         Assert.Throws<InvalidCellException>(() => model.Predict(new FeatureBlock(0, [[double.NaN]], [0])));
     }
 
@@ -133,17 +148,23 @@ public sealed class SupportVectorTests
         Assert.All(expected.Zip(actual), pair => Assert.Equal(pair.First, pair.Second, 0.005));
     }
 
-    private static SupportVectorTraining<TModel> With<TModel>(SupportVectorTraining<TModel> estimator, JsonElement settings) => estimator with
-    {
-        C = Setting(settings, "C", 1),
-        Kernel = settings.TryGetProperty("kernel", out var kernel) ? Enum.Parse<KernelKind>(kernel.GetString()!, ignoreCase: true) : KernelKind.Rbf,
-        Gamma = settings.TryGetProperty("gamma", out var gamma) ? gamma.GetDouble() : null,
-        Degree = (int)Setting(settings, "degree", 3),
-        Coef0 = Setting(settings, "coef0", 0),
-    };
+    private static SupportVectorTraining<TModel> With<TModel>(SupportVectorTraining<TModel> estimator, JsonElement settings) =>
+        estimator with
+        {
+            C = Setting(settings, "C", 1),
+            Kernel = settings.TryGetProperty("kernel", out var kernel)
+                ? Enum.Parse<KernelKind>(kernel.GetString()!, ignoreCase: true)
+                : KernelKind.Rbf,
+            Gamma = settings.TryGetProperty("gamma", out var gamma) ? gamma.GetDouble() : null,
+            Degree = (int)Setting(settings, "degree", 3),
+            Coef0 = Setting(settings, "coef0", 0),
+        };
 
-    private static double Setting(JsonElement settings, string name, double otherwise) => settings.TryGetProperty(name, out var value) ? value.GetDouble() : otherwise;
+    private static double Setting(JsonElement settings, string name, double otherwise) =>
+        settings.TryGetProperty(name, out var value) ? value.GetDouble() : otherwise;
 
     private static string Hash(SupportFunctions functions) => Bits.Hash(
-        functions.Rows.Select(row => (double)row), functions.Terms.SelectMany(terms => terms).Select(term => term.Coefficient), functions.Intercepts);
+        functions.Rows.Select(row => (double)row),
+        functions.Terms.SelectMany(terms => terms).Select(term => term.Coefficient),
+        functions.Intercepts);
 }

@@ -11,7 +11,8 @@ internal sealed class ClusterCommand(string folder, string? program = null)
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
     /// <summary>bin/CONFIGURATION/FRAMEWORK of this test, which is that of the programs too.</summary>
-    private static readonly string Output = Path.Combine("bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name, new DirectoryInfo(AppContext.BaseDirectory).Name);
+    private static readonly string Output = Path.Combine(
+        "bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name, new DirectoryInfo(AppContext.BaseDirectory).Name);
 
     public static string Repository { get; } = FindRepository();
 
@@ -23,7 +24,8 @@ internal sealed class ClusterCommand(string folder, string? program = null)
 
     public Process Start(params string[] args)
     {
-        var info = new ProcessStartInfo(program ?? "dotnet", [.. program is null ? [Built("src/Cluster.Cli", "Cluster.Cli.dll")] : Array.Empty<string>(), .. args])
+        var info = new ProcessStartInfo(
+            program ?? "dotnet", [.. program is null ? [Built("src/Cluster.Cli", "Cluster.Cli.dll")] : Array.Empty<string>(), .. args])
         {
             WorkingDirectory = folder,
             RedirectStandardOutput = true,

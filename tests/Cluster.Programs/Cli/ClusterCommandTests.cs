@@ -36,19 +36,24 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         // Locks whose holders are killed, or lose the cluster, are waited for below.
         _cluster.Variables["Cluster__Locks__Lease"] = "00:00:03";
         _cluster.Variables["Cluster__Locks__Authority"] = "00:00:02";
-        var up = await _cluster.DocumentAsync("up", "--detach", "--embedded", "--no-tour", "--project", ClusterCommand.Built("AppHost", "AppHost.dll"));
-        Assert.All(up.GetProperty("resources").EnumerateArray(), resource => Assert.Equal("Running", resource.GetProperty("state").GetString()));
+        var up = await _cluster.DocumentAsync(
+            "up", "--detach", "--embedded", "--no-tour", "--project", ClusterCommand.Built("AppHost", "AppHost.dll"));
+        Assert.All(
+            up.GetProperty("resources").EnumerateArray(), resource => Assert.Equal("Running", resource.GetProperty("state").GetString()));
 
         await SilosAreAsync("silo-1", "silo-2", "silo-3");
         await EnvironmentMakesAClientElsewhereAsync();
         await EnvironmentMakesASiloThatJoinsAsync();
 
         var own = _cluster.DocumentAsync(
-            "job", "run", Book, "--assembly", ClusterCommand.Built("samples/OwnJob", "OwnJob.dll"), "--mapper", "OwnJob.LongestLineMapper", "--reducer", "OwnJob.GreatestReducer", "--top", "100");
+            "job", "run", Book, "--assembly", ClusterCommand.Built("samples/OwnJob", "OwnJob.dll"), "--mapper", "OwnJob.LongestLineMapper",
+            "--reducer", "OwnJob.GreatestReducer", "--top", "100");
         var count = await _cluster.DocumentAsync("wordcount", Book, "--out", "counts.tsv");
         Assert.Equal(GoldenHash(), count.GetProperty("result").GetProperty("sha256").GetString());
-        Assert.Equal(count.GetProperty("result").GetProperty("distinct").GetInt64(), File.ReadLines(Path.Combine(_folder, "counts.tsv")).LongCount());
-        Assert.Equal(LongestLines(), (await own).GetProperty("result").GetProperty("top").EnumerateArray().ToDictionary(e => e.GetProperty("key").GetString()!, e => e.GetProperty("value").GetInt64()));
+        Assert.Equal(count.GetProperty("result").GetProperty("distinct").GetInt64(), File.ReadLines(Path.Combine(_folder, "counts.tsv"))
+            .LongCount());
+        Assert.Equal(LongestLines(), (await own).GetProperty("result").GetProperty("top").EnumerateArray()
+            .ToDictionary(e => e.GetProperty("key").GetString()!, e => e.GetProperty("value").GetInt64()));
 
         var scaled = await _cluster.DocumentAsync("scale", "silo", "4");
         Assert.Equal(4, scaled.GetProperty("resources").GetArrayLength());
@@ -121,11 +126,13 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     [InlineData("TERM")]
     public async Task Up_OnATerminal_EndsWithAllItStartedWhenAsked(string signal)
     {
-        using var up = _cluster.Start("up", "--embedded", "--no-tour", "--silos", "1", "--json", "--project", ClusterCommand.Built("AppHost", "AppHost.dll"));
+        using var up = _cluster.Start(
+            "up", "--embedded", "--no-tour", "--silos", "1", "--json", "--project", ClusterCommand.Built("AppHost", "AppHost.dll"));
         var errors = up.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
 
         // Each change is a line of JSON. The signal may arrive while the silo still starts.
-        while (await up.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Limit, TestContext.Current.CancellationToken) is { } line)
+        while (await up.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken).AsTask()
+            .WaitAsync(Limit, TestContext.Current.CancellationToken) is { } line)
         {
             var resource = JsonDocument.Parse(line).RootElement;
             if (resource.GetProperty("name").GetString() == "dashboard" && resource.GetProperty("state").GetString() == "Running")
@@ -147,9 +154,11 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     {
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
         using var run = new ClusterCommand(_folder, "dotnet").Start(
-            "run", "--no-build", "--configuration", configuration, "--project", Path.Combine(ClusterCommand.Repository, "AppHost"), "--", "--silos", "1", "--no-tour");
+            "run", "--no-build", "--configuration", configuration, "--project", Path.Combine(ClusterCommand.Repository, "AppHost"), "--",
+            "--silos", "1", "--no-tour");
         var errors = run.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        while (await run.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Limit, TestContext.Current.CancellationToken) is { } line
+        while (await run.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken).AsTask()
+            .WaitAsync(Limit, TestContext.Current.CancellationToken) is { } line
             && !line.StartsWith("Dashboard: ", StringComparison.Ordinal))
         {
         }
@@ -165,7 +174,8 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     [Fact]
     public async Task Up_WithAnOptionThatTheAppHostRefuses_IsExitCode2WithItsMessage()
     {
-        var (exitCode, output, error) = await _cluster.RunAsync("up", "--detach", "--silly", "--project", ClusterCommand.Built("AppHost", "AppHost.dll"));
+        var (exitCode, output, error) = await _cluster.RunAsync(
+            "up", "--detach", "--silly", "--project", ClusterCommand.Built("AppHost", "AppHost.dll"));
 
         Assert.Equal(2, exitCode);
         Assert.Empty(output);
@@ -191,7 +201,8 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     /// <summary>The variables of <c>env</c> are all that a silo of another program needs.</summary>
     private async Task EnvironmentMakesASiloThatJoinsAsync()
     {
-        var start = new ProcessStartInfo("dotnet", [ClusterCommand.Built("src/Cluster.Node", "Cluster.Node.dll"), "--urls", "http://127.0.0.1:0"])
+        var start = new ProcessStartInfo(
+            "dotnet", [ClusterCommand.Built("src/Cluster.Node", "Cluster.Node.dll"), "--urls", "http://127.0.0.1:0"])
         {
             WorkingDirectory = _folder,
         };
@@ -215,11 +226,15 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         await SilosAreAsync("silo-1", "silo-2", "silo-3");
     }
 
-    /// <summary>The exit code is the command's, signals are the command's, and a command that was killed with its lock has a successor with a greater token.</summary>
+    /// <summary>
+    /// The exit code is the command's, signals are the command's, and a command that was killed with its lock has a successor with a
+    /// greater token.
+    /// </summary>
     private async Task CommandsRunUnderLocksAsync()
     {
         await File.WriteAllTextAsync(Path.Combine(_folder, "sh"), "not the shell of PATH", TestContext.Current.CancellationToken);
-        var (exitCode, output, error) = await _cluster.RunAsync("lock", "run", "one", "--", "sh", "-c", "echo $CLUSTER_LOCK_NAME $CLUSTER_FENCING_TOKEN; exit 5");
+        var (exitCode, output, error) = await _cluster.RunAsync(
+            "lock", "run", "one", "--", "sh", "-c", "echo $CLUSTER_LOCK_NAME $CLUSTER_FENCING_TOKEN; exit 5");
         Assert.True(exitCode == 5, error);
         Assert.Equal("one", output.Split(' ')[0]);
 
@@ -235,7 +250,8 @@ public sealed class ClusterCommandTests : IAsyncLifetime
             killed.Kill(entireProcessTree: true);
         }
 
-        var (next, token, _) = await _cluster.RunAsync("lock", "run", "one", "--timeout", "100", "--", "sh", "-c", "echo $CLUSTER_FENCING_TOKEN");
+        var (next, token, _) = await _cluster.RunAsync(
+            "lock", "run", "one", "--timeout", "100", "--", "sh", "-c", "echo $CLUSTER_FENCING_TOKEN");
         Assert.Equal(0, next);
         Assert.True(long.Parse(token) > long.Parse(output.Split(' ')[1]));
         Assert.Equal(0, (await _cluster.DocumentAsync("lock", "show", "one")).GetProperty("waiters").GetArrayLength());
@@ -245,14 +261,17 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     private async Task<Process> StartUnderLockAsync(string name, string script)
     {
         var process = _cluster.Start("lock", "run", name, "--", "sh", "-c", script);
-        Assert.Equal("started", await process.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Limit, TestContext.Current.CancellationToken));
+        Assert.Equal("started", await process.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken).AsTask()
+            .WaitAsync(Limit, TestContext.Current.CancellationToken));
         return process;
     }
 
     private static string GoldenHash()
     {
-        using var golden = JsonDocument.Parse(File.ReadAllBytes(Path.Combine(ClusterCommand.Repository, "tests", "data", "golden", "wordcount.json")));
-        return golden.RootElement.GetProperty("files").GetProperty("kjv-bible.txt").GetProperty("W1_ascii").GetProperty("sha256_sorted_counts").GetString()!;
+        using var golden = JsonDocument.Parse(
+            File.ReadAllBytes(Path.Combine(ClusterCommand.Repository, "tests", "data", "golden", "wordcount.json")));
+        return golden.RootElement.GetProperty(
+            "files").GetProperty("kjv-bible.txt").GetProperty("W1_ascii").GetProperty("sha256_sorted_counts").GetString()!;
     }
 
     private static Dictionary<string, long> LongestLines() => File.ReadLines(Book)
@@ -268,7 +287,8 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         {
             var status = await _cluster.DocumentAsync("status");
             var silos = status.GetProperty("silos");
-            if (silos.ValueKind == JsonValueKind.Array && silos.EnumerateArray().Select(silo => silo.GetProperty("name").GetString()).SequenceEqual(names))
+            if (silos.ValueKind == JsonValueKind.Array
+                && silos.EnumerateArray().Select(silo => silo.GetProperty("name").GetString()).SequenceEqual(names))
             {
                 return;
             }

@@ -43,7 +43,8 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
 
         // As long as the gate is shut, what the victim has mapped is needed and has to be mapped again.
         var driver = await SiloOfAsync(cluster, job);
-        var (victim, before) = await SiloWithAsync("map", job, strike == Strike.KillWorker ? silo => silo != driver.Name : silo => silo == driver.Name);
+        var (victim, before) = await SiloWithAsync(
+            "map", job, strike == Strike.KillWorker ? silo => silo != driver.Name : silo => silo == driver.Name);
         if (strike == Strike.StopDriver)
         {
             victim.Stop();
@@ -67,7 +68,8 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
             Assert.Equal(before.Stages[0].StartedAt, status.Stages[0].StartedAt);
             Assert.All(
                 before.Partitions.Where(partition => partition.Silo == victim.Name),
-                partition => Assert.True(status.Partitions[partition.Index].Attempts > 1, $"{partition} was lost, but was started only once."));
+                partition =>
+                    Assert.True(status.Partitions[partition.Index].Attempts > 1, $"{partition} was lost, but was started only once."));
         }
 
         Assert.DoesNotContain(status.Partitions, partition => partition.Silo == victim.Name);
@@ -84,7 +86,8 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         var earlier = (await cluster.Data.ListAsync(cancellationToken: Ended)).Select(job => job.Id).ToHashSet();
         var yielded = SlowPipeline.Lengths(cluster.Data, Input, Gate).ToListAsync(Ended);
         JobStatus? started;
-        while ((started = (await cluster.Data.ListAsync(cancellationToken: Ended)).FirstOrDefault(job => !earlier.Contains(job.Id))) is null)
+        while ((started = (await cluster.Data.ListAsync(cancellationToken: Ended))
+            .FirstOrDefault(job => !earlier.Contains(job.Id))) is null)
         {
             await Task.Delay(20, Ended);
         }
@@ -93,7 +96,8 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         var job = cluster.Data.Get(started.Id);
         await WaitAsync(job, status => status.Partitions.Count(partition => partition is { Stage: "reduce", State: "done" }) >= 2);
         var driver = await SiloOfAsync(cluster, job);
-        var (victim, _) = await SiloWithAsync("reduce", job, strike == Strike.KillWorker ? silo => silo != driver.Name : silo => silo == driver.Name);
+        var (victim, _) = await SiloWithAsync(
+            "reduce", job, strike == Strike.KillWorker ? silo => silo != driver.Name : silo => silo == driver.Name);
         victim.Kill();
         await WaitAsync(job, status => status.Partitions.Count > 0 && status.Partitions.All(partition => partition.Silo != victim.Name));
         OpenGate();
@@ -176,7 +180,8 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         return (_silos.Silos.Single(silo => silo.Name == WorkedOn(status)), status);
 
         string? WorkedOn(JobStatus status) =>
-            status.Partitions.FirstOrDefault(partition => partition is { Silo: { } silo } && partition.Stage == stage && isWanted(silo))?.Silo;
+            status.Partitions.FirstOrDefault(partition => partition is { Silo: { } silo } && partition.Stage == stage && isWanted(silo))
+                ?.Silo;
     }
 
     private static async Task<JobStatus> WaitAsync(DataJob job, Func<JobStatus, bool> condition)

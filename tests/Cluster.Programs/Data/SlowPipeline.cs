@@ -2,7 +2,10 @@ using Cluster.Data;
 
 namespace Cluster.Programs.Data;
 
-/// <summary>How many different words there are of each length, as a pipeline of three shuffles that stops at a gate behind the first one, and in LINQ.</summary>
+/// <summary>
+/// How many different words there are of each length, as a pipeline of three shuffles that stops at a gate behind the first one, and in
+/// LINQ.
+/// </summary>
 public static class SlowPipeline
 {
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(10);
@@ -20,7 +23,8 @@ public static class SlowPipeline
         .SelectMany(line => line.Split(' '))
         .CountBy(word => word)
         .GroupBy(word => word.Key.Length)
-        .Select(words => new Length(words.Key, words.Count(), words.Sum(word => (long)word.Value), words.Select(word => word.Key).Max(StringComparer.Ordinal)!))
+        .Select(words => new Length(
+            words.Key, words.Count(), words.Sum(word => (long)word.Value), words.Select(word => word.Key).Max(StringComparer.Ordinal)!))
         .OrderByDescending(length => length.Words).ThenBy(length => length.Characters);
 
     private static string Pass(string word, string gate)

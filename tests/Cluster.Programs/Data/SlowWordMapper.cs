@@ -4,9 +4,9 @@ using Cluster.Data;
 namespace Cluster.Programs.Data;
 
 /// <summary>
-/// Counts the words of lines, with time for each chunk (the setting <c>milliseconds</c>), and holds the chunk with the word <see cref="Held"/> until
-/// there is a file of the name in the setting <c>gate</c>: until then the job cannot have ended, whatever a test does to its silos.
-/// Loaded by the silos from their folder of job assemblies.
+/// Counts the words of lines, with time for each chunk (the setting <c>milliseconds</c>), and holds the chunk with the word
+/// <see cref="Held"/> until there is a file of the name in the setting <c>gate</c>: until then the job cannot have ended, whatever a test
+/// does to its silos. Loaded by the silos from their folder of job assemblies.
 /// </summary>
 public sealed class SlowWordMapper : Mapper
 {

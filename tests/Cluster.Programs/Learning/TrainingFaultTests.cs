@@ -12,13 +12,19 @@ public sealed class TrainingFaultTests
     [LongestFact(Timeout = 600_000)]
     public async Task Model_WithASiloKilledInEachPhase_HasTheSameBits()
     {
-        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Token, new Dictionary<string, string> { ["Cluster__Learning__BlockBytes"] = "32768" });
+        await using var silos = await SiloProcesses.StartAsync(
+            NodeAssembly.Path, 3, Token, new Dictionary<string, string> { ["Cluster__Learning__BlockBytes"] = "32768" });
         var cluster = await silos.ConnectAsync(Token);
-        var table = await cluster.Learning.ReadAsync(Path.Combine(ClusterCommand.Repository, "tests", "data", "learning", "digits.csv"), null, Token);
+        var table = await cluster.Learning.ReadAsync(
+            Path.Combine(ClusterCommand.Repository, "tests", "data", "learning", "digits.csv"), null, Token);
         (string Phase, Estimator Estimator)[] strikes =
         [
-            ("missing values", new Ridge()), ("scaling", new DecisionTreeClassifier { RandomState = 1 }), ("least squares", new LinearRegression()),
-            ("logistic", new LogisticRegression()), ("support vectors", new SVC()), ("trees", new RandomForestClassifier { RandomState = 1 }),
+            ("missing values", new Ridge()),
+            ("scaling", new DecisionTreeClassifier { RandomState = 1 }),
+            ("least squares", new LinearRegression()),
+            ("logistic", new LogisticRegression()),
+            ("support vectors", new SVC()),
+            ("trees", new RandomForestClassifier { RandomState = 1 }),
         ];
 
         foreach (var (phase, estimator) in strikes)

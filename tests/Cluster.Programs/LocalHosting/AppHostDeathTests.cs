@@ -54,7 +54,8 @@ public sealed class AppHostDeathTests : IDisposable
             appHost.Signal(AppHostProcess.Kill);
             await appHost.EndAsync();
 
-            await appHost.TrueAsync(() => ProcessFamily.SpeakingOf(_folder.FolderPath).Count == 0, $"no process speaks of {_folder.FolderPath} after a death at {moment} ms");
+            await appHost.TrueAsync(() => ProcessFamily.SpeakingOf(_folder.FolderPath).Count == 0,
+                $"no process speaks of {_folder.FolderPath} after a death at {moment} ms");
         }
     }
 
@@ -111,9 +112,13 @@ public sealed class AppHostDeathTests : IDisposable
         Assert.Equal(0, await appHost.EndAsync());
         await appHost.GoneAsync(family);
         Assert.False(File.Exists(Path.Combine(_folder.FolderPath, "apphost.json")));
-        Assert.Contains("ended in order", await File.ReadAllTextAsync(Path.Combine(_folder.FolderPath, "logs", "silo-1.log"), Cancelled), StringComparison.Ordinal);
+        Assert.Contains(
+            "ended in order",
+            await File.ReadAllTextAsync(Path.Combine(_folder.FolderPath, "logs", "silo-1.log"), Cancelled),
+            StringComparison.Ordinal);
         var log = (await File.ReadAllLinesAsync(Path.Combine(_folder.FolderPath, "logs", "apphost.log"), Cancelled)).ToList();
-        var silosEnded = log.FindLastIndex(l => l.Contains("silo-", StringComparison.Ordinal) && l.Contains("ended with exit code 0", StringComparison.Ordinal));
+        var silosEnded = log.FindLastIndex(
+            l => l.Contains("silo-", StringComparison.Ordinal) && l.Contains("ended with exit code 0", StringComparison.Ordinal));
         var serversAsked = log.FindIndex(l => l.Contains("redis is asked to stop", StringComparison.Ordinal));
         Assert.True(silosEnded >= 0, "the silos ended with exit code 0");
         Assert.True(serversAsked < 0 || serversAsked > silosEnded, "servers are stopped after those that use them");

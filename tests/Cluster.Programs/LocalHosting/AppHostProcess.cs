@@ -28,7 +28,8 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
 
     public string DataFolder { get; }
 
-    public ControlClient Client => _client ??= new ControlClient(Info ?? throw new InvalidOperationException("The AppHost does not answer yet."));
+    public ControlClient Client =>
+        _client ??= new ControlClient(Info ?? throw new InvalidOperationException("The AppHost does not answer yet."));
 
     /// <summary>What the AppHost tells of itself; null before it does, when the file is that of one before it.</summary>
     private ControlInfo? Info
@@ -36,7 +37,9 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
         get
         {
             var file = Path.Combine(DataFolder, "apphost.json");
-            var info = File.Exists(file) ? JsonSerializer.Deserialize<ControlInfo>(File.ReadAllBytes(file), JsonSerializerOptions.Web) : null;
+            var info = File.Exists(file)
+                ? JsonSerializer.Deserialize<ControlInfo>(File.ReadAllBytes(file), JsonSerializerOptions.Web)
+                : null;
             return info?.ProcessId == Id ? info : null;
         }
     }
@@ -87,7 +90,10 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
         return _process.ExitCode;
     }
 
-    /// <summary>Waits until every service runs and the program that starts last has ended. Skips the test when the AppHost needs servers that this machine does not have.</summary>
+    /// <summary>
+    /// Waits until every service runs and the program that starts last has ended. Skips the test when the AppHost needs servers that this
+    /// machine does not have.
+    /// </summary>
     public async Task StandsAsync()
     {
         await TrueAsync(() => Info is not null || _process.HasExited, "the AppHost tells how to reach it");
@@ -99,10 +105,12 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
             Assert.Fail($"The AppHost ended with {_process.ExitCode}: {said}");
         }
 
-        await foreach (var statuses in Client.WatchAsync(TestContext.Current.CancellationToken).WithCancellation(TestContext.Current.CancellationToken))
+        await foreach (var statuses in Client.WatchAsync(TestContext.Current.CancellationToken)
+            .WithCancellation(TestContext.Current.CancellationToken))
         {
             Assert.DoesNotContain(statuses, s => s.State == ResourceState.FailedToStart);
-            if (statuses.All(s => s.State == ResourceState.Running || s is { Name: "tour", State: ResourceState.Exited }) && statuses[^1].State == ResourceState.Exited)
+            if (statuses.All(s => s.State == ResourceState.Running || s is { Name: "tour", State: ResourceState.Exited })
+                && statuses[^1].State == ResourceState.Exited)
             {
                 return;
             }
@@ -119,7 +127,8 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
         var began = Stopwatch.GetTimestamp();
         while (!condition())
         {
-            Assert.True(Stopwatch.GetElapsedTime(began) < Limit, $"Not within {Limit.TotalSeconds} s: {expectation}. Output:\n{string.Join('\n', Output)}");
+            Assert.True(Stopwatch.GetElapsedTime(began) < Limit,
+                $"Not within {Limit.TotalSeconds} s: {expectation}. Output:\n{string.Join('\n', Output)}");
             await Task.Delay(50, TestContext.Current.CancellationToken);
         }
     }
@@ -127,7 +136,8 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
     /// <summary>Waits until none of the processes lives.</summary>
     public Task GoneAsync(IReadOnlyList<int> ids) => TrueAsync(
         () => ProcessFamily.Living(ids).Count == 0,
-        "no process of the AppHost lives; those that do: " + string.Join("; ", ProcessFamily.Living(ids).Select(id => $"{id} {ProcessFamily.CommandOf(id)}")));
+        "no process of the AppHost lives; those that do: "
+            + string.Join("; ", ProcessFamily.Living(ids).Select(id => $"{id} {ProcessFamily.CommandOf(id)}")));
 
     public async ValueTask DisposeAsync()
     {

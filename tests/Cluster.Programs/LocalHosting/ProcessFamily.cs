@@ -44,7 +44,10 @@ internal static class ProcessFamily
 
     /// <summary>All living processes whose command line or environment speaks of a folder.</summary>
     public static IReadOnlyList<int> SpeakingOf(string folder) =>
-        [.. Table().Select(p => p.Id).Where(id => id != Environment.ProcessId && (CommandOf(id) + EnvironmentOf(id)).Contains(folder, StringComparison.Ordinal))];
+        [
+            .. Table().Select(p => p.Id)
+                .Where(id => id != Environment.ProcessId && (CommandOf(id) + EnvironmentOf(id)).Contains(folder, StringComparison.Ordinal)),
+        ];
 
     private static string EnvironmentOf(int id)
     {

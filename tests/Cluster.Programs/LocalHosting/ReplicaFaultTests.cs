@@ -40,7 +40,9 @@ public sealed class ReplicaFaultTests : IDisposable
         for (var deaths = 1; deaths <= 3; deaths++)
         {
             AppHostProcess.Send((await appHost.StatusAsync("silo-2")).ProcessId!.Value, AppHostProcess.Kill);
-            await UntilAsync(appHost, silos => silos.Single(s => s.Name == "silo-2") is { State: ResourceState.Running } silo && silo.Restarts == deaths);
+            await UntilAsync(
+                appHost,
+                silos => silos.Single(s => s.Name == "silo-2") is { State: ResourceState.Running } silo && silo.Restarts == deaths);
         }
 
         Assert.Equal(0, (await appHost.StatusAsync("silo-1")).Restarts);

@@ -18,7 +18,8 @@ internal sealed class PackedLibraries(string folder)
         {
             await DotnetAsync(
                 ClusterCommand.Repository, [],
-                "pack", Path.Combine("src", project), "--no-build", "--configuration", Configuration, "--output", Path.Combine(folder, "feed"), $"-p:PackageVersion={Version}");
+                "pack", Path.Combine("src", project), "--no-build", "--configuration", Configuration, "--output",
+                Path.Combine(folder, "feed"), $"-p:PackageVersion={Version}");
         }
 
         foreach (var package in Directory.GetFiles(Path.Combine(folder, "feed"), "*.nupkg"))
@@ -45,7 +46,9 @@ internal sealed class PackedLibraries(string folder)
             TestContext.Current.CancellationToken);
     }
 
-    /// <summary>Makes a console project as <c>dotnet new console</c> and <c>dotnet add package</c> do, and builds it with warnings as errors.</summary>
+    /// <summary>
+    /// Makes a console project as <c>dotnet new console</c> and <c>dotnet add package</c> do, and builds it with warnings as errors.
+    /// </summary>
     /// <returns>The program.</returns>
     public async Task<string> BuildAsync(string name, string package, string code)
     {
@@ -81,9 +84,15 @@ internal sealed class PackedLibraries(string folder)
 
     /// <summary>Runs <c>dotnet</c> to its end, which must be a good one.</summary>
     /// <returns>What it printed, on both streams.</returns>
-    public static async Task<string> DotnetAsync(string workingDirectory, IEnumerable<KeyValuePair<string, string>> variables, params string[] arguments)
+    public static async Task<string> DotnetAsync(
+        string workingDirectory, IEnumerable<KeyValuePair<string, string>> variables, params string[] arguments)
     {
-        var start = new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = workingDirectory, RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo("dotnet", arguments)
+        {
+            WorkingDirectory = workingDirectory,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
 
         // No server that outlives the test.
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";

@@ -14,7 +14,8 @@ public sealed partial class PackedToolTests : IAsyncLifetime
     public PackedToolTests()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Looks for processes in /proc.");
-        _cluster = new ClusterCommand(Directory.CreateDirectory(Path.Combine(_folder, "empty")).FullName, Path.Combine(_folder, "tool", "cluster"));
+        _cluster = new ClusterCommand(
+            Directory.CreateDirectory(Path.Combine(_folder, "empty")).FullName, Path.Combine(_folder, "tool", "cluster"));
     }
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
@@ -36,24 +37,30 @@ public sealed partial class PackedToolTests : IAsyncLifetime
     {
         var packages = new PackedLibraries(_folder);
         await packages.PackAsync("Cluster.Cli");
-        await PackedLibraries.DotnetAsync(_folder, [], "tool", "install", "Cluster.Cli", "--tool-path", "tool", "--version", packages.Version, "--configfile", "nuget.config");
+        await PackedLibraries.DotnetAsync(
+            _folder, [], "tool", "install", "Cluster.Cli", "--tool-path", "tool", "--version", packages.Version, "--configfile",
+            "nuget.config");
         Assert.Contains(
             Directory.GetFiles(Path.Combine(_folder, "tool"), "ThirdPartyNotices.txt", SearchOption.AllDirectories),
             notices => notices.Contains("/notices/microsoft.ml.onnxruntime", StringComparison.Ordinal));
 
         var up = await _cluster.DocumentAsync("up", "--detach", "--silos", "1");
         Assert.Equal(
-            ["redis", "pg", "grains", "silo-1", "dashboard", "tour"], up.GetProperty("resources").EnumerateArray().Select(resource => resource.GetProperty("name").GetString()));
+            ["redis", "pg", "grains", "silo-1", "dashboard", "tour"],
+            up.GetProperty("resources").EnumerateArray().Select(resource => resource.GetProperty("name").GetString()));
 
         // The tour uses words, locks, registers, transactions and the saga that came along.
         var tour = "";
-        await Eventually.TrueAsync(async () => (tour = (await _cluster.RunAsync("logs", "tour")).Output).Contains("Try next:"), "the tour has ended");
+        await Eventually.TrueAsync(
+            async () => (tour = (await _cluster.RunAsync("logs", "tour")).Output).Contains("Try next:"), "the tour has ended");
         Assert.Contains("A cluster of 1 silo: silo-1.", tour);
         Assert.Matches("booked flight, (car, hotel|hotel, car) for Ada", tour); // Car and hotel are booked side by side.
         Assert.Equal("token\n", (await _cluster.RunAsync("lock", "run", "one", "--", "echo", "token")).Output);
 
         await File.WriteAllTextAsync(Path.Combine(_folder, "empty", "t.csv"), "a,b\n1,x\n2,y\n", Cancelled);
-        Assert.Equal("b\ny\nx\n", (await _cluster.RunAsync("sql", "--csv", "select b from 't.csv' order by a desc")).Output.ReplaceLineEndings("\n"));
+        Assert.Equal(
+            "b\ny\nx\n",
+            (await _cluster.RunAsync("sql", "--csv", "select b from 't.csv' order by a desc")).Output.ReplaceLineEndings("\n"));
 
         await File.WriteAllTextAsync(Path.Combine(_folder, "empty", "words.txt"), "to be or not to be\n", Cancelled);
         var words = (await _cluster.DocumentAsync("wordcount", "words.txt")).GetProperty("result");
@@ -70,7 +77,8 @@ public sealed partial class PackedToolTests : IAsyncLifetime
     /// <summary>Its page is styled, and a request that is wrong is told so in words of its own.</summary>
     private static async Task DashboardAnswersAsync(JsonElement up)
     {
-        var dashboard = up.GetProperty("resources").EnumerateArray().Single(resource => resource.GetProperty("name").GetString() == "dashboard");
+        var dashboard = up.GetProperty("resources").EnumerateArray()
+            .Single(resource => resource.GetProperty("name").GetString() == "dashboard");
         using var http = new HttpClient { BaseAddress = new Uri(dashboard.GetProperty("endpoints")[0].GetString()!) };
         var styles = Style().Matches(await http.GetStringAsync("", Cancelled)).Select(match => match.Groups[1].Value).ToList();
         Assert.NotEmpty(styles);
@@ -80,7 +88,9 @@ public sealed partial class PackedToolTests : IAsyncLifetime
         }
 
         using var refused = await http.PostAsJsonAsync("api/jobs/wordcount", new { paths = Array.Empty<string>() }, Cancelled);
-        Assert.Equal("At least one path must be given.", (await refused.Content.ReadFromJsonAsync<JsonElement>(Cancelled)).GetProperty("detail").GetString());
+        Assert.Equal(
+            "At least one path must be given.",
+            (await refused.Content.ReadFromJsonAsync<JsonElement>(Cancelled)).GetProperty("detail").GetString());
     }
 
     [GeneratedRegex(@"href=""([^""]+\.css)""")]

@@ -34,7 +34,8 @@ public sealed partial class ReadmeProgramTests : IAsyncLifetime
     [LongFact]
     public async Task ProgramsOfTheReadme_OverPackagesInEmptyFolders_CompileAndSayWhatTheyDid()
     {
-        var programs = CSharp().Matches(await File.ReadAllTextAsync(Path.Combine(ClusterCommand.Repository, "README.md"), TestContext.Current.CancellationToken));
+        var programs = CSharp().Matches(
+            await File.ReadAllTextAsync(Path.Combine(ClusterCommand.Repository, "README.md"), TestContext.Current.CancellationToken));
         Assert.Equal(3, programs.Count); // The first is an AppHost, which AspireSolutionTests runs.
         var (ofClient, ofSilo) = (programs[1].Groups[1].Value, programs[2].Groups[1].Value);
         Assert.Contains(Storage, ofSilo);
@@ -48,8 +49,10 @@ public sealed partial class ReadmeProgramTests : IAsyncLifetime
         Assert.Contains("Silos of this cluster: 1", said);
         Assert.DoesNotContain("info: Orleans", said);
 
-        await _cluster.DocumentAsync("up", "--detach", "--embedded", "--no-tour", "--silos", "1", "--project", ClusterCommand.Built("AppHost", "AppHost.dll"));
-        var variables = (await _cluster.DocumentAsync("env")).EnumerateObject().ToDictionary(variable => variable.Name, variable => variable.Value.GetString()!);
+        await _cluster.DocumentAsync(
+            "up", "--detach", "--embedded", "--no-tour", "--silos", "1", "--project", ClusterCommand.Built("AppHost", "AppHost.dll"));
+        var variables = (await _cluster.DocumentAsync("env")).EnumerateObject()
+            .ToDictionary(variable => variable.Name, variable => variable.Value.GetString()!);
         var elsewhere = Directory.CreateDirectory(Path.Combine(Path.GetTempPath(), $"cluster-elsewhere-{Guid.NewGuid():N}")).FullName;
         try
         {

@@ -113,7 +113,8 @@ public sealed class ReleasedProgramTests
     public async Task Silo_OverAFolderThatALaterVersionWrote_EndsAndSaysWhatToDo()
     {
         var ended = await Assert.ThrowsAsync<InvalidOperationException>(() => SiloProcesses.StartAsync(
-            NodeAssembly.Path, 1, TestContext.Current.CancellationToken, fill: folder => File.WriteAllText(Path.Combine(folder, "storage-format"), "99\n")));
+            NodeAssembly.Path, 1, TestContext.Current.CancellationToken, fill: folder =>
+                File.WriteAllText(Path.Combine(folder, "storage-format"), "99\n")));
 
         Assert.StartsWith("silo-1 ended with exit code 1:", ended.Message, StringComparison.Ordinal);
         Assert.Contains("has storage format 99, which a later version of Cluster wrote", ended.Message, StringComparison.Ordinal);
@@ -132,7 +133,8 @@ public sealed class ReleasedProgramTests
         Assert.Equal([0, 1, 1, 2, 3], status.Steps.Select(step => step.Stage));
         Assert.Equal(["car", "flight", "hotel", "payment", "ticket"], history.Select(run => run.Step).Order());
         Assert.All(history, run => Assert.Equal((SagaStepState.Done, null, null), (run.State, run.Input, run.Output)));
-        Assert.Equal("released-saga", Assert.Single((await cluster.Sagas.FindAsync(new SagaFilter { Text = "RELEASED" }, cancellationToken: TestContext.Current.CancellationToken)).Sagas).Id);
+        Assert.Equal("released-saga", Assert.Single((await cluster.Sagas.FindAsync(
+            new SagaFilter { Text = "RELEASED" }, cancellationToken: TestContext.Current.CancellationToken)).Sagas).Id);
     }
 
     /// <summary>Three silos of a release kept this, with the embedded database.</summary>

@@ -9,8 +9,8 @@ using Orleans.Runtime;
 namespace Cluster.Programs.Streams;
 
 /// <summary>
-/// Streams on real silo processes that are killed while the input grows. A plain test run kills the driver's silo, which works on the stream as well as the others do;
-/// <c>CLUSTER_FAULTS=full</c> also kills another one, and the whole cluster.
+/// Streams on real silo processes that are killed while the input grows. A plain test run kills the driver's silo, which works on the
+/// stream as well as the others do; <c>CLUSTER_FAULTS=full</c> also kills another one, and the whole cluster.
 /// </summary>
 public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IAsyncLifetime
 {
@@ -52,7 +52,8 @@ public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>,
         await WaitForEventsAsync(job);
         Grow();
 
-        var driver = await cluster.Grains.GetGrain<IManagementGrain>(0).GetActivationAddress(cluster.Grains.GetGrain<IStreamGrain>(job.Name), Ended);
+        var driver = await cluster.Grains.GetGrain<IManagementGrain>(0)
+            .GetActivationAddress(cluster.Grains.GetGrain<IStreamGrain>(job.Name), Ended);
         _silos.Silos.First(silo => silo.SiloPort == driver!.Endpoint.Port == isDriver).Kill();
         Grow();
         await WaitForEventsAsync(job);
@@ -91,7 +92,8 @@ public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>,
         var streams = (await _silos.ConnectAsync(Ended)).Streams;
         var lines = streams.From(new TextFiles(Input)).Concat(streams.From(new PushedEvents<string>()));
         var job = await lines.To(new TextOutput(Copy)).And(lines.ToView("lines"))
-            .And(lines.CountByKey().To(new PostgresOutput<KeyValuePair<string, long>>(connectionString, "lines"))).StartAsync("at-random", Ended);
+            .And(lines.CountByKey().To(new PostgresOutput<KeyValuePair<string, long>>(connectionString, "lines")))
+            .StartAsync("at-random", Ended);
 
         var killing = KillAtRandomAsync();
         var unknown = new HashSet<string>();
@@ -112,13 +114,15 @@ public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>,
         }
 
         await killing;
-        await Eventually.GivesAsync(async () => _lines.Except(await streams.ReadViewAsync<string>("lines", Ended)).Count(), missing => missing == 0);
+        await Eventually.GivesAsync(
+            async () => _lines.Except(await streams.ReadViewAsync<string>("lines", Ended)).Count(), missing => missing == 0);
         await job.StopAsync(Ended);
 
         var copied = File.ReadLines(Copy).Order(StringComparer.Ordinal).ToList();
         Assert.Equal(_lines.Concat(unknown.Intersect(copied)).Order(StringComparer.Ordinal), copied);
         Assert.Equal(copied, (await streams.ReadViewAsync<string>("lines", Ended)).Order(StringComparer.Ordinal));
-        Assert.Equal(copied, ((string[])(await database.CreateCommand("SELECT array_agg(repeat(key, value::int)) FROM lines").ExecuteScalarAsync(Ended))!).Order(StringComparer.Ordinal));
+        Assert.Equal(copied, ((string[])(await database.CreateCommand("SELECT array_agg(repeat(key, value::int)) FROM lines")
+            .ExecuteScalarAsync(Ended))!).Order(StringComparer.Ordinal));
 
         async Task KillAtRandomAsync()
         {
@@ -134,7 +138,8 @@ public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>,
         }
     }
 
-    private Task<StreamJob> StartAsync(ClusterClient cluster, string name) => GrowingWords.Of(cluster.Streams, Input, Counts, Copy).StartAsync(name, Ended);
+    private Task<StreamJob> StartAsync(ClusterClient cluster, string name) =>
+        GrowingWords.Of(cluster.Streams, Input, Counts, Copy).StartAsync(name, Ended);
 
     /// <summary>Looks at the stream, stops it and forgets it, as people do.</summary>
     private async Task StopAsync(string name)
@@ -177,13 +182,15 @@ public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>,
 
     private void AssertEachOnce()
     {
-        var expected = _lines.SelectMany(line => line.Split(' ')).CountBy(word => word).ToDictionary(pair => pair.Key, pair => (long)pair.Value);
+        var expected = _lines.SelectMany(line => line.Split(' ')).CountBy(word => word)
+            .ToDictionary(pair => pair.Key, pair => (long)pair.Value);
         var counts = new Dictionary<string, long>();
         foreach (var line in File.ReadLines(Counts))
         {
             using var pair = JsonDocument.Parse(line);
             var (word, count) = (pair.RootElement.GetProperty("Key").GetString()!, pair.RootElement.GetProperty("Value").GetInt64());
-            Assert.True(count > counts.GetValueOrDefault(word), $"{word} was {counts.GetValueOrDefault(word)} times there, and is so {count} times.");
+            Assert.True(count > counts.GetValueOrDefault(word),
+                $"{word} was {counts.GetValueOrDefault(word)} times there, and is so {count} times.");
             counts[word] = count;
         }
 
@@ -191,5 +198,6 @@ public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>,
         Assert.Equal(_lines.Order(StringComparer.Ordinal), File.ReadLines(Copy).Order(StringComparer.Ordinal));
     }
 
-    private static Comparer<KeyValuePair<string, long>> ByKey { get; } = Comparer<KeyValuePair<string, long>>.Create((one, other) => string.CompareOrdinal(one.Key, other.Key));
+    private static Comparer<KeyValuePair<string, long>> ByKey { get; } = Comparer<KeyValuePair<string, long>>.Create(
+        (one, other) => string.CompareOrdinal(one.Key, other.Key));
 }

@@ -20,7 +20,11 @@ internal sealed class ClientProcess : ISimulatedProcess
     {
         (_world, _node, _coordinator) = (world, node, node.Index + 1);
         Session = world.World.Random.NextGuid();
-        _links = [.. Enumerable.Range(0, DeadlockWorld.Locks).Select(shard => new LockLink(shard, Session, node.Name, node.Name, DeadlockWorld.Times, new LockLinkSettings()))];
+        _links =
+        [
+            .. Enumerable.Range(0, DeadlockWorld.Locks)
+                .Select(shard => new LockLink(shard, Session, node.Name, node.Name, DeadlockWorld.Times, new LockLinkSettings())),
+        ];
         _armed = [.. _links.Select(_ => TimeSpan.MaxValue)];
         for (var i = 0; i < DeadlockWorld.FlowsPerClient; i++)
             new Flow(world, this, node).Think();

@@ -17,7 +17,8 @@ internal sealed record DeadlockScenario
     /// <summary>Messages that take as long as a pause of a process: what is collected is old, and answers come too late to count.</summary>
     public static DeadlockScenario Late { get; } = new()
     {
-        Network = new NetworkFaults { MaxDelay = TimeSpan.FromMilliseconds(40), LongDelays = 0.2, LongDelay = TimeSpan.FromMilliseconds(900) },
+        Network =
+            new NetworkFaults { MaxDelay = TimeSpan.FromMilliseconds(40), LongDelays = 0.2, LongDelay = TimeSpan.FromMilliseconds(900) },
         FoundWithin = TimeSpan.MaxValue,
     };
 }

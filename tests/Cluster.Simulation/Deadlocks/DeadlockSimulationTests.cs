@@ -2,7 +2,9 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Deadlocks;
 
-/// <summary>The search for deadlocks over locks and transactions. <c>CLUSTER_SIMULATION_SEEDS=10000</c> takes ten thousand seeds of each scenario.</summary>
+/// <summary>
+/// The search for deadlocks over locks and transactions. <c>CLUSTER_SIMULATION_SEEDS=10000</c> takes ten thousand seeds of each scenario.
+/// </summary>
 public sealed class DeadlockSimulationTests(ITestOutputHelper output)
 {
     private const int UsualSeeds = 100;
@@ -14,7 +16,9 @@ public sealed class DeadlockSimulationTests(ITestOutputHelper output)
         var summary = Seeds.Run(UsualSeeds, world => DeadlockWorld.Run(world, new DeadlockScenario()));
 
         output.WriteLine(summary.ToString());
-        Assert.True(summary["victims over items"] > 0 && summary["victims"] > summary["victims over items"] && summary["abandoned"] > 0, summary.ToString());
+        Assert.True(
+            summary["victims over items"] > 0 && summary["victims"] > summary["victims over items"] && summary["abandoned"] > 0,
+            summary.ToString());
     }
 
     [LongFact]
@@ -39,7 +43,11 @@ public sealed class DeadlockSimulationTests(ITestOutputHelper output)
     {
         var scenario = (isLate ? DeadlockScenario.Late : new DeadlockScenario()) with { Fault = Enum.Parse<DeadlockFault>(fault) };
 
-        var found = Seeds.FindFailure(SeedsUntilFound, world => DeadlockWorld.Run(world, scenario), failure => failure.Message.Contains(symptom, StringComparison.Ordinal), near);
+        var found = Seeds.FindFailure(
+            SeedsUntilFound,
+            world => DeadlockWorld.Run(world, scenario),
+            failure => failure.Message.Contains(symptom, StringComparison.Ordinal),
+            near);
 
         Assert.True(found is not null, $"{SeedsUntilFound} seeds did not show the fault {fault}.");
         output.WriteLine($"seed {found.Value.Seed}: {found.Value.Failure.Message}");

@@ -3,7 +3,10 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Deadlocks;
 
-/// <summary>Owners that take locks, transactions that use items and take locks, and the search for deadlocks among them, with messages that take their time.</summary>
+/// <summary>
+/// Owners that take locks, transactions that use items and take locks, and the search for deadlocks among them, with messages that take
+/// their time.
+/// </summary>
 internal sealed class DeadlockWorld
 {
     public const int Locks = 4;
@@ -67,7 +70,10 @@ internal sealed class DeadlockWorld
 
     public TrueWaits LookAtAll() => new(this);
 
-    /// <summary>Runs the scenario and throws <see cref="SimulationFailedException"/> when somebody is refused who was in no circle, or a circle stands for too long.</summary>
+    /// <summary>
+    /// Runs the scenario and throws <see cref="SimulationFailedException"/> when somebody is refused who was in no circle, or a circle
+    /// stands for too long.
+    /// </summary>
     public static SeedSummary Run(World world, DeadlockScenario scenario)
     {
         var run = new DeadlockWorld(world, scenario);
@@ -77,7 +83,8 @@ internal sealed class DeadlockWorld
             run.CheckAge();
         }
 
-        return new SeedSummary().With("rounds", run.Rounds).With("victims", run.Victims).With("victims over items", run.VictimsOverItems).With("refused", run.Refused)
+        return new SeedSummary().With("rounds", run.Rounds).With("victims", run.Victims).With("victims over items", run.VictimsOverItems)
+            .With("refused", run.Refused)
             .With("told", run.Told).With("abandoned", run.Abandoned).With("circles", run.Circles).With("messages", world.Network.Sent);
     }
 

@@ -4,7 +4,9 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Deadlocks;
 
-/// <summary>The shell around the <see cref="DeadlockFinder"/>: asks, waits for answers for so long, and looks, as the detector's grain does.</summary>
+/// <summary>
+/// The shell around the <see cref="DeadlockFinder"/>: asks, waits for answers for so long, and looks, as the detector's grain does.
+/// </summary>
 internal sealed class DetectorProcess(DeadlockWorld world, SimulatedNode node) : ISimulatedProcess
 {
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(100);
@@ -108,7 +110,10 @@ internal sealed class DetectorProcess(DeadlockWorld world, SimulatedNode node) :
             world.Send(node, client, new StandingQuestion(
                 _round,
                 [.. _asked.OfType<ClaimEntry>().Where(claim => claim.Contender.Route == client.Name)],
-                [.. _asked.Select(entry => entry.Transaction).OfType<TransactionOrigin>().Where(origin => origin.Route == client.Name).Select(origin => origin.Id).Distinct()]));
+                [
+                    .. _asked.Select(entry => entry.Transaction).OfType<TransactionOrigin>().Where(origin => origin.Route == client.Name)
+                        .Select(origin => origin.Id).Distinct(),
+                ]));
         }
     }
 
@@ -116,7 +121,8 @@ internal sealed class DetectorProcess(DeadlockWorld world, SimulatedNode node) :
     {
         var graph = DeadlockFinder.Confirmed(_asked, _standing, _running);
         if (world.Scenario.Fault == DeadlockFault.WaitsForWhatIsOver)
-            graph = new WaitGraph(graph.Entries.Select(entry => entry is ClaimEntry claim ? claim with { IsTransactionOver = false } : entry));
+            graph = new WaitGraph(
+                graph.Entries.Select(entry => entry is ClaimEntry claim ? claim with { IsTransactionOver = false } : entry));
         var waiting = graph.Deadlocked()?.Entries.OfType<ClaimEntry>().Where(claim => !claim.Holds).ToList() ?? [];
         var victims = graph.BreakAll();
         if (world.Scenario.Fault == DeadlockFault.RefusesAll)

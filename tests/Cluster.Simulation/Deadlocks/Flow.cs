@@ -5,8 +5,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Simulation.Deadlocks;
 
 /// <summary>
-/// One flow of calls: thinks, takes a lock or two as an owner, runs a transaction under them, attempt after attempt, lets go, and begins anew. Sometimes it loses patience: then the
-/// attempt is over, and its code goes on alone.
+/// One flow of calls: thinks, takes a lock or two as an owner, runs a transaction under them, attempt after attempt, lets go, and begins
+/// anew. Sometimes it loses patience: then the attempt is over, and its code goes on alone.
 /// </summary>
 internal sealed class Flow(DeadlockWorld world, ClientProcess client, SimulatedNode node)
 {
@@ -73,7 +73,9 @@ internal sealed class Flow(DeadlockWorld world, ClientProcess client, SimulatedN
         _attempt = _main.RunsIn = null;
         var id = attempt.Transaction!.Id;
         if (retry)
-            node.After(Random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(20)), () => Attempt(id with { Attempt = id.Attempt + 1 }));
+            node.After(
+                Random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(20)),
+                () => Attempt(id with { Attempt = id.Attempt + 1 }));
         else
             End();
     }

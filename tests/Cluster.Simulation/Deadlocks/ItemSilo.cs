@@ -13,7 +13,8 @@ internal sealed class ItemSilo : ISimulatedProcess
     public ItemSilo(DeadlockWorld world, SimulatedNode node)
     {
         (_world, _node) = (world, node);
-        _participant = new TransactionParticipant(node.Name, ParticipantRecord.Empty.TakeOver(1), new ParticipantSettings(), node.Clock.Now);
+        _participant = new TransactionParticipant(
+            node.Name, ParticipantRecord.Empty.TakeOver(1), new ParticipantSettings(), node.Clock.Now);
         Tick();
     }
 
@@ -28,7 +29,8 @@ internal sealed class ItemSilo : ISimulatedProcess
                 Perform();
                 break;
             case ItemsQuestion question:
-                _world.Send(_node, from, new ItemsAnswer(question.Round, _world.Scenario.Fault == DeadlockFault.SeesNoItems ? [] : [Waits(TimeSpan.FromMilliseconds(100))]));
+                _world.Send(_node, from, new ItemsAnswer(
+                    question.Round, _world.Scenario.Fault == DeadlockFault.SeesNoItems ? [] : [Waits(TimeSpan.FromMilliseconds(100))]));
                 break;
         }
     }

@@ -27,12 +27,14 @@ internal sealed class LockSilo : ISimulatedProcess
                 _shards[request.Shard].Do((shard, now) => shard.Receive(request, now));
                 break;
             case ShardQuestion question:
-                _shards[question.Shard].Do((shard, now) => _world.Send(_node, from, new ShardAnswer(question.Round, shard.Waits(ofOwners: true, now))));
+                _shards[question.Shard].Do(
+                    (shard, now) => _world.Send(_node, from, new ShardAnswer(question.Round, shard.Waits(ofOwners: true, now))));
                 break;
             case Refusal { Victim: var victim, Cycle: var cycle }:
                 _shards[victim.Shard].Do((shard, now) =>
                 {
-                    if (shard.RefuseDeadlocked(victim.Contender.Session, victim.Contender.Claim, victim.Contender.UpgradeAttempt, cycle, now))
+                    if (shard.RefuseDeadlocked(
+                        victim.Contender.Session, victim.Contender.Claim, victim.Contender.UpgradeAttempt, cycle, now))
                         _world.Refused++;
                 });
                 break;

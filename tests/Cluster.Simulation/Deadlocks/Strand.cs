@@ -6,8 +6,12 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Deadlocks;
 
-/// <summary>Code that runs step by step: an owner's, or that of one attempt at a transaction. It lets go of its locks when it ends, whether or not anybody waits for that.</summary>
-internal sealed class Strand(DeadlockWorld world, ClientProcess client, SimulatedNode node, OwnerId? owner, TransactionOrigin? transaction) : IClaimListener
+/// <summary>
+/// Code that runs step by step: an owner's, or that of one attempt at a transaction. It lets go of its locks when it ends, whether or not
+/// anybody waits for that.
+/// </summary>
+internal sealed class Strand(DeadlockWorld world, ClientProcess client, SimulatedNode node, OwnerId? owner, TransactionOrigin? transaction)
+    : IClaimListener
 {
     private readonly List<Claim> _locks = [];
     private readonly Dictionary<int, int> _operations = [];
@@ -45,7 +49,10 @@ internal sealed class Strand(DeadlockWorld world, ClientProcess client, Simulate
         Next();
     }
 
-    /// <summary>Nobody waits for its transaction any more. Code that waits for an item is let go by the participant; code that waits for a lock goes on waiting.</summary>
+    /// <summary>
+    /// Nobody waits for its transaction any more. Code that waits for an item is let go by the participant; code that waits for a lock goes
+    /// on waiting.
+    /// </summary>
     public void GiveUp()
     {
         IsRunning = false;
@@ -69,7 +76,8 @@ internal sealed class Strand(DeadlockWorld world, ClientProcess client, Simulate
     {
         if (!IsRunning)
         {
-            world.Send(node, world.NodeOf(reply.Participant), new ItemCall(reply.Participant, new AbandonRequest(reply.Transaction, reply.Session)));
+            world.Send(node, world.NodeOf(reply.Participant), new ItemCall(
+                reply.Participant, new AbandonRequest(reply.Transaction, reply.Session)));
         }
         else if (WaitingItem is not null)
         {
@@ -106,7 +114,8 @@ internal sealed class Strand(DeadlockWorld world, ClientProcess client, Simulate
         Fail(retry: false);
     });
 
-    void IClaimListener.Lost(Claim claim, LockReason reason, string? detail) => throw new SimulationFailedException($"{claim} was lost, though nothing fails here.");
+    void IClaimListener.Lost(Claim claim, LockReason reason, string? detail) =>
+        throw new SimulationFailedException($"{claim} was lost, though nothing fails here.");
 
     void IClaimListener.Queued(Claim claim)
     {
@@ -157,7 +166,11 @@ internal sealed class Strand(DeadlockWorld world, ClientProcess client, Simulate
 
         WaitingItem = item;
         var number = _operations[index] = _operations.GetValueOrDefault(index) + 1;
-        var request = new OperationRequest(transaction!.Id, null, number, $"item-{item}", exclusive ? Access.ReadForUpdate : Access.Read, null) { Origin = transaction };
+        var request = new OperationRequest(
+            transaction!.Id, null, number, $"item-{item}", exclusive ? Access.ReadForUpdate : Access.Read, null)
+        {
+            Origin = transaction,
+        };
         world.Send(node, silo, new ItemCall(silo.Name, request));
     }
 

@@ -6,7 +6,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Deadlocks;
 
 /// <summary>
-/// Who waits for whom at one instant, over all that silos and clients know, as nobody in the world can see it. Each waits for all of those that it waits for, so a circle is a deadlock.
+/// Who waits for whom at one instant, over all that silos and clients know, as nobody in the world can see it. Each waits for all of those
+/// that it waits for, so a circle is a deadlock.
 /// </summary>
 internal sealed class TrueWaits
 {
@@ -19,7 +20,8 @@ internal sealed class TrueWaits
         _world = world;
         var strands = world.Clients.SelectMany(client => ((ClientProcess)client.Process!).Strands).ToList();
         var byAttempt = strands.Where(strand => strand.IsRunning).ToDictionary(strand => strand.Transaction!.Id);
-        var holders = strands.SelectMany(strand => strand.Locks.Select(claim => (Key: (strand.Session, claim.Id), strand))).ToDictionary(pair => pair.Key, pair => pair.strand);
+        var holders = strands.SelectMany(strand => strand.Locks.Select(claim => (Key: (strand.Session, claim.Id), strand)))
+            .ToDictionary(pair => pair.Key, pair => pair.strand);
         foreach (var strand in strands)
         {
             if (strand.RunsIn is { } attempt)
@@ -50,7 +52,8 @@ internal sealed class TrueWaits
                 if (!byAttempt.TryGetValue(contended.Waiters[i].Transaction.Id, out var strand) || strand.WaitingItem is null)
                     continue;
                 var waiter = contended.Waiters[i];
-                foreach (var before in contended.Holders.Where(holder => holder.Exclusive || waiter.Exclusive).Concat(contended.Waiters.Take(i)).Where(before => before.Transaction.Id != waiter.Transaction.Id))
+                foreach (var before in contended.Holders.Where(holder => holder.Exclusive || waiter.Exclusive)
+                    .Concat(contended.Waiters.Take(i)).Where(before => before.Transaction.Id != waiter.Transaction.Id))
                 {
                     if (byAttempt.TryGetValue(before.Transaction.Id, out var keeper))
                         WaitsFor(strand, keeper);
@@ -71,7 +74,8 @@ internal sealed class TrueWaits
         {
             var contender = deadlock.Victim.Contender;
             if (!_byClaim.TryGetValue((contender.Session, contender.Claim), out var victim) || !IsInCircle(victim, gone))
-                throw new SimulationFailedException($"{deadlock.Victim} is refused and was {(gone.Count > 0 ? "no longer " : string.Empty)}in no circle: {deadlock.Cycle}");
+                throw new SimulationFailedException(
+                    $"{deadlock.Victim} is refused and was {(gone.Count > 0 ? "no longer " : string.Empty)}in no circle: {deadlock.Cycle}");
             gone.Add(victim);
         }
 

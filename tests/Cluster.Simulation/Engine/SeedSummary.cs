@@ -20,5 +20,6 @@ internal sealed record SeedSummary
         return this with { _counts = sum };
     }
 
-    public override string ToString() => string.Join(", ", _counts.OrderBy(c => c.Key, StringComparer.Ordinal).Select(c => $"{c.Key} {c.Value}"));
+    public override string ToString() =>
+        string.Join(", ", _counts.OrderBy(c => c.Key, StringComparer.Ordinal).Select(c => $"{c.Key} {c.Value}"));
 }

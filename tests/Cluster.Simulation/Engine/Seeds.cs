@@ -27,7 +27,9 @@ internal static class Seeds
         var count = Environment.GetEnvironmentVariable(CountVariable) is { Length: > 0 } many
             ? Math.Max(1, int.Parse(many, CultureInfo.InvariantCulture) / oneIn)
             : LongFactAttribute.WhySkipped is null ? usual : Math.Max(1, usual / 5);
-        var first = Environment.GetEnvironmentVariable(FirstVariable) is { Length: > 0 } number ? int.Parse(number, CultureInfo.InvariantCulture) : 1;
+        var first = Environment.GetEnvironmentVariable(FirstVariable) is { Length: > 0 } number
+            ? int.Parse(number, CultureInfo.InvariantCulture)
+            : 1;
         return [.. Enumerable.Range(first, count).Select(seed => (ulong)seed)];
     }
 
@@ -65,8 +67,9 @@ internal static class Seeds
     }
 
     /// <summary>
-    /// One of the seeds from 1 to <paramref name="limit"/> under which the scenario fails as wanted, with the failure, or null if there is none. They are tried in order from <paramref name="near"/> on,
-    /// where the failure was found before, and after the last from the first: as long as the protocol stays as it was, nothing has to be searched.
+    /// One of the seeds from 1 to <paramref name="limit"/> under which the scenario fails as wanted, with the failure, or null if there is
+    /// none. They are tried in order from <paramref name="near"/> on, where the failure was found before, and after the last from the
+    /// first: as long as the protocol stays as it was, nothing has to be searched.
     /// </summary>
     public static (ulong Seed, SimulationFailedException Failure)? FindFailure(
         int limit, Func<World, SeedSummary> scenario, Func<SimulationFailedException, bool> wanted, int near = 1)

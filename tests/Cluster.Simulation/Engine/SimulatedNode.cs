@@ -87,7 +87,9 @@ internal sealed class SimulatedNode
         _world.ScheduleAt(due, () => RunInLife(life, action));
     }
 
-    /// <summary>Runs <paramref name="action"/> now, or on resume when paused, unless the node has crashed since <paramref name="life"/>.</summary>
+    /// <summary>
+    /// Runs <paramref name="action"/> now, or on resume when paused, unless the node has crashed since <paramref name="life"/>.
+    /// </summary>
     public void RunInLife(int life, Action action)
     {
         if (Life != life || !IsUp)

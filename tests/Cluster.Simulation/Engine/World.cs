@@ -56,7 +56,9 @@ internal sealed class World
         return node;
     }
 
-    /// <summary>Runs <paramref name="action"/> after a span of true time. Events of the same instant run in the order they were scheduled in.</summary>
+    /// <summary>
+    /// Runs <paramref name="action"/> after a span of true time. Events of the same instant run in the order they were scheduled in.
+    /// </summary>
     public void Schedule(TimeSpan delay, Action action) => ScheduleAt(Now + (delay < TimeSpan.Zero ? TimeSpan.Zero : delay), action);
 
     public void ScheduleAt(TimeSpan at, Action action)

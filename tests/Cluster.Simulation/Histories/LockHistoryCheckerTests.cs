@@ -30,7 +30,9 @@ public sealed class LockHistoryCheckerTests
 
     [Fact]
     public void Check_TwoHoldersAtOnce_IsFound() =>
-        AssertFound("while client 1 held", Entry(1, "acquire", 5, 0, 10), Entry(2, "acquire", 6, 12, 30), Entry(1, "release", 5, 35, 40), Entry(2, "release", 6, 50, 51));
+        AssertFound(
+            "while client 1 held", Entry(1, "acquire", 5, 0, 10), Entry(2, "acquire", 6, 12, 30), Entry(1, "release", 5, 35, 40), Entry(
+            2, "release", 6, 50, 51));
 
     [Fact]
     public void Check_TwoHoldersAtOnceOfABrokenLock_IsNoFault() =>

@@ -8,7 +8,9 @@ internal sealed class FencedResource(LockWorld world) : ISimulatedProcess
 {
     private readonly Dictionary<string, (long Token, Guarded By)> _newest = [];
 
-    /// <summary>An operation under a lock, on its way to what the lock guards. It may arrive long after its sender has lost the lock.</summary>
+    /// <summary>
+    /// An operation under a lock, on its way to what the lock guards. It may arrive long after its sender has lost the lock.
+    /// </summary>
     internal sealed record Guarded(string Name, long Token, int Client, long Claim, bool Exclusive, long SentNs);
 
     public long Accepted { get; private set; }
@@ -23,11 +25,13 @@ internal sealed class FencedResource(LockWorld world) : ISimulatedProcess
         if (accepted)
         {
             Accepted++;
-            if (newest.By is { } other && other.Token == operation.Token && (other.Client, other.Claim) != (operation.Client, operation.Claim)
+            if (newest.By is { } other && other.Token == operation.Token
+                && (other.Client, other.Claim) != (operation.Client, operation.Claim)
                 && (other.Exclusive || operation.Exclusive))
             {
                 throw new SimulationFailedException(
-                    $"{operation.Name}: two exclusive holders were let in with one token: client {other.Client} and client {operation.Client}");
+                    $"{operation.Name}: two exclusive holders were let in with one token: "
+                    + $"client {other.Client} and client {operation.Client}");
             }
 
             _newest[operation.Name] = (operation.Token, operation);

@@ -34,17 +34,20 @@ internal sealed class HoldersInTime
         {
             foreach (var other in _holders)
             {
-                if (other.Claim.Terms.Name == name && Exclude(other.Mode, claim.Mode) && other.Token > broken && claim.Token > broken && Believes(other))
+                if (other.Claim.Terms.Name == name && Exclude(other.Mode, claim.Mode) && other.Token > broken && claim.Token > broken
+                    && Believes(other))
                 {
                     throw new SimulationFailedException(
-                        $"{name}: {node} holds it ({claim}) while {other.Node} does ({other.Claim}, until {other.Link.HeldUntil} on its clock, which reads {other.Node.Clock.Now})");
+                        $"{name}: {node} holds it ({claim}) while {other.Node} does ({other.Claim}, until {other.Link.HeldUntil} on its "
+                        + $"clock, which reads {other.Node.Clock.Now})");
                 }
             }
 
             if (claim.Token <= _newestExclusive.GetValueOrDefault(name) && claim.Token > broken)
             {
                 throw new SimulationFailedException(
-                    $"{name}: {node} was given token {LockToken.Format(claim.Token)} after {LockToken.Format(_newestExclusive[name])} had been given");
+                    $"{name}: {node} was given token {LockToken.Format(claim.Token)} after "
+                    + $"{LockToken.Format(_newestExclusive[name])} had been given");
             }
         }
 

@@ -3,8 +3,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Locks;
 
 /// <summary>
-/// Where the shard is, as far as each node knows: an eventually consistent directory. After a silo's death it names another one; now and then
-/// it names a second while the first is alive, and nodes hear of it at different times.
+/// Where the shard is, as far as each node knows: an eventually consistent directory. After a silo's death it names another one; now and
+/// then it names a second while the first is alive, and nodes hear of it at different times.
 /// </summary>
 internal sealed class LockDirectory(LockWorld world)
 {

@@ -11,7 +11,12 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
     private const int SeedsUntilFound = 3_000;
 
     /// <summary>Where faults were found that show under few seeds.</summary>
-    private static readonly Dictionary<string, int> Near = new() { ["a replaced activation goes on"] = 682, ["the client forgets that clocks drift"] = 209, ["a lease is taken away without a check"] = 579 };
+    private static readonly Dictionary<string, int> Near = new()
+    {
+        ["a replaced activation goes on"] = 682,
+        ["the client forgets that clocks drift"] = 209,
+        ["a lease is taken away without a check"] = 579,
+    };
 
     public static TheoryData<string> Faults => [.. PlantedFaults.All.Keys];
 
@@ -24,7 +29,8 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
         if (summary["grants"] > 10_000)
         {
             // What did not happen was not tested.
-            foreach (var fault in Enum.GetValues<LockFaults>().Where(f => f is not (LockFaults.None or LockFaults.All or LockFaults.Storage)))
+            foreach (var fault in Enum.GetValues<LockFaults>()
+                .Where(f => f is not (LockFaults.None or LockFaults.All or LockFaults.Storage)))
                 Assert.True(summary[fault.ToString()] > 0, $"No {fault} happened.");
             Assert.True(summary["lost"] > 0 && summary["doubled"] > 0 && summary["refused at resource"] > 0, summary.ToString());
         }
@@ -47,7 +53,8 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
     [Fact]
     public void Locks_WithManyClientsOnOneName_KeepTheirPromises()
     {
-        var crowd = new LockScenario { Clients = 8, Silos = 3, Names = 1, FaultEvery = TimeSpan.FromSeconds(2), Trouble = TimeSpan.FromSeconds(8) };
+        var crowd =
+            new LockScenario { Clients = 8, Silos = 3, Names = 1, FaultEvery = TimeSpan.FromSeconds(2), Trouble = TimeSpan.FromSeconds(8) };
         var summary = Seeds.Run(UsualSeeds / 4, world => LockWorld.Run(world, crowd));
         output.WriteLine(summary.ToString());
     }

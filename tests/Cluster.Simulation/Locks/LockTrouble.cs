@@ -164,6 +164,14 @@ internal sealed class LockTrouble
         if (broken is null)
             return;
         _world.Holders.Broken(key.Name, broken.Through);
-        _world.History.Add(new HistoryEntry { Client = 0, Key = key.Name, Op = "break", StartNs = _world.NowNs, EndNs = _world.NowNs, Ok = Outcome.Unknown });
+        _world.History.Add(new HistoryEntry
+        {
+            Client = 0,
+            Key = key.Name,
+            Op = "break",
+            StartNs = _world.NowNs,
+            EndNs = _world.NowNs,
+            Ok = Outcome.Unknown,
+        });
     }
 }

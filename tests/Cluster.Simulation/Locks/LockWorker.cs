@@ -5,7 +5,9 @@ using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Locks;
 
-/// <summary>One flow in a client that takes a lock, works under it, lets go, thinks, and begins anew; sometimes it loses patience.</summary>
+/// <summary>
+/// One flow in a client that takes a lock, works under it, lets go, thinks, and begins anew; sometimes it loses patience.
+/// </summary>
 internal sealed class LockWorker(ClientProcess client, SimulatedNode node, LockWorld world) : IClaimListener
 {
     private readonly Queue<Action> _heard = new();

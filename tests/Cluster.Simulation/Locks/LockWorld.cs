@@ -77,7 +77,9 @@ internal sealed class LockWorld
 
     public SimulatedNode NodeOf(string route) => _byName[route];
 
-    /// <summary>Runs the scenario in the world and throws <see cref="SimulationFailedException"/> when anything that is promised does not hold.</summary>
+    /// <summary>
+    /// Runs the scenario in the world and throws <see cref="SimulationFailedException"/> when anything that is promised does not hold.
+    /// </summary>
     public static SeedSummary Run(World world, LockScenario scenario) => new LockWorld(world, scenario).Run();
 
     private SeedSummary Run()
@@ -141,7 +143,8 @@ internal sealed class LockWorld
         }
     }
 
-    private string DescribeShards() => string.Join("; ", _silos.Select(s => $"{s}: {((SiloProcess?)s.Process)?.Shard?.ToString() ?? "no activation"}"));
+    private string DescribeShards() =>
+        string.Join("; ", _silos.Select(s => $"{s}: {((SiloProcess?)s.Process)?.Shard?.ToString() ?? "no activation"}"));
 
     private SimulatedNode AddNode(string name)
     {

@@ -4,7 +4,10 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Locks;
 
-/// <summary>First come, first served, as clients can see it: who was told its place in the queue before another even asked is granted before that other.</summary>
+/// <summary>
+/// First come, first served, as clients can see it: who was told its place in the queue before another even asked is granted before that
+/// other.
+/// </summary>
 internal sealed class OrderOfGrants
 {
     private readonly List<Wait> _waits = [];
@@ -15,7 +18,10 @@ internal sealed class OrderOfGrants
 
         public required TimeSpan AskedAt { get; init; }
 
-        /// <summary>When it was last told a place; never when it was told that it has none. One that lost its place, because its lease ended, counts from its new one.</summary>
+        /// <summary>
+        /// When it was last told a place; never when it was told that it has none. One that lost its place, because its lease ended, counts
+        /// from its new one.
+        /// </summary>
         public TimeSpan ToldAt { get; set; } = TimeSpan.MaxValue;
 
         public long Token { get; set; }
@@ -60,7 +66,8 @@ internal sealed class OrderOfGrants
                 if (last?.Token > later.Token)
                 {
                     throw new SimulationFailedException(
-                        $"{name.Key}: {later.Claim}, asked for at {later.AskedAt}, was granted before {last.Claim}, which waited since {last.ToldAt}");
+                        $"{name.Key}: {later.Claim}, asked for at {later.AskedAt}, was granted before {last.Claim}, which "
+                        + $"waited since {last.ToldAt}");
                 }
             }
         }

@@ -22,17 +22,28 @@ internal static class PlantedFaults
         new Dictionary<string, (LockScenario, string[])>
         {
             ["two activations share an epoch"] = (
-                new LockScenario { TakeOver = (last, owner, times) => LockShard.TakeOver(last, owner, times) with { Epoch = Math.Max(last?.Epoch ?? 1, 1) } },
+                new LockScenario
+                {
+                    TakeOver = (last, owner, times) => LockShard.TakeOver(last, owner, times) with { Epoch = Math.Max(last?.Epoch ?? 1, 1) }
+                },
                 [Tokens, Exclusion]),
             ["a token is given twice"] = (With(new TokenTwice()), [Tokens]),
             ["readers are let in beside a writer"] = (With(new ReadersBesideWriter()), [Exclusion, Tokens]),
             ["the last comes first"] = (With(new LastFirst()), [Order, Progress]),
             ["a new activation grants at once"] = (With(new NoRecovery()), [Exclusion, Tokens]),
-            ["places are told beside a rival"] = (Split(new LockScenario().Times()) with { Rules = () => new PlacesBesideRival(), Names = 1, LongHolds = 0.1 }, [Order]),
+            ["places are told beside a rival"] =
+                (Split(new LockScenario().Times()) with { Rules = () => new PlacesBesideRival(), Names = 1, LongHolds = 0.1 }, [Order]),
             ["doubled operations are applied twice"] = (With(new AppliedTwice()), [Left, Exclusion, Progress]),
             ["a lease is taken away early"] = (With(new ExpireEarly()), [Exclusion, Tokens]),
             ["a lease is taken away without a check"] = (Split(new ExpireUnchecked { Authority = Usual.Lease * 2 }), [Exclusion, Tokens]),
-            ["a replaced activation goes on"] = (Split(new EternalAuthority { Authority = Usual.Authority / 2 }) with { LongestFault = TimeSpan.FromSeconds(14), Trouble = TimeSpan.FromSeconds(14), FaultEvery = TimeSpan.FromSeconds(1) }, [Exclusion, Tokens]),
+            ["a replaced activation goes on"] = (
+                Split(new EternalAuthority { Authority = Usual.Authority / 2 }) with
+                {
+                    LongestFault = TimeSpan.FromSeconds(14),
+                    Trouble = TimeSpan.FromSeconds(14),
+                    FaultEvery = TimeSpan.FromSeconds(1),
+                },
+                [Exclusion, Tokens]),
             ["the client counts its lease from the answer"] = (With(new LeaseFromAnswer()), [Exclusion, Tokens]),
             ["the client forgets that clocks drift"] = (With(new NoDrift()), [Exclusion, Tokens]),
             ["a new activation does not wait for those who are away"] = (With(new ShortWait()), [Exclusion, Tokens]),
@@ -160,7 +171,8 @@ internal static class PlantedFaults
 
     private sealed class LeaseFromAnswer : UsualTimes
     {
-        public override TimeSpan HeldUntil(TimeSpan sentAt, TimeSpan receivedAt, TimeSpan lease) => base.HeldUntil(receivedAt, receivedAt, lease);
+        public override TimeSpan HeldUntil(TimeSpan sentAt, TimeSpan receivedAt, TimeSpan lease) =>
+            base.HeldUntil(receivedAt, receivedAt, lease);
     }
 
     private sealed class NoDrift : UsualTimes

@@ -131,7 +131,8 @@ internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimula
                 {
                     _eTag = written;
                     silo._world.World.Trace($"{silo._node} takes epoch {mine.Epoch}");
-                    Shard = new LockShard(0, mine, last, silo._world.Times, silo._world.Rules, silo._world.Scenario.ShardSettings, this, began, Now);
+                    Shard = new LockShard(
+                        0, mine, last, silo._world.Times, silo._world.Rules, silo._world.Scenario.ShardSettings, this, began, Now);
                     silo._world.Activations.Add(Shard);
                     foreach (var request in silo._waiting)
                         Shard.Receive(request, Now);
@@ -144,7 +145,9 @@ internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimula
 
         private void Retry() => silo._node.After(TimeSpan.FromMilliseconds(20), Begin);
 
-        /// <summary>Writes over the last record; after a failure that may have been none, finds out whether the record is still this activation's.</summary>
+        /// <summary>
+        /// Writes over the last record; after a failure that may have been none, finds out whether the record is still this activation's.
+        /// </summary>
         private void Write(LockShardRecord record, Action written, Action conflict, Action failed) =>
             silo._records.Write(
                 record,

@@ -21,7 +21,8 @@ public sealed class LinkSimulationTests(ITestOutputHelper output)
     public async Task AskAsync_WhenTheOtherEndNeverReads_IsRefusedOnceTooMuchWaits_AndHoldsNobodyUp()
     {
         var world = new World(1);
-        var (one, _, _, toOther) = SimulatedConnection.Connect(world, new WorldTime(world), Handlers(), Handlers((link, number, question) => link.Answer(number, question)));
+        var (one, _, _, toOther) = SimulatedConnection.Connect(
+            world, new WorldTime(world), Handlers(), Handlers((link, number, question) => link.Answer(number, question)));
         toOther.IsStalled = true;
         var (megabyte, asked) = (new byte[1 << 20], new List<Task<byte[]?>>());
         while (!asked.Exists(question => question.IsCompleted))
@@ -53,7 +54,8 @@ public sealed class LinkSimulationTests(ITestOutputHelper output)
     public async Task AskAsync_WhenTheHandlerFailsOrTheLinkEnds_IsNotRefused(bool ends)
     {
         var world = new World(1);
-        var (one, _, _, _) = SimulatedConnection.Connect(world, new WorldTime(world), Handlers(), Handlers(ends ? (link, _, _) => link.Close() : (link, number, _) => link.Fail(number)));
+        var (one, _, _, _) = SimulatedConnection.Connect(world, new WorldTime(world), Handlers(), Handlers(
+            ends ? (link, _, _) => link.Close() : (link, number, _) => link.Fail(number)));
 
         var asked = one.AskAsync(Kind, [1], Patience);
         world.RunUntil(Patience);
@@ -65,7 +67,8 @@ public sealed class LinkSimulationTests(ITestOutputHelper output)
     public async Task Link_ThatStalls_IsPassedOverUntilItAnswers_AndEndsWhenIdle()
     {
         var (world, idle) = (new World(1), Patience * 10);
-        var (one, _, _, toOther) = SimulatedConnection.Connect(world, new WorldTime(world), Handlers(), Handlers((link, number, question) => link.Answer(number, question)));
+        var (one, _, _, toOther) = SimulatedConnection.Connect(
+            world, new WorldTime(world), Handlers(), Handlers((link, number, question) => link.Answer(number, question)));
         toOther.IsStalled = true;
 
         var asked = one.AskAsync(Kind, [1], Patience);

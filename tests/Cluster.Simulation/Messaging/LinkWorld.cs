@@ -5,7 +5,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Messaging;
 
 /// <summary>
-/// A process that asks another one over links, again and again until it is answered, as proposers ask replicas. Links end in the middle of frames, the other end stops reading, and answers come late, in any order or never.
+/// A process that asks another one over links, again and again until it is answered, as proposers ask replicas. Links end in the middle of
+/// frames, the other end stops reading, and answers come late, in any order or never.
 /// </summary>
 internal sealed class LinkWorld
 {
@@ -34,7 +35,13 @@ internal sealed class LinkWorld
     private LinkWorld(World world)
     {
         (_world, _time) = (world, new WorldTime(world));
-        _outboxes = new byte[] { Write, Read }.ToDictionary(kind => kind, kind => new Outbox<int>(Limits, Departure.AtOnce, items => CarryAsync(kind, items), (_, failure) => _failure = $"{failure}") { SizeOf = _ => sizeof(int), CanWait = item => item % 10 == 0 });
+        _outboxes = new byte[] { Write, Read }.ToDictionary(
+            kind => kind,
+            kind => new Outbox<int>(Limits, Departure.AtOnce, items => CarryAsync(kind, items), (_, failure) => _failure = $"{failure}")
+            {
+                SizeOf = _ => sizeof(int),
+                CanWait = item => item % 10 == 0,
+            });
     }
 
     public static SeedSummary Run(World world)
@@ -65,8 +72,10 @@ internal sealed class LinkWorld
         if (_failure is not null)
             throw new SimulationFailedException(_failure);
         if (_unanswered.Count > 0)
-            throw new SimulationFailedException($"{_unanswered.Count} of {_items} items were never answered, though they were sent again and again.");
-        return new SeedSummary().With("items", _items).With("links", _links).With("stalls", _stalls).With("lost messages", _lost).With("handled again", _repeated);
+            throw new SimulationFailedException(
+                $"{_unanswered.Count} of {_items} items were never answered, though they were sent again and again.");
+        return new SeedSummary().With("items", _items).With("links", _links).With("stalls", _stalls).With("lost messages", _lost)
+            .With("handled again", _repeated);
     }
 
     private void Connect()
@@ -75,14 +84,19 @@ internal sealed class LinkWorld
         _lastNumber = [];
         var link = _links;
         LinkHandler Handler(byte kind) => (from, number, question) => Handle(link, kind, from, number, question);
-        _link = SimulatedConnection.Connect(_world, _time, new Dictionary<byte, LinkHandler>(), new Dictionary<byte, LinkHandler> { [Write] = Handler(Write), [Read] = Handler(Read) });
+        _link = SimulatedConnection.Connect(_world, _time, new Dictionary<byte, LinkHandler>(), new Dictionary<byte, LinkHandler>
+        {
+            [Write] = Handler(Write),
+            [Read] = Handler(Read),
+        });
     }
 
     private async Task CarryAsync(byte kind, int[] items)
     {
         try
         {
-            var answer = await _link.One.AskAsync(kind, MemoryMarshal.AsBytes<int>(items), Patience).ConfigureAwait(false) ?? throw new IOException("It was not sent.");
+            var answer = await _link.One.AskAsync(kind, MemoryMarshal.AsBytes<int>(items), Patience).ConfigureAwait(false)
+                ?? throw new IOException("It was not sent.");
             if (!MemoryMarshal.Cast<byte, int>(answer).SequenceEqual(items))
                 _failure = $"{items.Length} items got the answer to others.";
             _unanswered.ExceptWith(items);
@@ -143,23 +157,24 @@ internal sealed class LinkWorld
         Tick();
     });
 
-    private void MakeTrouble() => _world.Schedule(_world.Random.Between(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(200)), () =>
-    {
-        if (!_isTroubled)
-            return;
-        var (one, other) = (_link.ToOne, _link.ToOther);
-        if (_world.Random.Chance(0.5))
+    private void MakeTrouble() =>
+        _world.Schedule(_world.Random.Between(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(200)), () =>
         {
-            _link.Other.Close();
-        }
-        else
-        {
-            _stalls++;
-            var stalled = _world.Random.Chance(0.5) ? one : other;
-            stalled.IsStalled = true;
-            _world.Schedule(_world.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(500)), () => stalled.IsStalled = false);
-        }
+            if (!_isTroubled)
+                return;
+            var (one, other) = (_link.ToOne, _link.ToOther);
+            if (_world.Random.Chance(0.5))
+            {
+                _link.Other.Close();
+            }
+            else
+            {
+                _stalls++;
+                var stalled = _world.Random.Chance(0.5) ? one : other;
+                stalled.IsStalled = true;
+                _world.Schedule(_world.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(500)), () => stalled.IsStalled = false);
+            }
 
-        MakeTrouble();
-    });
+            MakeTrouble();
+        });
 }

@@ -3,7 +3,10 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Messaging;
 
-/// <summary>One end of a byte stream in virtual time: pieces of any size arrive in their order, until it ends in the middle of whatever was under way.</summary>
+/// <summary>
+/// One end of a byte stream in virtual time: pieces of any size arrive in their order, until it ends in the middle of whatever was under
+/// way.
+/// </summary>
 internal sealed class SimulatedConnection(World world) : ILinkConnection
 {
     private const int Window = 4 << 10;
@@ -45,7 +48,8 @@ internal sealed class SimulatedConnection(World world) : ILinkConnection
         return piece.Length;
     }
 
-    public void WhenWritable(Action send) => world.Schedule(world.Random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5)), send);
+    public void WhenWritable(Action send) =>
+        world.Schedule(world.Random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5)), send);
 
     public void Close()
     {

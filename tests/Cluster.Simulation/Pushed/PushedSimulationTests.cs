@@ -17,5 +17,6 @@ public sealed class PushedSimulationTests
     [InlineData(PushedFault.AcknowledgesAlone, "never read")]
     [InlineData(PushedFault.KeepsItsLog, "never read")]
     public void BrokenRule_IsFound(PushedFault fault, string symptom) =>
-        Assert.NotNull(Seeds.FindFailure(300, world => new PushedWorld(world, fault).Run(), failure => failure.Message.Contains(symptom, StringComparison.Ordinal)));
+        Assert.NotNull(Seeds.FindFailure(
+            300, world => new PushedWorld(world, fault).Run(), failure => failure.Message.Contains(symptom, StringComparison.Ordinal)));
 }

@@ -18,8 +18,8 @@ public enum PushedFault
 }
 
 /// <summary>
-/// Three silos that take events in, crash and come back; one of them loses its disk. A client pushes events, and a reader goes back to the last position that it saved, now and then.
-/// At the end, each event that was acknowledged has been read once, and no other more than once.
+/// Three silos that take events in, crash and come back; one of them loses its disk. A client pushes events, and a reader goes back to the
+/// last position that it saved, now and then. At the end, each event that was acknowledged has been read once, and no other more than once.
 /// </summary>
 internal sealed class PushedWorld
 {
@@ -42,7 +42,8 @@ internal sealed class PushedWorld
     public PushedWorld(World world, PushedFault fault)
     {
         (_world, _fault) = (world, fault);
-        world.Network.Faults = new NetworkFaults { Loss = 0.02, Duplication = 0.02, LongDelays = 0.05, LongDelay = TimeSpan.FromMilliseconds(80) };
+        world.Network.Faults =
+            new NetworkFaults { Loss = 0.02, Duplication = 0.02, LongDelays = 0.05, LongDelay = TimeSpan.FromMilliseconds(80) };
         _silos = [.. Enumerable.Range(1, 3).Select(i => world.AddNode($"silo-{i}"))];
         _disks = _silos.ConvertAll(_ => new SimulatedJournal<PushedEvent>(world));
         _client = world.AddNode("client");
@@ -59,7 +60,8 @@ internal sealed class PushedWorld
         for (var i = 0; i < Events; i++)
         {
             var number = i;
-            _world.Schedule(_world.Random.Between(TimeSpan.Zero, End / 2), () => (_world.Random.Pick(_silos).Process as SiloProcess)?.Push(number));
+            _world.Schedule(
+                _world.Random.Between(TimeSpan.Zero, End / 2), () => (_world.Random.Pick(_silos).Process as SiloProcess)?.Push(number));
         }
 
         for (var i = 0; i < 4; i++)
@@ -80,7 +82,8 @@ internal sealed class PushedWorld
         }
 
         Check();
-        return new SeedSummary().With("acknowledged", _acknowledged.Count).With("read", _savedEvents.Count + _events.Count).With("crashes", _crashes).With("returns", _returns);
+        return new SeedSummary().With("acknowledged", _acknowledged.Count).With("read", _savedEvents.Count + _events.Count)
+            .With("crashes", _crashes).With("returns", _returns);
     }
 
     /// <summary>One silo at a time is down.</summary>
@@ -118,7 +121,9 @@ internal sealed class PushedWorld
         }
     }
 
-    /// <summary>Reads what follows, from whichever silo has the most of it, and then saves the positions, or goes back to those saved before.</summary>
+    /// <summary>
+    /// Reads what follows, from whichever silo has the most of it, and then saves the positions, or goes back to those saved before.
+    /// </summary>
     private int Read()
     {
         var silos = _silos.Where(silo => silo.IsUp).Select(silo => ((SiloProcess)silo.Process!).Kept).ToList();
@@ -127,7 +132,8 @@ internal sealed class PushedWorld
         {
             var after = _positions.GetValueOrDefault(log);
             var events = silos.ConvertAll(kept => kept.Read(log, after, 10)).MaxBy(events => events.Count)!;
-            _events.AddRange(events.Select(pushed => int.Parse(Encoding.UTF8.GetString(pushed.Content), System.Globalization.CultureInfo.InvariantCulture)));
+            _events.AddRange(events.Select(
+                pushed => int.Parse(Encoding.UTF8.GetString(pushed.Content), System.Globalization.CultureInfo.InvariantCulture)));
             _positions[log] = after + events.Count;
             count += events.Count;
         }
@@ -211,7 +217,8 @@ internal sealed class PushedWorld
 
         public void Push(int number)
         {
-            var taken = _intake.Take(Name, Encoding.UTF8.GetBytes($"{number}"), () => _owner._world.Network.Send(_node, _owner._client, new Acknowledged(number)));
+            var taken = _intake.Take(Name, Encoding.UTF8.GetBytes($"{number}"), () =>
+                _owner._world.Network.Send(_node, _owner._client, new Acknowledged(number)));
             Kept.Add(taken.Event);
             Save([taken.Event], () => _intake.Keep(taken));
             if (_owner._fault == PushedFault.AcknowledgesAlone)
@@ -257,7 +264,8 @@ internal sealed class PushedWorld
             var others = _owner._silos.Where(silo => silo != _node && silo.IsUp).ToList();
             if (others.Count > 0)
             {
-                _owner._world.Network.Send(_node, _owner._world.Random.Pick(others), new Store(ticket, [.. _sent.Select(taken => taken.Event)]));
+                _owner._world.Network.Send(
+                    _node, _owner._world.Random.Pick(others), new Store(ticket, [.. _sent.Select(taken => taken.Event)]));
             }
 
             _node.After(Patience, () =>

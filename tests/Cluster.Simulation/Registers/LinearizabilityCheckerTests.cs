@@ -22,7 +22,8 @@ public sealed class LinearizabilityCheckerTests
 
     [Fact]
     public void Write_SeenTwiceWithAnotherBetween_IsRejected() => Rejected(
-        Event(Write, 1, null, 0, null), Event(Write, 2, null, 0, null), Event(Read, 0, 1, 10, 20), Event(Read, 0, 2, 30, 40), Event(Read, 0, 1, 50, 60));
+        Event(Write, 1, null, 0, null), Event(Write, 2, null, 0, null), Event(Read, 0, 1, 10, 20), Event(Read, 0, 2, 30, 40), Event(
+            Read, 0, 1, 50, 60));
 
     [Fact]
     public void CompareAndSets_OverTheSameValue_DoNotBothSucceed() => Rejected(
@@ -73,8 +74,9 @@ public sealed class LinearizabilityCheckerTests
             && next.Apply(value) is { } after
             && AnyOrderFits([.. rest.Where(e => e != next)], after));
 
-    private static RegisterEvent Event(RegisterEvent.Operation kind, long argument, long? observed, long start, long? end, long expected = 0) =>
-        new((int)argument, "r", kind, argument, expected, observed, start, end);
+    private static RegisterEvent Event(
+        RegisterEvent.Operation kind, long argument, long? observed, long start, long? end, long expected = 0) =>
+            new((int)argument, "r", kind, argument, expected, observed, start, end);
 
     private static void Accepted(params RegisterEvent[] history) => Assert.Null(LinearizabilityChecker.Check(history));
 

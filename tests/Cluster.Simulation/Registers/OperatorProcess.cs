@@ -34,7 +34,8 @@ internal sealed class OperatorProcess : ISimulatedProcess
             _standings[from.Name] = standing;
         if (message is OutdatedMessage outdated)
             _outdated = Math.Max(_outdated, outdated.Epoch);
-        if (message is not JoinedMessage joined || _configuration is not { IsActive: false } configuration || joined.Epoch != configuration.Epoch)
+        if (message is not JoinedMessage joined || _configuration is not { IsActive: false } configuration
+            || joined.Epoch != configuration.Epoch)
             return;
         _joined.Add(joined.Replica);
         if (_joined.Count >= configuration.Quorum)
@@ -67,14 +68,20 @@ internal sealed class OperatorProcess : ISimulatedProcess
         (_configuration, _eTag) = (configuration, eTag);
     }
 
-    /// <summary>Goes on from the newest configuration that a silo has kept; begins anew only when all silos say that they have none.</summary>
+    /// <summary>
+    /// Goes on from the newest configuration that a silo has kept; begins anew only when all silos say that they have none.
+    /// </summary>
     private void Restore()
     {
-        var kept = _standings.Values.Select(standing => standing.Kept).OfType<ReplicaConfiguration>().OrderBy(configuration => configuration.Epoch).ThenBy(configuration => configuration.IsActive).LastOrDefault();
+        var kept = _standings.Values.Select(standing => standing.Kept).OfType<ReplicaConfiguration>()
+            .OrderBy(configuration => configuration.Epoch).ThenBy(configuration => configuration.IsActive).LastOrDefault();
         var isEverySiloHere = _standings.Count == _registers.Silos.Count;
-        if (_registers.Fault == PlantedFault.FoundsWithWhoAnswers && _standings.Count > 0 && _standings.Values.All(standing => standing.Replica.Epoch == 0))
+        if (_registers.Fault == PlantedFault.FoundsWithWhoAnswers && _standings.Count > 0
+            && _standings.Values.All(standing => standing.Replica.Epoch == 0))
             Write(ReplicaConfiguration.First([.. _standings.Values.Select(standing => standing.Replica.Member)]) with { Epoch = 10_000 });
-        else if (kept is not null && ConfigurationRecovery.TryContinue(kept, [.. _standings.Values.Select(standing => standing.Replica)], isEverySiloHere, isInMemory: false) is { } continued)
+        else if (kept is not null
+            && ConfigurationRecovery.TryContinue(
+                kept, [.. _standings.Values.Select(standing => standing.Replica)], isEverySiloHere, isInMemory: false) is { } continued)
             Write(continued);
         else if (kept is null && isEverySiloHere)
             Write(ReplicaConfiguration.First(_registers.ChooseMembers(3)));
@@ -101,7 +108,8 @@ internal sealed class OperatorProcess : ISimulatedProcess
             World.Network.Send(_node, _registers.Silo(member.Name), new JoinMessage(_configuration));
 
         var isStuck = !_configuration.IsActive && World.Now - _since > Patience;
-        var wantsChange = _configuration.IsActive && (_registers.HasStrangers(_configuration) || World.Random.Chance(_registers.Reconfigurations));
+        var wantsChange = _configuration.IsActive
+            && (_registers.HasStrangers(_configuration) || World.Random.Chance(_registers.Reconfigurations));
         if ((isStuck && _configuration.SourceEpoch > 0 && World.Random.Chance(0.3)) || wantsChange)
             Write(_configuration.Next(_registers.ChooseMembers(World.Random.Chance(0.3) ? 5 : 3)));
         else if (_configuration.IsActive && _outdated >= _configuration.Epoch)
@@ -109,5 +117,6 @@ internal sealed class OperatorProcess : ISimulatedProcess
     }
 
     private void Write(ReplicaConfiguration configuration) =>
-        _registers.Store.Write(_node, RegisterWorld.ConfigurationKey, configuration, _eTag, eTag => Notice(configuration, eTag), () => { }, () => { });
+        _registers.Store.Write(
+            _node, RegisterWorld.ConfigurationKey, configuration, _eTag, eTag => Notice(configuration, eTag), () => { }, () => { });
 }

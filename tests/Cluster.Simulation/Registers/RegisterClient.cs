@@ -4,7 +4,9 @@ using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Registers;
 
-/// <summary>Calls one operation after the other, mostly at each register's own silo and at times at any other, and notes what it saw.</summary>
+/// <summary>
+/// Calls one operation after the other, mostly at each register's own silo and at times at any other, and notes what it saw.
+/// </summary>
 internal sealed class RegisterClient
 {
     public static readonly string[] Registers = ["a", "b"];
@@ -46,7 +48,8 @@ internal sealed class RegisterClient
         var silos = _registers.Silos.ToArray();
         var silo = random.Chance(0.7) ? silos[Array.IndexOf(Registers, register)] : random.Pick(silos);
         var call = new RegisterEvent(
-            _client, register, kind, kind == RegisterEvent.Operation.Read ? 0 : _registers.NextValue(), _seen.GetValueOrDefault(register), null, World.Now.Ticks, null);
+            _client, register, kind, kind == RegisterEvent.Operation.Read ? 0 : _registers.NextValue(), _seen.GetValueOrDefault(register),
+            null, World.Now.Ticks, null);
         var isOver = false;
         var bound = kind == RegisterEvent.Operation.Read && _client < 1000 && random.Chance(0.3) ? 1 + random.Next(3) : 0;
         var leaderless = random.Chance(0.3);
@@ -112,27 +115,30 @@ internal sealed class RegisterClient
         RegisterChange? Change(Versioned current)
         {
             before = Number(current.Value);
-            return kind == RegisterEvent.Operation.Swap || before == call.Expected ? new RegisterChange(BitConverter.GetBytes(call.Argument)) : null;
+            return kind == RegisterEvent.Operation.Swap || before == call.Expected
+                ? new RegisterChange(BitConverter.GetBytes(call.Argument))
+                : null;
         }
 
-        var begun = silo is { IsUp: true, IsPaused: false } && ((SiloProcess)silo.Process!).TryBegin(register, kind == RegisterEvent.Operation.Read, proposer =>
-        {
-            switch (kind)
+        var begun = silo is { IsUp: true, IsPaused: false }
+            && ((SiloProcess)silo.Process!).TryBegin(register, kind == RegisterEvent.Operation.Read, proposer =>
             {
-                case RegisterEvent.Operation.Read:
-                    proposer.Read(Completed, bound > 0 && _registers.Fault == PlantedFault.IgnoresVersionBound ? long.MaxValue : bound);
-                    break;
-                case RegisterEvent.Operation.Write when leaderless:
-                    proposer.WriteWithoutLead(BitConverter.GetBytes(call.Argument), Completed);
-                    break;
-                case RegisterEvent.Operation.Write:
-                    proposer.Write(BitConverter.GetBytes(call.Argument), Completed);
-                    break;
-                default:
-                    proposer.Update(Change, Completed);
-                    break;
-            }
-        });
+                switch (kind)
+                {
+                    case RegisterEvent.Operation.Read:
+                        proposer.Read(Completed, bound > 0 && _registers.Fault == PlantedFault.IgnoresVersionBound ? long.MaxValue : bound);
+                        break;
+                    case RegisterEvent.Operation.Write when leaderless:
+                        proposer.WriteWithoutLead(BitConverter.GetBytes(call.Argument), Completed);
+                        break;
+                    case RegisterEvent.Operation.Write:
+                        proposer.Write(BitConverter.GetBytes(call.Argument), Completed);
+                        break;
+                    default:
+                        proposer.Update(Change, Completed);
+                        break;
+                }
+            });
         if (begun)
             World.Schedule(Timeout, () => Over(call));
         else if (_client < 1000)

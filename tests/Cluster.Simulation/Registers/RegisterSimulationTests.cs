@@ -2,7 +2,9 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Registers;
 
-/// <summary>Strong registers over thousands of schedules. CLUSTER_SIMULATION_SEEDS=20000 runs as many; the suite itself runs fewer.</summary>
+/// <summary>
+/// Strong registers over thousands of schedules. CLUSTER_SIMULATION_SEEDS=20000 runs as many; the suite itself runs fewer.
+/// </summary>
 public sealed class RegisterSimulationTests(ITestOutputHelper output)
 {
     [Fact]
@@ -64,7 +66,11 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
     [InlineData(PlantedFault.FoundsWithWhoAnswers)]
     internal void PlantedFault_IsFound(PlantedFault fault, string symptom = "not linearizable", int near = 1)
     {
-        var found = Seeds.FindFailure(3000, world => RegisterWorld.Run(world, fault, losesMap: fault == PlantedFault.FoundsWithWhoAnswers), failure => failure.Message.Contains(symptom, StringComparison.Ordinal), near);
+        var found = Seeds.FindFailure(
+            3000,
+            world => RegisterWorld.Run(world, fault, losesMap: fault == PlantedFault.FoundsWithWhoAnswers),
+            failure => failure.Message.Contains(symptom, StringComparison.Ordinal),
+            near);
         output.WriteLine($"{fault}: seed {found?.Seed}");
         Assert.NotNull(found);
     }

@@ -4,7 +4,9 @@ using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Registers;
 
-/// <summary>Five silos, two operators, clients, and everything that goes wrong; at the end all is mended and the history is checked.</summary>
+/// <summary>
+/// Five silos, two operators, clients, and everything that goes wrong; at the end all is mended and the history is checked.
+/// </summary>
 internal sealed partial class RegisterWorld
 {
     public const string ConfigurationKey = "configuration";
@@ -54,7 +56,9 @@ internal sealed partial class RegisterWorld
 
     public IReadOnlyCollection<SimulatedNode> Silos => _silos.Values;
 
-    /// <summary>Runs the world of a seed and checks its history. Silos that keep registers in memory lose all with each crash, no majority at once.</summary>
+    /// <summary>
+    /// Runs the world of a seed and checks its history. Silos that keep registers in memory lose all with each crash, no majority at once.
+    /// </summary>
     /// <exception cref="SimulationFailedException">A guarantee does not hold.</exception>
     public static SeedSummary Run(
         World world, PlantedFault fault = PlantedFault.None, bool isInMemory = false, bool losesMap = false, bool forgets = false) =>
@@ -86,7 +90,8 @@ internal sealed partial class RegisterWorld
     /// <summary>What the replicas that are up remember of a change that was overtaken.</summary>
     public bool? Trace(string register, ProposedChange change)
     {
-        var known = _silos.Values.Where(silo => silo is { IsUp: true, IsPaused: false }).Select(silo => ((SiloProcess)silo.Process!).Trace(register, change)).OfType<bool>().Distinct().ToList();
+        var known = _silos.Values.Where(silo => silo is { IsUp: true, IsPaused: false })
+            .Select(silo => ((SiloProcess)silo.Process!).Trace(register, change)).OfType<bool>().Distinct().ToList();
         if (known.Count > 1)
             throw new SimulationFailedException($"Replicas of {register} disagree about what became of {change}.");
         _found += known.Count;
@@ -97,7 +102,8 @@ internal sealed partial class RegisterWorld
     public bool HasStrangers(ReplicaConfiguration configuration) =>
         configuration.Members.Any(member => _journals[member.Name].Incarnation != member.Incarnation);
 
-    private static EpochEntry EpochOf(SimulatedJournal<JournalEntry> journal) => journal.Durable.OfType<EpochEntry>().LastOrDefault() ?? new EpochEntry(0, 0);
+    private static EpochEntry EpochOf(SimulatedJournal<JournalEntry> journal) =>
+        journal.Durable.OfType<EpochEntry>().LastOrDefault() ?? new EpochEntry(0, 0);
 
     private SeedSummary Run(bool forgets)
     {

@@ -3,7 +3,9 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Registers;
 
-/// <summary>A silo with one replica and with proposers for the operations of its clients: the shell that a real silo is, in virtual time.</summary>
+/// <summary>
+/// A silo with one replica and with proposers for the operations of its clients: the shell that a real silo is, in virtual time.
+/// </summary>
 internal sealed class SiloProcess : ISimulatedProcess
 {
     private static readonly TimeSpan WaitsForSilent = TimeSpan.FromMilliseconds(40);
@@ -58,7 +60,8 @@ internal sealed class SiloProcess : ISimulatedProcess
             case AskStandingMessage ask:
                 var standing = _replica.Stand();
                 var found = new FoundReplica(new ReplicaMember(_node.Name, _replica.Incarnation), _replica.Epoch, _replica.CompleteEpoch);
-                Hold(standing, () => World.Network.Send(_node, from, new StandingMessage(ask.Question, found, _registers.Kept(_node.Name))));
+                Hold(
+                    standing, () => World.Network.Send(_node, from, new StandingMessage(ask.Question, found, _registers.Kept(_node.Name))));
                 break;
             case FetchMessage fetch:
                 var fetched = _replica.Fetch(fetch.Request);
@@ -94,7 +97,9 @@ internal sealed class SiloProcess : ISimulatedProcess
 
     /// <summary>Every other proposer spares replicas when it reads, each starting with another one.</summary>
     private static RegisterProposer NewProposer(string register, long id, ReplicaConfiguration configuration) =>
-        id % 2 == 0 ? new RegisterProposer(register, id, configuration) : new RegisterProposer(register, id, configuration) { Rank = silo => (silo[^1] + (int)id) % 3 };
+        id % 2 == 0
+            ? new RegisterProposer(register, id, configuration)
+            : new RegisterProposer(register, id, configuration) { Rank = silo => (silo[^1] + (int)id) % 3 };
 
     private void OnCall(SimulatedNode from, CallMessage message)
     {
@@ -134,7 +139,9 @@ internal sealed class SiloProcess : ISimulatedProcess
             _transfer.Tally.StopWaiting(givenUp: []);
         if (_transfer.IsComplete || _registers.Fault == PlantedFault.VotesBeforeCaughtUp)
         {
-            var transfer = _transfer.IsComplete ? _transfer : new StateTransfer(_transfer.Configuration with { SourceEpoch = 0, Sources = [] });
+            var transfer = _transfer.IsComplete
+                ? _transfer
+                : new StateTransfer(_transfer.Configuration with { SourceEpoch = 0, Sources = [] });
             Hold(_replica.Install(transfer), () => { });
             var epoch = _transfer.Configuration.Epoch;
             _transfer = null;
@@ -150,7 +157,9 @@ internal sealed class SiloProcess : ISimulatedProcess
     {
         if (_replica.CompleteEpoch != epoch || _joinRequester is not { } requester)
             return;
-        Hold(new ReplicaResult<long>(epoch, [], long.MaxValue), () => World.Network.Send(_node, requester, new JoinedMessage(_node.Name, epoch)));
+        Hold(
+            new ReplicaResult<long>(epoch, [], long.MaxValue),
+            () => World.Network.Send(_node, requester, new JoinedMessage(_node.Name, epoch)));
     }
 
     /// <summary>Appends the entries and sends the answer when what it speaks of is durable.</summary>
@@ -187,7 +196,8 @@ internal sealed class SiloProcess : ISimulatedProcess
             foreach (var call in calls)
             {
                 if (_registers.Fault == PlantedFault.SkipsWriteBack && _readers.Contains(proposer.Id) && call.Request is not ReadRequest)
-                    proposer.Receive(call.Replica, call.Attempt, new ReplicaResponse(ReplicaAnswer.Done, call.Request.Epoch, RegisterState.Initial));
+                    proposer.Receive(
+                        call.Replica, call.Attempt, new ReplicaResponse(ReplicaAnswer.Done, call.Request.Epoch, RegisterState.Initial));
                 else
                     World.Network.Send(_node, _registers.Silo(call.Replica), new CallMessage(proposer.Id, call));
             }

@@ -19,7 +19,8 @@ internal sealed class VersionBounds
     /// <param name="bound">How many newer ones it might miss.</param>
     /// <param name="claimed">How many it says it may have missed.</param>
     /// <param name="start">When it was called.</param>
-    public void Read(string register, Carstamp version, long bound, long claimed, long start) => _reads.Add((register, version, bound, claimed, start));
+    public void Read(string register, Carstamp version, long bound, long claimed, long start) =>
+        _reads.Add((register, version, bound, claimed, start));
 
     /// <summary>The first read that missed more acknowledged writes than it might, or than it said; null when none did.</summary>
     public string? Check()
@@ -28,7 +29,8 @@ internal sealed class VersionBounds
         {
             var missed = _writes.Count(write => write.Register == read.Register && write.End < read.Start && write.Version > read.Version);
             if (missed > Math.Min(read.Bound, read.Claimed))
-                return $"A read of {read.Register} at {read.Start} gave version {read.Version} and missed {missed} versions, though it might miss {read.Bound} and told of {read.Claimed}.";
+                return $"A read of {read.Register} at {read.Start} gave version {read.Version} and missed {missed} versions, though it "
+                    + $"might miss {read.Bound} and told of {read.Claimed}.";
         }
 
         return null;

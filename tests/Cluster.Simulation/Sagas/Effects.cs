@@ -13,7 +13,8 @@ internal sealed class Effects(SagaWorld world)
 
     public bool IsInEffect(int saga, int step) => _inEffect.GetValueOrDefault((saga, step)) > 0;
 
-    public int Received(int saga, int step) => _received.Where(message => message.Key == SagaWorld.MessageKey(saga, step)).Sum(message => message.Value);
+    public int Received(int saga, int step) =>
+        _received.Where(message => message.Key == SagaWorld.MessageKey(saga, step)).Sum(message => message.Value);
 
     /// <summary>A driver cannot tell whether the steps that run in the record it has read were attempted.</summary>
     public void TakingOver(int saga, SagaRecord? record) => _asked.UnionWith(
@@ -44,9 +45,12 @@ internal sealed class Effects(SagaWorld world)
                 ? IsInEffect(request.Saga, other)
                 : world.Stored(saga)!.Steps[other].State == SagaStepState.Done;
             if (change > 0 && planned.Stage < stage && !isDone && !saga.Skipped.Contains(other))
-                throw new SimulationFailedException($"step {request.Step} of saga {request.Saga} took effect before step {other} of an earlier stage");
-            if (change < 0 && planned.Stage > stage && planned.CanCompensate && IsInEffect(request.Saga, other) && !saga.Skipped.Contains(other))
-                throw new SimulationFailedException($"step {request.Step} of saga {request.Saga} was undone before step {other} of a later stage");
+                throw new SimulationFailedException(
+                    $"step {request.Step} of saga {request.Saga} took effect before step {other} of an earlier stage");
+            if (change < 0 && planned.Stage > stage && planned.CanCompensate && IsInEffect(request.Saga, other)
+                && !saga.Skipped.Contains(other))
+                throw new SimulationFailedException(
+                    $"step {request.Step} of saga {request.Saga} was undone before step {other} of a later stage");
         }
     }
 

@@ -4,8 +4,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Sagas;
 
 /// <summary>
-/// A participant whose every request is one atomic, durable write: it never crashes, but is paused, and its messages are lost, late and doubled.
-/// It refuses and fails at random, before the effect and after it.
+/// A participant whose every request is one atomic, durable write: it never crashes, but is paused, and its messages are lost, late and
+/// doubled. It refuses and fails at random, before the effect and after it.
 /// </summary>
 internal sealed class ParticipantProcess(SagaWorld world, SimulatedNode node) : ISimulatedProcess
 {
@@ -22,7 +22,10 @@ internal sealed class ParticipantProcess(SagaWorld world, SimulatedNode node) : 
                 world.World.Network.Send(node, from, new StepReply(request, Carry(request)));
                 break;
             case MessageRequest request:
-                if (_ledger.Enter(world.Fault == SagaFault.MessagesWithoutKey ? $"{request.Key}/{world.World.Steps}" : request.Key, SagaOperation.Run, default) == LedgerVerdict.Proceed)
+                if (_ledger.Enter(
+                    world.Fault == SagaFault.MessagesWithoutKey ? $"{request.Key}/{world.World.Steps}" : request.Key,
+                    SagaOperation.Run,
+                    default) == LedgerVerdict.Proceed)
                     world.Effects.Received(request);
                 world.World.Network.Send(node, from, new MessageReply(request));
                 break;
@@ -43,7 +46,9 @@ internal sealed class ParticipantProcess(SagaWorld world, SimulatedNode node) : 
         if (isFresh && random.Chance(world.RefusalRate))
         {
             if (random.Chance(0.5) && !world.Sagas[request.Saga].Plan.IsForwardOnly(request.Step))
-                return _ledger.Enter(key, SagaOperation.Compensate, default) is LedgerVerdict.NothingToUndo or LedgerVerdict.AlreadyDone ? StepAnswer.Closed : StepAnswer.Error;
+                return _ledger.Enter(key, SagaOperation.Compensate, default) is LedgerVerdict.NothingToUndo or LedgerVerdict.AlreadyDone
+                    ? StepAnswer.Closed
+                    : StepAnswer.Error;
             _refused.Add(request.Attempt);
             return StepAnswer.Refused;
         }

@@ -64,7 +64,8 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
         var random = world.World.Random;
         for (var step = 0; step < saga.Plan.Steps.Count; step++)
         {
-            if (_driver.Wanted.Steps[step] is { State: SagaStepState.Compensating, IsStuck: true } && saga.CannotUndo(step) && random.Chance(0.5)
+            if (_driver.Wanted.Steps[step] is { State: SagaStepState.Compensating, IsStuck: true } && saga.CannotUndo(step)
+                && random.Chance(0.5)
                 && _driver.Skip(saga.Plan.Steps[step].Name, "operator", "cannot be undone", Now) is null)
                 saga.Skipped.Add(step);
         }
@@ -128,11 +129,12 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
         SetAlarm();
     }
 
-    private void Save(SagaRecord record, bool wasUnknown) => world.Store.Write(node, Key, record, world.Fault == SagaFault.NoFencing ? world.ETagOf(Key) : _eTag, eTag =>
-    {
-        _eTag = eTag;
-        Saved();
-    }, () => Conflicted(record), () => node.After(TimeSpan.FromMilliseconds(5), () => Save(record, wasUnknown: true)));
+    private void Save(SagaRecord record, bool wasUnknown) =>
+        world.Store.Write(node, Key, record, world.Fault == SagaFault.NoFencing ? world.ETagOf(Key) : _eTag, eTag =>
+        {
+            _eTag = eTag;
+            Saved();
+        }, () => Conflicted(record), () => node.After(TimeSpan.FromMilliseconds(5), () => Save(record, wasUnknown: true)));
 
     /// <summary>Somebody's write is there: this driver's own, when an answer was lost, or another's.</summary>
     private void Conflicted(SagaRecord record) => world.Store.Read(node, Key, (value, eTag) =>
@@ -199,7 +201,8 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
         {
             var mustSucceed = saga.Plan.MustSucceed(step);
             var isClosed = answer == StepAnswer.Closed;
-            if (answer is StepAnswer.Refused or StepAnswer.Closed && !saga.Plan.IsForwardOnly(step) && (!mustSucceed || _driver!.IsSure(step, run.HadUnknown, isClosed)))
+            if (answer is StepAnswer.Refused or StepAnswer.Closed && !saga.Plan.IsForwardOnly(step)
+                && (!mustSucceed || _driver!.IsSure(step, run.HadUnknown, isClosed)))
             {
                 _runs.Remove(step);
                 _driver!.Refused(step, "refused", run.HadUnknown, isClosed, Now);

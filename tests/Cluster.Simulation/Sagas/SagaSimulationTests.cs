@@ -2,7 +2,10 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Sagas;
 
-/// <summary>The driver of sagas and the participants' barrier under crashes at every step, lost, late and doubled messages, and two activations at once.</summary>
+/// <summary>
+/// The driver of sagas and the participants' barrier under crashes at every step, lost, late and doubled messages, and two activations at
+/// once.
+/// </summary>
 public sealed class SagaSimulationTests
 {
     [Fact]

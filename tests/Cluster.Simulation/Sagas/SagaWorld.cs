@@ -5,8 +5,9 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Sagas;
 
 /// <summary>
-/// Three silos, three participants and a few sagas. Silos crash, pause and come back; sagas are activated where it pleases chance, twice at once as well;
-/// messages are lost, late and doubled; writes fail and take effect all the same. After a while the world heals, and every saga must end.
+/// Three silos, three participants and a few sagas. Silos crash, pause and come back; sagas are activated where it pleases chance, twice at
+/// once as well; messages are lost, late and doubled; writes fail and take effect all the same. After a while the world heals, and every
+/// saga must end.
 /// </summary>
 internal sealed class SagaWorld
 {
@@ -87,7 +88,8 @@ internal sealed class SagaWorld
         for (var saga = 0; saga < Sagas.Count; saga++)
         {
             var number = saga;
-            World.Schedule(World.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(300)), () => Activate(World.Random.Pick(_silos), number));
+            World.Schedule(
+                World.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(300)), () => Activate(World.Random.Pick(_silos), number));
         }
 
         Repeat(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(300), () =>
@@ -107,8 +109,10 @@ internal sealed class SagaWorld
         });
 
         // Activations that nobody asked for: a second one beside the first, now and then.
-        Repeat(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(400), () => Activate(World.Random.Pick(_silos), World.Random.Next(Sagas.Count)));
-        Repeat(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(400), () => Operate(World.Random.Pick(_silos), World.Random.Next(Sagas.Count)));
+        Repeat(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(400), () =>
+            Activate(World.Random.Pick(_silos), World.Random.Next(Sagas.Count)));
+        Repeat(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(400), () =>
+            Operate(World.Random.Pick(_silos), World.Random.Next(Sagas.Count)));
         Repeat(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(150), () => Callers.Call(World.Random.Pick(_silos)));
         var oldSilo = World.AddNode("old-silo");
         oldSilo.Start(node => new OldSiloProcess(this, node));
@@ -185,7 +189,8 @@ internal sealed class SagaWorld
                     _ => throw new SimulationFailedException($"step {step} of saga {saga.Number}, which is {record.State}, is {state}"),
                 };
                 if (inEffect != expected)
-                    throw new SimulationFailedException($"step {step} of saga {saga.Number} is {state} and {(inEffect ? "" : "not ")}in effect");
+                    throw new SimulationFailedException(
+                        $"step {step} of saga {saga.Number} is {state} and {(inEffect ? "" : "not ")}in effect");
                 if (record.State == SagaState.Compensated && state == SagaStepState.Done)
                     throw new SimulationFailedException($"saga {saga.Number} is compensated and step {step} is done");
                 if (record.State == SagaState.Completed && state != SagaStepState.Done)
@@ -210,6 +215,7 @@ internal sealed class SagaWorld
         if (record.Steps[step].State == SagaStepState.Done && saga.Sends(step) && received != 1 && !mayBeDropped)
             throw new SimulationFailedException($"step {step} of saga {saga.Number} is done and its message took effect {received} times");
         if (record.Steps[step].State is SagaStepState.Waiting or SagaStepState.Refused && received != 0)
-            throw new SimulationFailedException($"step {step} of saga {saga.Number} is {record.Steps[step].State} and its message took effect");
+            throw new SimulationFailedException(
+                $"step {step} of saga {saga.Number} is {record.Steps[step].State} and its message took effect");
     }
 }

@@ -16,7 +16,8 @@ internal sealed record Sale(string Shop, int Money, DateTime Time);
 internal sealed record Turnover(string Shop, DateTime Start, long Sales, long Money);
 
 /// <summary>
-/// A stream with all kinds of operators over several inputs whose events are out of order and now and then too late. Its results are compared with what plain loops over the events give.
+/// A stream with all kinds of operators over several inputs whose events are out of order and now and then too late. Its results are
+/// compared with what plain loops over the events give.
 /// </summary>
 internal static class StreamScenario
 {
@@ -35,7 +36,8 @@ internal static class StreamScenario
         var views = 0;
         try
         {
-            simulation.Run(troubles: world.Random.Next(10), () => views += world.Random.Next(60) == 0 && CheckView(simulation, inputs) ? 1 : 0);
+            simulation.Run(
+                troubles: world.Random.Next(10), () => views += world.Random.Next(60) == 0 && CheckView(simulation, inputs) ? 1 : 0);
         }
         catch (InvalidOperationException e)
         {
@@ -48,9 +50,15 @@ internal static class StreamScenario
         var (sessions, lateForSessions) = Sessions(inputs);
         var counted = inputs.SelectMany(input => input).ToList();
         Compare("windows", Windows(sales.Where(sale => sale.IsOnTime).Select(sale => sale.Sale)), simulated.ResultsOf<Turnover>(0));
-        Compare("windows of windows", WindowsOfWindows(sales.Where(sale => sale.IsOnTime).Select(sale => sale.Sale)), simulated.ResultsOf<Turnover>(1));
+        Compare(
+            "windows of windows",
+            WindowsOfWindows(sales.Where(sale => sale.IsOnTime).Select(sale => sale.Sale)),
+            simulated.ResultsOf<Turnover>(1));
         Compare("late events", sales.Where(sale => !sale.IsOnTime).Select(sale => sale.Sale), simulated.ResultsOf<Sale>(2));
-        Compare("sums without end", inputs.SelectMany(input => input).GroupBy(sale => sale.Shop).Select(shop => Sum(shop, default)), simulated.ResultsOf<Turnover>(3));
+        Compare(
+            "sums without end",
+            inputs.SelectMany(input => input).GroupBy(sale => sale.Shop).Select(shop => Sum(shop, default)),
+            simulated.ResultsOf<Turnover>(3));
         Compare("sessions", sessions, simulated.ResultsOf<Turnover>(4));
         Compare("late for sessions", lateForSessions, simulated.ResultsOf<Sale>(5));
         Compare("shops by their number of sales", ByNumber(counted), simulated.ResultsOf<Turnover>(6));
@@ -69,7 +77,8 @@ internal static class StreamScenario
         Compare("events", [record.Events, record.Events], [all.Sum(input => input.Length), accounted]);
         var late = sales.Count(sale => !sale.IsOnTime) + lateForSessions.Count;
         Compare("late events, and those by idleness", [late, 0], [record.Late, record.Counts.LateByIdleness]);
-        return new SeedSummary().With("views", views).With("deaths", simulation.Deaths).With("epochs", simulation.Record.Epoch).With("late", sales.Count(sale => !sale.IsOnTime));
+        return new SeedSummary().With("views", views).With("deaths", simulation.Deaths).With("epochs", simulation.Record.Epoch)
+            .With("late", sales.Count(sale => !sale.IsOnTime));
     }
 
     /// <summary>A view has the events up to the committed positions, and no others. False when it cannot be read now.</summary>
@@ -80,7 +89,8 @@ internal static class StreamScenario
             return false;
         }
 
-        var committed = inputs.SelectMany((input, i) => input.Take(int.Parse(record.Parts.GetValueOrDefault($"0:{i}")?.Position ?? "0", CultureInfo.InvariantCulture)));
+        var committed = inputs.SelectMany(
+            (input, i) => input.Take(int.Parse(record.Parts.GetValueOrDefault($"0:{i}")?.Position ?? "0", CultureInfo.InvariantCulture)));
         Compare("view", Good(committed).GroupBy(sale => sale.Shop).Select(shop => Sum(shop, default)), ViewFormat<Turnover>.Read(rows));
         return true;
     }
@@ -94,7 +104,8 @@ internal static class StreamScenario
         var all = byShop.TumblingWindow(3 * Size).GroupBy(turnover => "all")
             .Select(g => new Turnover(g.Key, g.Start, g.Sum(turnover => turnover.Sales), g.Sum(turnover => turnover.Money)));
         var forever = sales.GroupBy(sale => sale.Shop).Select(g => new Turnover(g.Key, default, g.Count(), g.Sum(sale => sale.Money)));
-        var sessions = timed.SessionWindow(Gap).GroupBy(sale => sale.Shop).Select(g => new Turnover(g.Key, g.Start, g.Count(), g.Sum(sale => sale.Money)));
+        var sessions = timed.SessionWindow(Gap).GroupBy(sale => sale.Shop)
+            .Select(g => new Turnover(g.Key, g.Start, g.Count(), g.Sum(sale => sale.Money)));
         var byNumber = forever.Where(shop => shop.Sales % 3 > 0).GroupBy(shop => shop.Sales % 4)
             .Select(g => new Turnover($"{g.Key}", default, g.Count(), g.Max(shop => shop.Money)));
 
@@ -186,7 +197,8 @@ internal static class StreamScenario
         return (sessions.ConvertAll(session => Sum(session, session.Min(sale => sale.Time))), late);
     }
 
-    private static Turnover Sum(IEnumerable<Sale> sales, DateTime start) => new(sales.First().Shop, start, sales.Count(), sales.Sum(sale => sale.Money));
+    private static Turnover Sum(IEnumerable<Sale> sales, DateTime start) =>
+        new(sales.First().Shop, start, sales.Count(), sales.Sum(sale => sale.Money));
 
     private static DateTime StartOf(DateTime time, TimeSpan size) => new(time.Ticks - (time.Ticks % size.Ticks), time.Kind);
 
@@ -201,7 +213,8 @@ internal static class StreamScenario
             var lost = missing.ToList();
             lost.RemoveAll(found.Remove);
             throw new SimulationFailedException(
-                $"{what}: {missing.Count} results are right and {results.Count} came. Missing: {string.Join("; ", lost.Take(3))}. Too many: {string.Join("; ", found.Take(3))}.");
+                $"{what}: {missing.Count} results are right and {results.Count} came. Missing: {string.Join("; ", lost.Take(3))}. "
+                + $"Too many: {string.Join("; ", found.Take(3))}.");
         }
     }
 }

@@ -37,7 +37,8 @@ public sealed class StreamSimulationTests(ITestOutputHelper output)
             _ => StreamRules.Standard,
         };
 
-        var found = Seeds.FindFailure(SeedsUntilFound, world => StreamScenario.Run(world, rules, isFenced: rules != StreamRules.Standard), _ => true, near);
+        var found = Seeds.FindFailure(
+            SeedsUntilFound, world => StreamScenario.Run(world, rules, isFenced: rules != StreamRules.Standard), _ => true, near);
 
         Assert.True(found is not null, $"{SeedsUntilFound} seeds did not show that the stream {fault}.");
         output.WriteLine($"seed {found.Value.Seed}: {found.Value.Failure.Message}");

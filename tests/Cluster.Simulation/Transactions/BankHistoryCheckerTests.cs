@@ -17,23 +17,29 @@ public sealed class BankHistoryCheckerTests
         Snapshot(70, 70, 123, 107)));
 
     [Fact]
-    public void Check_TotalThatIsNotConserved_IsFound() => AssertFound("has 290 in place of 300", Snapshot(0, 100, 90, 100), Snapshot(10, 100, 100, 100));
+    public void Check_TotalThatIsNotConserved_IsFound() =>
+        AssertFound("has 290 in place of 300", Snapshot(0, 100, 90, 100), Snapshot(10, 100, 100, 100));
 
     [Fact]
     public void Check_NegativeAccount_IsFound() => AssertFound("account/1 at -10", Snapshot(0, 100, -10, 210), Snapshot(10, 100, 100, 100));
 
     [Fact]
-    public void Check_CommittedTransferThatIsLost_IsFound() => AssertFound("account/0 has +30", Transfer(10, Outcome.Ok, 0, 1, 30), Snapshot(20, 100, 100, 100));
+    public void Check_CommittedTransferThatIsLost_IsFound() =>
+        AssertFound("account/0 has +30", Transfer(10, Outcome.Ok, 0, 1, 30), Snapshot(20, 100, 100, 100));
 
     [Fact]
-    public void Check_TransferThatTookEffectTwice_IsFound() => AssertFound("account/1 has +30", Transfer(10, Outcome.Ok, 0, 1, 30), Snapshot(20, 40, 160, 100));
+    public void Check_TransferThatTookEffectTwice_IsFound() =>
+        AssertFound("account/1 has +30", Transfer(10, Outcome.Ok, 0, 1, 30), Snapshot(20, 40, 160, 100));
 
     [Fact]
-    public void Check_AbortedTransferThatTookEffect_IsFound() => AssertFound("account/1 has +30", Transfer(10, Outcome.Failed, 0, 1, 30), Snapshot(20, 70, 130, 100));
+    public void Check_AbortedTransferThatTookEffect_IsFound() =>
+        AssertFound("account/1 has +30", Transfer(10, Outcome.Failed, 0, 1, 30), Snapshot(20, 70, 130, 100));
 
     [Fact]
     public void Check_HalfATransferOfUnknownOutcome_IsFound() =>
-        AssertFound("No choice among 2 transfer(s)", Transfer(10, Outcome.Unknown, 0, 1, 30), Transfer(10, Outcome.Unknown, 1, 2, 4), Snapshot(20, 70, 100, 130));
+        AssertFound(
+            "No choice among 2 transfer(s)", Transfer(10, Outcome.Unknown, 0, 1, 30), Transfer(10, Outcome.Unknown, 1, 2, 4), Snapshot(
+            20, 70, 100, 130));
 
     [Fact]
     public void Check_ListThatLosesAnElement_IsFound() => AssertFound(
@@ -50,10 +56,14 @@ public sealed class BankHistoryCheckerTests
         try
         {
             var history = new History();
-            history.Add(Entry(1, Outcome.Ok, new TransactionStep("r", "x", 1), new TransactionStep("r", "l", null, [7]), new TransactionStep("append", "l", 9)));
+            history.Add(
+                Entry(1, Outcome.Ok, new TransactionStep("r", "x", 1), new TransactionStep("r", "l", null, [7]), new TransactionStep(
+                    "append", "l", 9)));
             history.Save(path);
 
-            Assert.Equal("""{"client":1,"op":"txn","ops":[["r","x",1],["r","l",[7]],["append","l",9]],"start_ns":1,"end_ns":6,"ok":true}""", File.ReadLines(path).First());
+            Assert.Equal(
+                """{"client":1,"op":"txn","ops":[["r","x",1],["r","l",[7]],["append","l",9]],"start_ns":1,"end_ns":6,"ok":true}""",
+                File.ReadLines(path).First());
             History.Load(path).Save(path + "2");
             Assert.Equal(File.ReadAllText(path), File.ReadAllText(path + "2"));
         }
@@ -64,9 +74,11 @@ public sealed class BankHistoryCheckerTests
         }
     }
 
-    private static IReadOnlyList<string> Check(params HistoryEntry[] history) => BankHistoryChecker.Check(history, accounts: 3, opening: 100);
+    private static IReadOnlyList<string> Check(params HistoryEntry[] history) =>
+        BankHistoryChecker.Check(history, accounts: 3, opening: 100);
 
-    private static void AssertFound(string what, params HistoryEntry[] history) => Assert.Contains(Check(history), found => found.Contains(what, StringComparison.Ordinal));
+    private static void AssertFound(string what, params HistoryEntry[] history) =>
+        Assert.Contains(Check(history), found => found.Contains(what, StringComparison.Ordinal));
 
     private static HistoryEntry Snapshot(long start, params long[] balances) =>
         Entry(start, Outcome.Ok, [.. balances.Select((balance, account) => new TransactionStep("r", $"account/{account}", balance))]);

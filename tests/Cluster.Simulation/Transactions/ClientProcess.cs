@@ -71,7 +71,8 @@ internal sealed class ClientProcess : ISimulatedProcess
             switch (effect)
             {
                 case SendEffect send:
-                    _world.World.Network.Send(_node, _world.Directory.Locate(send.Participant), new RequestMessage(send.Participant, send.Request, null));
+                    _world.World.Network.Send(
+                        _node, _world.Directory.Locate(send.Participant), new RequestMessage(send.Participant, send.Request, null));
                     break;
                 case SetDecisionEffect set:
                     _world.Decide(_node, set.Transaction, set.Decision, held =>

@@ -7,7 +7,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Simulation.Transactions;
 
 /// <summary>
-/// Has declared transactions carried out, up to two at a time in one session, and asks again, at any sequencer, until each is answered; of some it does not wait for the answer.
+/// Has declared transactions carried out, up to two at a time in one session, and asks again, at any sequencer, until each is answered; of
+/// some it does not wait for the answer.
 /// </summary>
 internal sealed class DeclaredCaller
 {
@@ -67,7 +68,8 @@ internal sealed class DeclaredCaller
     {
         if (_session != 0 || _world.IsStopping || _client.Node.Life != _life)
             return;
-        _world.World.Network.Send(_client.Node, Random.Pick(_world.Sequencers), new DeclaredMessage(_caller, 0, DeclaredAcknowledgement.None, new DeclaredRequest(0, _caller, null)));
+        _world.World.Network.Send(_client.Node, Random.Pick(_world.Sequencers), new DeclaredMessage(
+            _caller, 0, DeclaredAcknowledgement.None, new DeclaredRequest(0, _caller, null)));
         _client.Node.After(Random.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(120)), AskForSession);
     }
 
@@ -83,7 +85,8 @@ internal sealed class DeclaredCaller
 
         var entry = _world.Record();
         var items = _world.Items.Where(_ => Random.Chance(0.4)).Select(item => new DeclaredItem(item.Participant, item.Item)).ToList();
-        var accounts = _world.Accounts.Where(_ => Random.Chance(0.5)).Take(2).Select(account => new DeclaredItem(account, TransactionWorld.Account)).ToList();
+        var accounts = _world.Accounts.Where(_ => Random.Chance(0.5)).Take(2)
+            .Select(account => new DeclaredItem(account, TransactionWorld.Account)).ToList();
         var appends = items.Where(_ => Random.Chance(0.6)).ToDictionary(item => item, _ => _world.NextElement());
         entry.Appends.AddRange(appends.Select(append => ($"{append.Key.Participant}/{append.Key.Item}", append.Value)));
         var call = new Call(entry, new ListTransaction([.. items, .. accounts], appends, Random.Chance(0.1)));
@@ -100,22 +103,28 @@ internal sealed class DeclaredCaller
             return;
         var acknowledgement = new DeclaredAcknowledgement(_number, [.. _open.Keys]);
         _world.World.Network.Send(
-            _client.Node, Random.Pick(_world.Sequencers), new DeclaredMessage(_caller, session, acknowledgement, new DeclaredRequest(session, number, call.Transaction)));
+            _client.Node,
+            Random.Pick(_world.Sequencers),
+            new DeclaredMessage(_caller, session, acknowledgement, new DeclaredRequest(session, number, call.Transaction)));
         _client.Node.After(Random.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(120)), () => Ask(session, number, call));
     }
 
-    private void GiveUp(long session, long number, Call call) => _client.Node.After(Random.Between(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(60)), () =>
-    {
-        if (_session != session || !_open.Remove(number))
-            return;
-        _world.Count("declared given up");
-        Next();
-    });
+    private void GiveUp(long session, long number, Call call) =>
+        _client.Node.After(Random.Between(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(60)), () =>
+        {
+            if (_session != session || !_open.Remove(number))
+                return;
+            _world.Count("declared given up");
+            Next();
+        });
 
     private sealed record Call(ListAppendTransaction Entry, ListTransaction Transaction);
 
-    /// <summary>Reads lists, appends to some of them, and moves one between two accounts. Some throw when they have done all that.</summary>
-    private sealed class ListTransaction(IReadOnlyList<DeclaredItem> items, Dictionary<DeclaredItem, int> appends, bool throws) : DeclaredTransaction
+    /// <summary>
+    /// Reads lists, appends to some of them, and moves one between two accounts. Some throw when they have done all that.
+    /// </summary>
+    private sealed class ListTransaction(IReadOnlyList<DeclaredItem> items, Dictionary<DeclaredItem, int> appends, bool throws)
+        : DeclaredTransaction
     {
         public bool Throws => throws;
 
@@ -142,7 +151,8 @@ internal sealed class DeclaredCaller
             return throws ? throw new InvalidOperationException("It was to throw.") : Bytes([.. result]);
         }
 
-        public override byte[]? Describe(Exception failure) => failure.Message == "It was to throw." ? null : throw new SimulationFailedException(failure.Message);
+        public override byte[]? Describe(Exception failure) =>
+            failure.Message == "It was to throw." ? null : throw new SimulationFailedException(failure.Message);
 
         /// <summary>Enters what it has read into the history.</summary>
         public void Tell(byte[]? result, ListAppendTransaction entry)

@@ -80,7 +80,9 @@ public sealed class ListAppendCheckerTests
         Rejected("G-single", unknown, Committed(2, 10, 20, reads: [("x", [1]), ("y", [])]));
     }
 
-    /// <summary>Small random histories, against the definition: is there an order that respects real time and explains every read?</summary>
+    /// <summary>
+    /// Small random histories, against the definition: is there an order that respects real time and explains every read?
+    /// </summary>
     [Fact]
     public void Checker_OnSmallHistories_AgreesWithTryingEveryOrder()
     {
@@ -96,7 +98,9 @@ public sealed class ListAppendCheckerTests
         Assert.True(accepted > 500 && rejected > 500, $"{accepted} accepted and {rejected} rejected: the histories are one-sided.");
     }
 
-    /// <summary>Reads see some prefix of what was appended to the key in one arbitrary order, which is known since the last transaction reads all.</summary>
+    /// <summary>
+    /// Reads see some prefix of what was appended to the key in one arbitrary order, which is known since the last transaction reads all.
+    /// </summary>
     private static List<ListAppendTransaction> Make(((int Key, bool Appends, int Prefix)[] Operations, long Start, long Length)[] raw)
     {
         var history = new List<ListAppendTransaction>();

@@ -2,7 +2,10 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Transactions;
 
-/// <summary>Says on which silo a participant is active. As the real one it is eventually consistent: for a while after a move some still go to the old place.</summary>
+/// <summary>
+/// Says on which silo a participant is active. As the real one it is eventually consistent: for a while after a move some still go to the
+/// old place.
+/// </summary>
 internal sealed class ParticipantDirectory(World world)
 {
     private readonly Dictionary<string, (SimulatedNode Now, SimulatedNode Before, TimeSpan Until)> _places = [];

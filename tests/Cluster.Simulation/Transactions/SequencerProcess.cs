@@ -16,7 +16,9 @@ internal sealed class SequencerProcess : ISimulatedProcess
     public SequencerProcess(TransactionWorld world, SimulatedNode node)
     {
         (_world, _node) = (world, node);
-        var patient = world.Fault.IsCalm ? world.CoordinatorSettings : world.CoordinatorSettings with { Deadline = TimeSpan.FromMilliseconds(300) };
+        var patient = world.Fault.IsCalm
+            ? world.CoordinatorSettings
+            : world.CoordinatorSettings with { Deadline = TimeSpan.FromMilliseconds(300) };
         var settings = new BatchSequencerSettings
         {
             MaxBatch = 4,
@@ -26,7 +28,10 @@ internal sealed class SequencerProcess : ISimulatedProcess
             Coordinator = patient,
             Borrowing = world.Borrowing,
         };
-        _sequencer = new BatchSequencer(world.NextOwner(), world.Accounts[0], settings, world.Fault.Declared, world.Fault.Coordinator) { MayBorrow = world.Fault.Borrows };
+        _sequencer = new BatchSequencer(world.NextOwner(), world.Accounts[0], settings, world.Fault.Declared, world.Fault.Coordinator)
+        {
+            MayBorrow = world.Fault.Borrows,
+        };
         Tick();
     }
 
@@ -65,12 +70,15 @@ internal sealed class SequencerProcess : ISimulatedProcess
     {
         foreach (var effect in _sequencer.TakeEffects())
         {
-            if (_world.CrashesAt(_node, $"sequencer's {(effect is SendEffect { Request: var request } ? request.GetType().Name : effect.GetType().Name)}"))
+            if (_world.CrashesAt(
+                _node, $"sequencer's {(effect is SendEffect { Request: var request } ? request.GetType().Name : effect.GetType().Name)}"))
                 return false;
-            if (effect is SendEffect { Request: PrepareRequest { Values: { } values, Writers.Count: 1 } } && values.ContainsKey(BatchLoans.Item))
+            if (effect is SendEffect { Request: PrepareRequest { Values: { } values, Writers.Count: 1 } }
+                && values.ContainsKey(BatchLoans.Item))
                 _world.Count("batches at the home alone");
             if (effect is SendEffect send)
-                _world.World.Network.Send(_node, _world.Directory.Locate(send.Participant), new RequestMessage(send.Participant, send.Request, null));
+                _world.World.Network.Send(
+                    _node, _world.Directory.Locate(send.Participant), new RequestMessage(send.Participant, send.Request, null));
         }
 
         foreach (var answer in _sequencer.TakeAnswers())

@@ -57,7 +57,8 @@ internal sealed class SiloProcess : ISimulatedProcess
         _world.Store.Read(_node, name, (value, eTag) =>
         {
             var record = _world.Fault.Load((ParticipantRecord?)value ?? ParticipantRecord.Empty).TakeOver(_world.NextOwner());
-            _world.Store.Write(_node, name, record, eTag, written => Begin(name, record, written), () => Retry(name), () => FindOut(name, record));
+            _world.Store.Write(
+                _node, name, record, eTag, written => Begin(name, record, written), () => Retry(name), () => FindOut(name, record));
         }, () => Retry(name));
     }
 
@@ -122,11 +123,13 @@ internal sealed class SiloProcess : ISimulatedProcess
                     break;
                 case AskEffect ask:
                     _world.Count("inquiries");
-                    _world.World.Network.Send(_node, _world.Directory.Locate(ask.Participant), new RequestMessage(ask.Participant, ask.Request, name));
+                    _world.World.Network.Send(
+                        _node, _world.Directory.Locate(ask.Participant), new RequestMessage(ask.Participant, ask.Request, name));
                     break;
                 case TellEffect tell:
                     _world.Count("told");
-                    _world.World.Network.Send(_node, _world.Directory.Locate(tell.Participant), new RequestMessage(tell.Participant, tell.Request, null));
+                    _world.World.Network.Send(
+                        _node, _world.Directory.Locate(tell.Participant), new RequestMessage(tell.Participant, tell.Request, null));
                     break;
                 case RecallEffect recall:
                     _world.Count("recalls");
@@ -137,7 +140,8 @@ internal sealed class SiloProcess : ISimulatedProcess
                     break;
                 case AbortDecisionEffect abort:
                     _world.Count("decisions in doubt");
-                    _world.Decide(_node, abort.Transaction, Decision.Aborted, held => Continue(name, participant, () => participant.Decided(abort.Session, held, Now)));
+                    _world.Decide(_node, abort.Transaction, Decision.Aborted, held =>
+                        Continue(name, participant, () => participant.Decided(abort.Session, held, Now)));
                     break;
             }
         }
@@ -156,7 +160,11 @@ internal sealed class SiloProcess : ISimulatedProcess
         if (_world.Fault.ChecksStamps)
             _world.Store.Write(_node, name, sync.Record, _eTags[participant], Written, Look, () => Tell(null));
         else
-            _world.Store.Read(_node, name, (_, eTag) => _world.Store.Write(_node, name, sync.Record, eTag, Written, () => Tell(null), () => Tell(null)), () => Tell(null));
+            _world.Store.Read(
+                _node,
+                name,
+                (_, eTag) => _world.Store.Write(_node, name, sync.Record, eTag, Written, () => Tell(null), () => Tell(null)),
+                () => Tell(null));
 
         void Written(long eTag)
         {

@@ -40,8 +40,10 @@ internal sealed record TransactionFault
         new Dictionary<string, (TransactionFault, string[])>
         {
             ["a vote leaves before the promise is durable"] = (With(new Hasty(request => request is not PrepareRequest)), Inconsistent),
-            ["reads are confirmed without a look at the register"] = (With(new Hasty(request => request is not ValidateRequest)), Inconsistent),
-            ["a commit is told before it is durable"] = (With(new Hasty(request => request is not (InquiryRequest or CommitRequest))), Inconsistent),
+            ["reads are confirmed without a look at the register"] =
+                (With(new Hasty(request => request is not ValidateRequest)), Inconsistent),
+            ["a commit is told before it is durable"] =
+                (With(new Hasty(request => request is not (InquiryRequest or CommitRequest))), Inconsistent),
             ["a writer says that it has applied what is not durable"] = (With(new TellsEarly()), Inconsistent),
             ["a commit is forgotten before it is durable"] = (With(new ForgetsEarly()), Inconsistent),
             ["a commit is forgotten that its coordinator may ask about"] = (With(new ForgetsUnasked()), Inconsistent),
@@ -53,10 +55,13 @@ internal sealed record TransactionFault
             ["commits are forgotten at once"] = (With(new ForgetsCommits()), Inconsistent),
             ["a participant in doubt gives up alone"] = (With(new GivesUp()), Inconsistent),
             ["readers without locks don't look at promises"] = (With(new BlindToPromises()), Inconsistent),
-            ["snapshots are confirmed without a look at the register"] = (With(new Hasty(request => request is not CheckRequest)), Inconsistent),
+            ["snapshots are confirmed without a look at the register"] =
+                (With(new Hasty(request => request is not CheckRequest)), Inconsistent),
             ["nobody is wounded"] = (With(new NoWounds()) with { IsCalm = true }, ["no progress"]),
-            ["promises are lost in a restart"] = (new TransactionFault { Load = record => record with { Prepared = default } }, Inconsistent),
-            ["remembered commits are lost in a restart"] = (new TransactionFault { Load = record => record with { Committed = default } }, Inconsistent),
+            ["promises are lost in a restart"] =
+                (new TransactionFault { Load = record => record with { Prepared = default } }, Inconsistent),
+            ["remembered commits are lost in a restart"] =
+                (new TransactionFault { Load = record => record with { Committed = default } }, Inconsistent),
             ["epochs are ignored"] = (new TransactionFault { ChecksStamps = false }, Inconsistent),
             ["a decision can be changed"] = (new TransactionFault { DecisionsStay = false }, Inconsistent),
             ["registers are not waited for"] = (new TransactionFault { WaitsForRegisters = false }, Inconsistent),
@@ -64,14 +69,19 @@ internal sealed record TransactionFault
             ["one vote is not waited for"] = (With(new OneVoteLess()), Inconsistent),
             ["readers are not asked before writers prepare"] = (With(new ReadersLast()), Inconsistent),
             ["the deadline aborts what others can commit"] = (With(new LateAbort()), Inconsistent),
-            ["a declared transaction that is asked for again runs again"] = (new TransactionFault { Declared = new ForgetsResults() }, Inconsistent),
-            ["a late copy of a declared transaction runs again"] = (new TransactionFault { Declared = new BlindToLateCopies() }, Inconsistent),
+            ["a declared transaction that is asked for again runs again"] =
+                (new TransactionFault { Declared = new ForgetsResults() }, Inconsistent),
+            ["a late copy of a declared transaction runs again"] =
+                (new TransactionFault { Declared = new BlindToLateCopies() }, Inconsistent),
             ["a session that was dropped is known again"] = (new TransactionFault { Declared = new ReopensSessions() }, Inconsistent),
-            ["what a declared transaction wrote before it threw stays"] = (new TransactionFault { Declared = new KeepsFailures() }, Inconsistent),
+            ["what a declared transaction wrote before it threw stays"] =
+                (new TransactionFault { Declared = new KeepsFailures() }, Inconsistent),
             ["a batch is answered before it is committed"] = (new TransactionFault { Declared = new AnswersEarly() }, Inconsistent),
-            ["a sequencer trusts its own list of borrowed items"] = (new TransactionFault { Borrows = true, Declared = new TrustsItsLoans() }, Inconsistent),
+            ["a sequencer trusts its own list of borrowed items"] =
+                (new TransactionFault { Borrows = true, Declared = new TrustsItsLoans() }, Inconsistent),
             ["a returned item stays at the home"] = (new TransactionFault { Borrows = true, Declared = new KeepsReturned() }, Inconsistent),
-            ["a return is younger than who waits for it"] = (new TransactionFault { Borrows = true, IsCalm = true, Declared = new ReturnsYoung() }, ["no progress"]),
+            ["a return is younger than who waits for it"] =
+                (new TransactionFault { Borrows = true, IsCalm = true, Declared = new ReturnsYoung() }, ["no progress"]),
         };
 
     private static string[] Inconsistent => ["G", "Incompatible", "Duplicate", "Torn", "total", "lost", "which it should not"];

@@ -15,8 +15,10 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     /// <summary>What a node may be about to do when it crashes.</summary>
     private static readonly string[] Steps =
     [
-        nameof(OperationRequest), nameof(ValidateRequest), nameof(PrepareRequest), nameof(CommitRequest), nameof(AbortRequest), nameof(SetDecisionEffect),
-        nameof(OutcomeEffect), nameof(OperationReply), nameof(VoteReply), nameof(AppliedReply), nameof(InquiryReply), nameof(AskEffect), nameof(TellEffect), nameof(SyncEffect), nameof(AbortDecisionEffect),
+        nameof(OperationRequest), nameof(ValidateRequest), nameof(PrepareRequest), nameof(CommitRequest), nameof(AbortRequest),
+        nameof(SetDecisionEffect),
+        nameof(OutcomeEffect), nameof(OperationReply), nameof(VoteReply), nameof(AppliedReply), nameof(InquiryReply), nameof(AskEffect),
+        nameof(TellEffect), nameof(SyncEffect), nameof(AbortDecisionEffect),
         "sequencer's OperationRequest", "sequencer's PrepareRequest", "sequencer's CommitRequest",
     ];
 
@@ -30,8 +32,15 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
         if (summary["Committed"] > 10_000)
         {
             // What did not happen was not tested.
-            string[] happenings = ["Unknown", "Aborted Wounded", "Aborted SessionLost", "activations", "double activations", "inquiries", "decisions in doubt", "declared answers", "audits", "snapshots", "Aborted Overtaken", "with registers", "failures that rest on a state", "promises met", "lost", "doubled"];
-            Assert.All(happenings.Concat(Steps.Select(step => $"crash at {step}")), what => Assert.True(summary[what] > 0, $"There was no {what}."));
+            string[] happenings =
+            [
+                "Unknown", "Aborted Wounded", "Aborted SessionLost", "activations", "double activations", "inquiries", "decisions in doubt",
+                "declared answers", "audits", "snapshots", "Aborted Overtaken", "with registers", "failures that rest on a state",
+                "promises met", "lost", "doubled",
+            ];
+            Assert.All(
+                happenings.Concat(Steps.Select(step => $"crash at {step}")),
+                what => Assert.True(summary[what] > 0, $"There was no {what}."));
         }
     }
 
@@ -41,7 +50,9 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
         var summary = Seeds.Run(UsualSeeds / 2, world => TransactionWorld.Run(world, new TransactionFault { Borrows = true }), oneIn: 2);
         output.WriteLine(summary.ToString());
         if (summary["declared answers"] > 2_000)
-            Assert.All(["recalls", "batches at the home alone", "audits", "snapshots"], what => Assert.True(summary[what] > 0, $"There were no {what}."));
+            Assert.All(
+                ["recalls", "batches at the home alone", "audits", "snapshots"],
+                what => Assert.True(summary[what] > 0, $"There were no {what}."));
     }
 
     [Theory]
@@ -49,7 +60,8 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     [InlineData(true)]
     public void Transactions_WithoutFaultsAndTimeouts_NeverWaitForEachOtherInACircle(bool borrows)
     {
-        var summary = Seeds.Run(UsualSeeds / 8, world => TransactionWorld.Run(world, new TransactionFault { IsCalm = true, Borrows = borrows }), oneIn: 4);
+        var summary = Seeds.Run(
+            UsualSeeds / 8, world => TransactionWorld.Run(world, new TransactionFault { IsCalm = true, Borrows = borrows }), oneIn: 4);
         output.WriteLine(summary.ToString());
     }
 

@@ -7,7 +7,9 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions;
 
-/// <summary>Runs one transaction after the other at a client: reads and appends to lists, transfers between accounts, and audits of all accounts.</summary>
+/// <summary>
+/// Runs one transaction after the other at a client: reads and appends to lists, transfers between accounts, and audits of all accounts.
+/// </summary>
 internal sealed class TransactionWorker
 {
     private readonly TransactionWorld _world;
@@ -28,7 +30,10 @@ internal sealed class TransactionWorker
         var operations = world.Items.Select(item => new Step(item.Participant, item.Item, StepKind.Read))
             .Concat(world.Accounts.Select(account => new Step(account, TransactionWorld.Account, StepKind.Audit)))
             .Concat(world.Registers.Select(register => new Step(Step.OfRegisters, register, StepKind.Read))).ToArray();
-        new Run(world, client, client.NextTransaction(), operations, world.CoordinatorSettings with { Deadline = TimeSpan.FromSeconds(2) }, attempts: int.MaxValue, done).Begin();
+        new Run(
+            world, client, client.NextTransaction(), operations, world.CoordinatorSettings with { Deadline = TimeSpan.FromSeconds(2) },
+            attempts: int.MaxValue, done)
+            .Begin();
     }
 
     private void Next() => _client.Node.After(Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(15)), () =>
@@ -46,7 +51,10 @@ internal sealed class TransactionWorker
         {
             var (from, to) = (Random.Pick(_world.Accounts), Random.Pick(_world.Accounts));
             var amount = Random.Next(20) + 1;
-            return from == to ? [] : [new Step(from, TransactionWorld.Account, StepKind.Add, -amount), new Step(to, TransactionWorld.Account, StepKind.Add, amount)];
+            return from == to
+                ? []
+                : [new Step(
+                    from, TransactionWorld.Account, StepKind.Add, -amount), new Step(to, TransactionWorld.Account, StepKind.Add, amount)];
         }
 
         return [.. Enumerable.Range(0, 1 + Random.Next(4)).Select(_ =>
@@ -76,7 +84,8 @@ internal sealed class TransactionWorker
 
     /// <summary>One transaction, attempt after attempt, each of which is an entry of the history.</summary>
     private sealed class Run(
-        TransactionWorld world, ClientProcess client, TransactionId id, Step[] steps, CoordinatorSettings settings, int attempts, Action done)
+        TransactionWorld world, ClientProcess client, TransactionId id, Step[] steps, CoordinatorSettings settings, int attempts,
+        Action done)
     {
         private readonly Dictionary<int, Action<byte[]?>> _continuations = [];
         private readonly List<int> _audited = [];
@@ -93,12 +102,18 @@ internal sealed class TransactionWorker
         public void Begin()
         {
             _entry = world.Record();
-            world.World.Trace($"{id} is T{_entry.Id}: {string.Join(", ", steps.Select(step => $"{step.Kind} {step.Participant}/{step.Item} {step.Amount}"))}");
+            world.World.Trace(
+                $"{id} is T{_entry.Id}: "
+                + $"{string.Join(", ", steps.Select(step => $"{step.Kind} {step.Participant}/{step.Item} {step.Amount}"))}");
             var rule = world.World.Random.Chance(world.ShareOfRegisters) ? DecisionRule.ByRegister : DecisionRule.ByVotes;
             _coordinator = client.Begin(id, rule, settings, Notice);
-            _isSnapshot = steps.Length > 0 && !steps.Any(step => step.IsOfRegister) && steps.All(step => step.Kind is StepKind.Read or StepKind.Audit) && id.Attempt < 3 && world.World.Random.Chance(0.5);
+            _isSnapshot = steps.Length > 0 && !steps.Any(step => step.IsOfRegister)
+                && steps.All(step => step.Kind is StepKind.Read or StepKind.Audit) && id.Attempt < 3 && world.World.Random.Chance(0.5);
             // Some do one step after the other, some all at once.
-            var atOnce = world.World.Random.Chance(0.4) && steps.Select(step => (step.Participant, step.Item)).Distinct().Count() == steps.Length ? steps.Length : 1;
+            var atOnce = world.World.Random.Chance(0.4)
+                && steps.Select(step => (step.Participant, step.Item)).Distinct().Count() == steps.Length
+                ? steps.Length
+                : 1;
             _unfinished = steps.Length;
             if (steps.Length == 0)
                 Commit();
@@ -116,7 +131,9 @@ internal sealed class TransactionWorker
             }
 
             // Some lock for reading first and ask for more later.
-            var first = _isSnapshot ? Access.Snapshot : step.Kind is StepKind.Read or StepKind.Audit || world.World.Random.Chance(0.3) ? Access.Read : Access.ReadForUpdate;
+            var first = _isSnapshot ? Access.Snapshot
+                : step.Kind is StepKind.Read or StepKind.Audit || world.World.Random.Chance(0.3) ? Access.Read
+                : Access.ReadForUpdate;
             Operate(step, first, null, value =>
             {
                 var list = MemoryMarshal.Cast<byte, int>(value ?? []).ToArray();
@@ -138,7 +155,8 @@ internal sealed class TransactionWorker
                         Operate(step, Access.Write, [.. list, element], _ => Finish());
                         break;
                     case StepKind.Add:
-                        Operate(step, Access.Write, [(list is [var before] ? before : TransactionWorld.Opening) + step.Amount], _ => Finish());
+                        Operate(
+                            step, Access.Write, [(list is [var before] ? before : TransactionWorld.Opening) + step.Amount], _ => Finish());
                         break;
                 }
             });
@@ -298,7 +316,9 @@ internal sealed class TransactionWorker
             AskRegisters();
         }
 
-        /// <summary>Of a refused transaction the reads count and the writes must never be seen: as if one had read and another had been aborted.</summary>
+        /// <summary>
+        /// Of a refused transaction the reads count and the writes must never be seen: as if one had read and another had been aborted.
+        /// </summary>
         private void SetApartWhatFailed()
         {
             var failed = world.Record();
@@ -344,7 +364,9 @@ internal sealed class TransactionWorker
                 && (!world.IsStopping || attempts == int.MaxValue))
             {
                 var next = new Run(world, client, id with { Attempt = id.Attempt + 1 }, steps, settings, attempts, done);
-                client.Node.After(world.World.Random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5 * Math.Min(8, id.Attempt))), next.Begin);
+                client.Node.After(
+                    world.World.Random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5 * Math.Min(8, id.Attempt))),
+                    next.Begin);
             }
             else if (outcome.Outcome == TransactionOutcome.Unknown && attempts == int.MaxValue)
             {

@@ -8,7 +8,9 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions;
 
-/// <summary>Silos with participants, clients with coordinators, and everything that goes wrong; at the end all is mended and everything is checked.</summary>
+/// <summary>
+/// Silos with participants, clients with coordinators, and everything that goes wrong; at the end all is mended and everything is checked.
+/// </summary>
 internal sealed class TransactionWorld : IPromiseWorld
 {
     public const string Account = "account";
@@ -115,7 +117,8 @@ internal sealed class TransactionWorld : IPromiseWorld
 
     /// <summary>Runs the world of a seed and checks what happened.</summary>
     /// <exception cref="SimulationFailedException">A guarantee does not hold.</exception>
-    public static SeedSummary Run(World world, TransactionFault? fault = null) => new TransactionWorld(world, fault ?? TransactionFault.None).Run();
+    public static SeedSummary Run(World world, TransactionFault? fault = null) =>
+        new TransactionWorld(world, fault ?? TransactionFault.None).Run();
 
     public long NextOwner() => ++_owners;
 
@@ -134,7 +137,8 @@ internal sealed class TransactionWorld : IPromiseWorld
     {
         Count("audits");
         if (balances.Sum() != Opening * balances.Count)
-            throw new SimulationFailedException($"The total of {balances.Count} accounts was {balances.Sum()}: [{string.Join(' ', balances)}].");
+            throw new SimulationFailedException(
+                $"The total of {balances.Count} accounts was {balances.Sum()}: [{string.Join(' ', balances)}].");
     }
 
     /// <summary>Crashes the node now and then, between any two things it does, and says whether it did.</summary>
@@ -153,20 +157,22 @@ internal sealed class TransactionWorld : IPromiseWorld
 
     /// <summary>Decides unless it is decided, and tells what holds.</summary>
     public void Decide(SimulatedNode node, TransactionId transaction, Decision decision, Action<Decision?> tell) => Decide(
-        node, transaction.ToPromise(), decision == Decision.Committed, held => tell(held is { } kept ? kept ? Decision.Committed : Decision.Aborted : null));
+        node, transaction.ToPromise(), decision == Decision.Committed, held =>
+            tell(held is { } kept ? kept ? Decision.Committed : Decision.Aborted : null));
 
-    public void Decide(SimulatedNode node, RegisterPromise promise, bool isKept, Action<bool?> tell) => Store.Read(node, promise.DecisionRegister, (held, eTag) =>
-    {
-        var table = (byte[]?)held;
-        if (Fault.DecisionsStay && DecisionRegisters.Find(table, promise) is { } decided)
+    public void Decide(SimulatedNode node, RegisterPromise promise, bool isKept, Action<bool?> tell) =>
+        Store.Read(node, promise.DecisionRegister, (held, eTag) =>
         {
-            tell(decided);
-            return;
-        }
+            var table = (byte[]?)held;
+            if (Fault.DecisionsStay && DecisionRegisters.Find(table, promise) is { } decided)
+            {
+                tell(decided);
+                return;
+            }
 
-        var changed = DecisionRegisters.With(DecisionRegisters.Without(table, promise) ?? table, promise, isKept);
-        Store.Write(node, promise.DecisionRegister, changed, eTag, _ => tell(isKept), () => tell(null), () => tell(null));
-    }, () => tell(null));
+            var changed = DecisionRegisters.With(DecisionRegisters.Without(table, promise) ?? table, promise, isKept);
+            Store.Write(node, promise.DecisionRegister, changed, eTag, _ => tell(isKept), () => tell(null), () => tell(null));
+        }, () => tell(null));
 
     private SeedSummary Run()
     {
@@ -201,15 +207,18 @@ internal sealed class TransactionWorld : IPromiseWorld
         foreach (var name in Directory.Participants)
         {
             var participant = Find(name) ?? throw new SimulationFailedException($"{name} is not active.");
-            if (participant.Record.Prepared.Count + participant.Record.Committed.Count + participant.ActiveSessions > 0 || participant.Record.HasLoans)
+            if (participant.Record.Prepared.Count + participant.Record.Committed.Count + participant.ActiveSessions > 0
+                || participant.Record.HasLoans)
                 throw new SimulationFailedException($"After everything was mended there is still something left: {participant}");
         }
     }
 
     private TransactionParticipant? Find(string name) =>
-        (Directory.Current(name).Process as SiloProcess)?.Participants.FirstOrDefault(p => p.ToString().StartsWith(name + " ", StringComparison.Ordinal));
+        (Directory.Current(name).Process as SiloProcess)?.Participants
+            .FirstOrDefault(p => p.ToString().StartsWith(name + " ", StringComparison.Ordinal));
 
-    private string Describe() => string.Join("; ", Directory.Participants.Select(name => Find(name)?.ToString() ?? $"{name} is not active"));
+    private string Describe() =>
+        string.Join("; ", Directory.Participants.Select(name => Find(name)?.ToString() ?? $"{name} is not active"));
 
     private void Build()
     {
@@ -255,7 +264,8 @@ internal sealed class TransactionWorld : IPromiseWorld
 
         for (var index = 1; index <= 3; index++)
         {
-            var client = World.AddNode($"client-{index}", new ClockDrift(TimeSpan.FromMilliseconds(random.Next(50)), random.Next(2000) - 1000));
+            var client = World.AddNode(
+                $"client-{index}", new ClockDrift(TimeSpan.FromMilliseconds(random.Next(50)), random.Next(2000) - 1000));
             _clients.Add(client);
             client.Start(node => new ClientProcess(this, node));
             Work(client);
@@ -303,7 +313,8 @@ internal sealed class TransactionWorld : IPromiseWorld
             case 4:
                 // The old activation stays alive and does not know.
                 Count("double activations");
-                MoveTo(random.Pick([.. Directory.Participants]), random.Pick([.. _silos.Where(silo => silo.IsUp)]), random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(150)));
+                MoveTo(random.Pick([.. Directory.Participants]), random.Pick([.. _silos.Where(silo => silo.IsUp)]), random.Between(
+                    TimeSpan.Zero, TimeSpan.FromMilliseconds(150)));
                 break;
             case 5:
                 var participant = random.Pick([.. Directory.Participants]);
@@ -312,7 +323,9 @@ internal sealed class TransactionWorld : IPromiseWorld
             default:
                 var faults = Store.Faults;
                 Store.Faults = new StoreFaults { Failures = 1 };
-                World.Schedule(random.Between(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(60)), () => Store.Faults = _isTroubled ? faults : new StoreFaults());
+                World.Schedule(
+                    random.Between(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(60)),
+                    () => Store.Faults = _isTroubled ? faults : new StoreFaults());
                 break;
         }
 

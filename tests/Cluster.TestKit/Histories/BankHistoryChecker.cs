@@ -1,32 +1,36 @@
 namespace Cluster.TestKit.Histories;
 
 /// <summary>
-/// Checks a history of a bank: transfers that add to accounts, snapshots that read all of them, and transactions over lists. It knows nothing of how transactions work, only
-/// what a user may rely on:
+/// Checks a history of a bank: transfers that add to accounts, snapshots that read all of them, and transactions over lists. It knows
+/// nothing of how transactions work, only what a user may rely on:
 /// <list type="number">
 /// <item>In every snapshot the total is what it was at the opening, and no account is negative.</item>
-/// <item>At the end each account holds its opening and all that was added to it by transfers that committed, each once, and nothing of those that surely did not. A transfer of unknown
-/// outcome may have taken effect on all of its accounts or on none.</item>
+/// <item>At the end each account holds its opening and all that was added to it by transfers that committed, each once, and nothing of
+/// those that surely did not. A transfer of unknown outcome may have taken effect on all of its accounts or on none.</item>
 /// <item>The transactions over lists are strictly serializable (<see cref="ListAppendChecker"/>).</item>
 /// </list>
 /// </summary>
 internal static class BankHistoryChecker
 {
     /// <summary>All that is wrong with the history; empty when nothing is.</summary>
-    /// <param name="history">Transfers, snapshots and transactions over lists; the snapshot that begins last was made when nothing else was under way.</param>
+    /// <param name="history">
+    /// Transfers, snapshots and transactions over lists; the snapshot that begins last was made when nothing else was under way.
+    /// </param>
     /// <param name="accounts">How many accounts there are.</param>
     /// <param name="opening">What each was opened with.</param>
     public static IReadOnlyList<string> Check(IReadOnlyList<HistoryEntry> history, int accounts, long opening)
     {
         var found = new List<string>();
-        var snapshots = history.Where(entry => entry.Ok == Outcome.Ok && entry.Ops!.All(step => step is { Kind: "r", Value: not null })).OrderBy(entry => entry.StartNs).ToList();
+        var snapshots = history.Where(entry => entry.Ok == Outcome.Ok && entry.Ops!.All(step => step is { Kind: "r", Value: not null }))
+            .OrderBy(entry => entry.StartNs).ToList();
         foreach (var snapshot in snapshots)
         {
             if (snapshot.Ops!.Count != accounts)
                 found.Add($"The snapshot at {snapshot.StartNs} has {snapshot.Ops.Count} of {accounts} accounts.");
             if (snapshot.Ops.Sum(step => step.Value) is var total && total != accounts * opening)
                 found.Add($"The snapshot at {snapshot.StartNs} has {total} in place of {accounts * opening}.");
-            found.AddRange(snapshot.Ops.Where(step => step.Value < 0).Select(step => $"The snapshot at {snapshot.StartNs} has {step.Key} at {step.Value}."));
+            found.AddRange(snapshot.Ops.Where(step => step.Value < 0)
+                .Select(step => $"The snapshot at {snapshot.StartNs} has {step.Key} at {step.Value}."));
         }
 
         if (snapshots.Count == 0)
@@ -48,11 +52,14 @@ internal static class BankHistoryChecker
         {
             var accounts = group.SelectMany(steps => steps).Select(step => step.Key).Distinct().ToList();
             if (!CanExplain(accounts.ToDictionary(account => account, account => differences[account]), group, 0))
-                found.Add($"No choice among {group.Count} transfer(s) of unknown outcome explains {string.Join(", ", accounts.Select(account => $"{account} {differences[account]:+0;-0;0}"))}.");
+                found.Add(
+                    $"No choice among {group.Count} transfer(s) of unknown outcome explains "
+                    + $"{string.Join(", ", accounts.Select(account => $"{account} {differences[account]:+0;-0;0}"))}.");
             accounts.ForEach(account => differences.Remove(account));
         }
 
-        found.AddRange(differences.Where(account => account.Value != 0).Select(account => $"{account.Key} has {account.Value:+0;-0} that no transfer explains."));
+        found.AddRange(differences.Where(account => account.Value != 0)
+            .Select(account => $"{account.Key} has {account.Value:+0;-0} that no transfer explains."));
     }
 
     /// <summary>Transfers that have accounts in common, directly or through others.</summary>
@@ -60,7 +67,8 @@ internal static class BankHistoryChecker
     {
         while (transfers.Count > 0)
         {
-            var (group, accounts) = (new List<IReadOnlyList<TransactionStep>>(), transfers[0].Select(step => step.Key).ToHashSet(StringComparer.Ordinal));
+            var (group, accounts) =
+                (new List<IReadOnlyList<TransactionStep>>(), transfers[0].Select(step => step.Key).ToHashSet(StringComparer.Ordinal));
             for (var added = true; added;)
             {
                 var joining = transfers.Where(steps => steps.Any(step => accounts.Contains(step.Key))).ToList();

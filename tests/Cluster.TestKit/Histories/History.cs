@@ -31,7 +31,9 @@ internal sealed class History
         return history;
     }
 
-    /// <summary>Adds the operations in a file; with <paramref name="mayBeTorn"/> its writer may have been killed in the middle of the last line.</summary>
+    /// <summary>
+    /// Adds the operations in a file; with <paramref name="mayBeTorn"/> its writer may have been killed in the middle of the last line.
+    /// </summary>
     public void Append(string path, bool mayBeTorn)
     {
         var text = File.ReadAllText(path);

@@ -3,7 +3,8 @@ using System.Text.Json;
 namespace Cluster.TestKit.Histories;
 
 /// <summary>
-/// Writes operations as they end, one line each, so that what a process did is known up to the moment it was killed. Only the last line may be torn.
+/// Writes operations as they end, one line each, so that what a process did is known up to the moment it was killed. Only the last line may
+/// be torn.
 /// </summary>
 internal sealed class HistoryWriter(string path) : IDisposable
 {

@@ -6,10 +6,11 @@ namespace Cluster.TestKit.Histories;
 /// </summary>
 /// <remarks>
 /// <para>
-/// Takes n log n steps, since every value is written once, so that what an operation found tells who wrote it (Gibbons and Korach, Testing Shared
-/// Memories, 1997, section 4). A value's write and all that found it stand together in any order that explains the results, and a value that was put in
-/// place of another (by a swap or a compare-and-set) follows at once: such a chain of values is a block. Each block has one possible order within. Block A
-/// has to stand before B if an operation of A ended before one of B began, and there is an order of all blocks exactly if no two have to stand before each other.
+/// Takes n log n steps, since every value is written once, so that what an operation found tells who wrote it (Gibbons and Korach, Testing
+/// Shared Memories, 1997, section 4). A value's write and all that found it stand together in any order that explains the results, and a
+/// value that was put in place of another (by a swap or a compare-and-set) follows at once: such a chain of values is a block. Each block
+/// has one possible order within. Block A has to stand before B if an operation of A ended before one of B began, and there is an order of
+/// all blocks exactly if no two have to stand before each other.
 /// </para>
 /// <para>Of operations without an outcome those take part whose value somebody met; the others may never take effect.</para>
 /// </remarks>
@@ -22,7 +23,8 @@ internal static class LinearizabilityChecker
         foreach (var register in history.GroupBy(e => e.Register, StringComparer.Ordinal))
         {
             if (CheckOne([.. register]) is var (why, concerned))
-                return $"The history of {register.Key} is not linearizable: {why}:{Environment.NewLine}{string.Join(Environment.NewLine, concerned.Select(e => "  " + e))}";
+                return $"The history of {register.Key} is not linearizable: "
+                    + $"{why}:{Environment.NewLine}{string.Join(Environment.NewLine, concerned.Select(e => "  " + e))}";
         }
 
         return null;
@@ -62,21 +64,27 @@ internal static class LinearizabilityChecker
         }
 
         if (blocks.Sum(block => block.Values.Count) < values.Values.Count(value => value.IsMet))
-            return ("values replace each other in a circle", values.Values.Except(blocks.SelectMany(block => block.Values)).Where(value => value.IsMet).Select(value => value.Write!));
-        return FirstConflict(blocks) is var (one, two) ? ("each of two values has to come before the other", one.Operations.Concat(two.Operations).OrderBy(e => e.Start)) : null;
+            return (
+                "values replace each other in a circle",
+                values.Values.Except(blocks.SelectMany(block => block.Values)).Where(value => value.IsMet).Select(value => value.Write!));
+        return FirstConflict(blocks) is var (one, two)
+            ? ("each of two values has to come before the other", one.Operations.Concat(two.Operations).OrderBy(e => e.Start))
+            : null;
     }
 
     /// <summary>All values by what they are, the absent register's among them, and which of them certainly were in the register.</summary>
     private static Dictionary<long, Value> Values(IReadOnlyList<RegisterEvent> events)
     {
         var values = new Dictionary<long, Value> { [0] = new Value(null) { IsMet = true } };
-        foreach (var e in events.Where(e => e.Kind is RegisterEvent.Operation.Write or RegisterEvent.Operation.Swap || Replaces(e) is not null))
+        foreach (var e in events.Where(
+            e => e.Kind is RegisterEvent.Operation.Write or RegisterEvent.Operation.Swap || Replaces(e) is not null))
         {
             if (!values.TryAdd(e.Argument, new Value(e)))
                 throw new ArgumentException($"{e.Argument} was written twice to {e.Register}; this checker knows writes by their values.");
         }
 
-        var met = new Queue<long>(events.Select(e => e.End is not null && e.Kind == RegisterEvent.Operation.Write ? e.Argument : e.Observed).OfType<long>());
+        var met = new Queue<long>(
+            events.Select(e => e.End is not null && e.Kind == RegisterEvent.Operation.Write ? e.Argument : e.Observed).OfType<long>());
         foreach (var e in events.Where(e => e.End is not null && Replaces(e) is not null))
             met.Enqueue(e.Argument);
         while (met.TryDequeue(out var value))
@@ -91,7 +99,9 @@ internal static class LinearizabilityChecker
         return values;
     }
 
-    /// <summary>The value in whose place an operation put its own, if it took effect; null where that may be any, or it only read.</summary>
+    /// <summary>
+    /// The value in whose place an operation put its own, if it took effect; null where that may be any, or it only read.
+    /// </summary>
     private static long? Replaces(RegisterEvent e) => e.Kind switch
     {
         RegisterEvent.Operation.Swap => e.Observed,
@@ -99,7 +109,10 @@ internal static class LinearizabilityChecker
         _ => null,
     };
 
-    /// <summary>Two blocks each of which has to stand before the other, if there are such. That no longer circle needs a look follows from the block whose last start is the latest: all of a circle precede it.</summary>
+    /// <summary>
+    /// Two blocks each of which has to stand before the other, if there are such. That no longer circle needs a look follows from the block
+    /// whose last start is the latest: all of a circle precede it.
+    /// </summary>
     private static (Block One, Block Two)? FirstConflict(List<Block> blocks)
     {
         var byEnd = blocks.OrderBy(block => block.FirstEnd).ToArray();
@@ -126,7 +139,9 @@ internal static class LinearizabilityChecker
         return null;
     }
 
-    /// <summary>A value, by whom it was written (null: the absent register's), who found it and left it there, and what took its place at once.</summary>
+    /// <summary>
+    /// A value, by whom it was written (null: the absent register's), who found it and left it there, and what took its place at once.
+    /// </summary>
     private sealed class Value(RegisterEvent? write)
     {
         public RegisterEvent? Write { get; } = write;
@@ -158,7 +173,8 @@ internal static class LinearizabilityChecker
 
         public List<Value> Values { get; } = [];
 
-        public IEnumerable<RegisterEvent> Operations => Values.SelectMany(value => value.Write is { } write ? value.Readers.Prepend(write) : value.Readers);
+        public IEnumerable<RegisterEvent> Operations =>
+            Values.SelectMany(value => value.Write is { } write ? value.Readers.Prepend(write) : value.Readers);
 
         /// <summary>When the first of its operations ended.</summary>
         public long FirstEnd { get; private set; } = long.MaxValue;

@@ -3,9 +3,10 @@ using System.Globalization;
 namespace Cluster.TestKit.Histories;
 
 /// <summary>
-/// Decides whether a history of transactions over lists is strictly serializable, after the idea of Elle (Kingsbury and Alvaro, VLDB 2020): since every element
-/// is appended once and reads see whole lists, reads tell the order of all versions, and with it who depends on whom. The history is accepted
-/// if these dependencies and the order in real time have no cycle. Violations are named as by Adya (Weak Consistency, 1999).
+/// Decides whether a history of transactions over lists is strictly serializable, after the idea of Elle (Kingsbury and Alvaro, VLDB 2020):
+/// since every element is appended once and reads see whole lists, reads tell the order of all versions, and with it who depends on whom.
+/// The history is accepted if these dependencies and the order in real time have no cycle. Violations are named as by Adya (Weak
+/// Consistency, 1999).
 /// </summary>
 internal sealed class ListAppendChecker
 {
@@ -105,7 +106,8 @@ internal sealed class ListAppendChecker
             {
                 var appended = writer.Appends.Where(append => append.Key == key).Select(append => append.Element).ToArray();
                 if (!version.Where(appended.Contains).SequenceEqual(appended))
-                    return $"Torn append: [{string.Join(' ', version)}] is what became of {key}, to which {writer} appended [{string.Join(' ', appended)}].";
+                    return $"Torn append: [{string.Join(' ', version)}] is what became of {key}, to which {writer} appended "
+                        + $"[{string.Join(' ', appended)}].";
             }
         }
 
@@ -149,7 +151,8 @@ internal sealed class ListAppendChecker
             return;
         var last = _writers[(key, version[^1])];
         var seen = version.ToHashSet();
-        foreach (var transaction in _transactions.Where(t => t.Appends.Exists(append => append.Key == key && !seen.Contains(append.Element))))
+        foreach (var transaction in _transactions.Where(
+            t => t.Appends.Exists(append => append.Key == key && !seen.Contains(append.Element))))
             Add(last, transaction, Dependency.WriteWrite);
     }
 
@@ -193,7 +196,10 @@ internal sealed class ListAppendChecker
             edges.Add((to, kind));
     }
 
-    /// <summary>A cycle over edges of the permitted kinds: found by depth-first search, then shortened by a search in breadth from one of its members.</summary>
+    /// <summary>
+    /// A cycle over edges of the permitted kinds: found by depth-first search, then shortened by a search in breadth from one of its
+    /// members.
+    /// </summary>
     private List<(ListAppendTransaction From, Dependency Kind)>? CycleOf(Func<Dependency, bool> permitted)
     {
         var state = new Dictionary<ListAppendTransaction, bool>();
@@ -229,7 +235,8 @@ internal sealed class ListAppendChecker
         return null;
     }
 
-    private List<(ListAppendTransaction From, Dependency Kind)> ShortestThrough(ListAppendTransaction start, Func<Dependency, bool> permitted)
+    private List<(ListAppendTransaction From, Dependency Kind)> ShortestThrough(
+        ListAppendTransaction start, Func<Dependency, bool> permitted)
     {
         var cameFrom = new Dictionary<ListAppendTransaction, (ListAppendTransaction From, Dependency Kind)>();
         var queue = new Queue<ListAppendTransaction>([start]);

@@ -6,7 +6,8 @@ namespace Cluster.TestKit.Histories;
 /// <item>No two exclusive grants of a name have the same token.</item>
 /// <item>A grant that was over before another was asked for has the smaller token.</item>
 /// <item>A fenced resource never accepts an older token after a newer one.</item>
-/// <item>Between a grant and the release that its holder called, no other client's exclusive grant of the name is asked for and returned.</item>
+/// <item>Between a grant and the release that its holder called, no other client's exclusive grant of the name is asked for and
+/// returned.</item>
 /// </list>
 /// The last holds while clocks drift within the bound; names that were forced open are exempt from it and from the second.
 /// </summary>
@@ -70,7 +71,8 @@ internal static class LockHistoryChecker
         foreach (var grant in exclusive)
         {
             if (last is not null && grant.EndNs < heldUntil)
-                found.Add($"{name}: client {grant.Client} was given token {grant.Token} while client {last.Client} held token {last.Token}");
+                found.Add(
+                    $"{name}: client {grant.Client} was given token {grant.Token} while client {last.Client} held token {last.Token}");
             var release = releases[(grant.Client, grant.Token)].FirstOrDefault();
             if (release is not null && release.StartNs > heldUntil)
                 (last, heldUntil) = (grant, release.StartNs);

@@ -1,6 +1,8 @@
 namespace Cluster.TestKit.Histories;
 
-/// <summary>One operation of one client on one register, as its client saw it. Values are numbers; 0 stands for an absent register.</summary>
+/// <summary>
+/// One operation of one client on one register, as its client saw it. Values are numbers; 0 stands for an absent register.
+/// </summary>
 /// <param name="Client">Who called.</param>
 /// <param name="Register">The register's name.</param>
 /// <param name="Kind">What was asked.</param>
@@ -9,7 +11,8 @@ namespace Cluster.TestKit.Histories;
 /// <param name="Observed">What a read, swap or compare-and-set found; null where that is not known.</param>
 /// <param name="Start">When it was called.</param>
 /// <param name="End">When it returned; null when it may take effect at any later time, or never.</param>
-internal sealed record RegisterEvent(int Client, string Register, RegisterEvent.Operation Kind, long Argument, long Expected, long? Observed, long Start, long? End)
+internal sealed record RegisterEvent(
+    int Client, string Register, RegisterEvent.Operation Kind, long Argument, long Expected, long? Observed, long Start, long? End)
 {
     public enum Operation
     {
@@ -23,7 +26,9 @@ internal sealed record RegisterEvent(int Client, string Register, RegisterEvent.
         CompareAndSet,
     }
 
-    /// <summary>What the register holds after this operation if it held <paramref name="value"/>; null if the operation can't come there.</summary>
+    /// <summary>
+    /// What the register holds after this operation if it held <paramref name="value"/>; null if the operation can't come there.
+    /// </summary>
     public long? Apply(long value)
     {
         if (Observed is not null && Observed != value)
@@ -37,5 +42,6 @@ internal sealed record RegisterEvent(int Client, string Register, RegisterEvent.
     }
 
     public override string ToString() =>
-        $"client {Client} {Kind}({Argument}{(Kind == Operation.CompareAndSet ? $" over {Expected}" : "")}) => {Observed?.ToString() ?? "?"} in [{Start}, {End?.ToString() ?? "?"}]";
+        $"client {Client} {Kind}({Argument}{(Kind == Operation.CompareAndSet ? $" over {Expected}" : "")}) => "
+        + $"{Observed?.ToString() ?? "?"} in [{Start}, {End?.ToString() ?? "?"}]";
 }

@@ -19,6 +19,7 @@ internal static class NodeAssembly
             }
         }
 
-        throw new InvalidOperationException($"No {project}.dll in configuration {configuration} above {AppContext.BaseDirectory}: build {folder}/{project} first.");
+        throw new InvalidOperationException(
+            $"No {project}.dll in configuration {configuration} above {AppContext.BaseDirectory}: build {folder}/{project} first.");
     }
 }

@@ -61,7 +61,8 @@ internal sealed class NodeCluster : IAsyncDisposable
     public static NodeCluster Embedded()
     {
         var cluster = new NodeCluster(Providers("Sqlite", "Sqlite"));
-        cluster._settings["ConnectionStrings:redis"] = cluster._settings["ConnectionStrings:grains"] = $"Data Source={cluster._folder.File("cluster.db")}";
+        cluster._settings["ConnectionStrings:redis"] =
+            cluster._settings["ConnectionStrings:grains"] = $"Data Source={cluster._folder.File("cluster.db")}";
         return cluster;
     }
 
@@ -74,8 +75,9 @@ internal sealed class NodeCluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// Starts a silo of this name, on the ports that it had before, and waits until it is ready: seconds of processor, which it may have to share
-    /// with the load of a whole test. One that gets none for so long while it joins that the others find it dead ends, and is started again, as the AppHost would.
+    /// Starts a silo of this name, on the ports that it had before, and waits until it is ready: seconds of processor, which it may have to
+    /// share with the load of a whole test. One that gets none for so long while it joins that the others find it dead ends, and is started
+    /// again, as the AppHost would.
     /// </summary>
     public async Task<NodeProcess> StartAsync(string name)
     {
@@ -86,7 +88,8 @@ internal sealed class NodeCluster : IAsyncDisposable
             {
                 if (node.HasExited)
                 {
-                    Assert.True(starts < 3 && node.Log.Contains("I have been told I am dead", StringComparison.Ordinal), $"{name} ended while it started:\n{node.Log}");
+                    Assert.True(starts < 3 && node.Log.Contains("I have been told I am dead", StringComparison.Ordinal),
+                        $"{name} ended while it started:\n{node.Log}");
                     (node, starts) = (Launch(name), starts + 1);
                 }
 

@@ -38,7 +38,9 @@ internal sealed class NodeProcess : IDisposable
 
     public int ExitCode => _process.ExitCode;
 
-    public static NodeProcess Start(string name, IReadOnlyDictionary<string, string?> settings, string url, string logFile, string? networkNamespace = null, string? program = null)
+    public static NodeProcess Start(
+        string name, IReadOnlyDictionary<string, string?> settings, string url, string logFile, string? networkNamespace = null,
+        string? program = null)
     {
         // ip turns into the program itself: its process id is the silo's.
         var assembly = program ?? NodeAssembly();
@@ -65,7 +67,10 @@ internal sealed class NodeProcess : IDisposable
         return new NodeProcess(name, process, url, logFile);
     }
 
-    /// <summary>Healthy, Degraded or Unhealthy as <c>/health</c> has it, with the reasons of the entries that are not healthy; null while nobody answers.</summary>
+    /// <summary>
+    /// Healthy, Degraded or Unhealthy as <c>/health</c> has it, with the reasons of the entries that are not healthy; null while nobody
+    /// answers.
+    /// </summary>
     public async Task<(string Status, string Reasons)?> ReadHealthAsync()
     {
         try

@@ -18,7 +18,8 @@ internal sealed class SiloNetwork : IDisposable
     private readonly string _prefix =
         string.Create(CultureInfo.InvariantCulture, $"cl{Environment.ProcessId % 100_000}x{Interlocked.Increment(ref _made)}");
 
-    private readonly string _subnet = string.Create(CultureInfo.InvariantCulture, $"10.{Random.Shared.Next(64, 250)}.{Random.Shared.Next(1, 250)}");
+    private readonly string _subnet = string.Create(
+        CultureInfo.InvariantCulture, $"10.{Random.Shared.Next(64, 250)}.{Random.Shared.Next(1, 250)}");
     private readonly List<string> _hosts = [];
     private readonly Dictionary<string, string> _addresses = [];
     private int _lastAddress = 10;

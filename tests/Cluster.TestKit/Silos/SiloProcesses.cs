@@ -53,7 +53,8 @@ internal sealed class SiloProcesses : IAsyncDisposable
     /// <param name="settings">Environment variables that the silos are given besides.</param>
     /// <param name="fill">Puts into their folder what they are to find there.</param>
     public static async Task<SiloProcesses> StartAsync(
-        string nodeAssembly, int count, CancellationToken cancellationToken, IReadOnlyDictionary<string, string>? settings = null, Action<string>? fill = null)
+        string nodeAssembly, int count, CancellationToken cancellationToken, IReadOnlyDictionary<string, string>? settings = null,
+        Action<string>? fill = null)
     {
         var silos = new SiloProcesses(nodeAssembly, settings ?? new Dictionary<string, string>());
         try
@@ -73,7 +74,8 @@ internal sealed class SiloProcesses : IAsyncDisposable
     public async Task AddAsync(int count, CancellationToken cancellationToken, string? nodeAssembly = null)
     {
         _environment["Orleans__ClusterId"] = _clusterId;
-        var added = Enumerable.Range(0, count).Select(_ => SiloProcess.Start(nodeAssembly ?? _nodeAssembly, $"silo-{++_started}", _environment)).ToList();
+        var added = Enumerable.Range(0, count)
+            .Select(_ => SiloProcess.Start(nodeAssembly ?? _nodeAssembly, $"silo-{++_started}", _environment)).ToList();
         _silos.AddRange(added);
         await Task.WhenAll(added.Select(silo => silo.WaitUntilHealthyAsync(_http, cancellationToken)));
     }
@@ -112,7 +114,8 @@ internal sealed class SiloProcesses : IAsyncDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.ClearProviders();
-        builder.Configuration.AddInMemoryCollection(Settings.Where(setting => setting.Key.StartsWith("Cluster:Tls:", StringComparison.Ordinal)));
+        builder.Configuration.AddInMemoryCollection(
+            Settings.Where(setting => setting.Key.StartsWith("Cluster:Tls:", StringComparison.Ordinal)));
         builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?>
         {
             ["Orleans:ClusterId"] = _clusterId,

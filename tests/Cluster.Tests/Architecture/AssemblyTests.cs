@@ -31,7 +31,8 @@ public sealed class AssemblyTests
     public void SiloTypes_AreInternal_UnlessPartOfItsSmallPublicSurface()
     {
         var outside = Types.InAssembly(Silo).GetTypes()
-            .Where(type => type.IsVisible && !IsGenerated(type) && type.Namespace is not "Orleans.Hosting" and not "Cluster.Silo" and not "Cluster.Data")
+            .Where(type => type.IsVisible && !IsGenerated(type)
+                && type.Namespace is not "Orleans.Hosting" and not "Cluster.Silo" and not "Cluster.Data")
             .Select(type => type.FullName);
 
         Assert.Empty(outside);

@@ -20,10 +20,10 @@ public sealed class LayoutTests
             .CountBy(file => Relative(Path.GetDirectoryName(file)!))
             .Where(folder => folder.Value > MaxFiles));
 
+    // The programs of the releases are kept exactly as they were written.
     [Fact]
     public void Lines_HaveAtMost140Columns() => Assert.Empty(
         from file in Files
-        // The programs of the releases are kept exactly as they were written.
         where Path.GetExtension(file) == ".cs" && !Relative(file).StartsWith("tests/Cluster.Released", StringComparison.Ordinal)
         from line in File.ReadLines(file).Index()
         where line.Item.Length > MaxColumns
@@ -39,7 +39,8 @@ public sealed class LayoutTests
             from path in item.Value.Split(';', StringSplitOptions.TrimEntries)
             let source = Relative(Path.GetFullPath(path, Path.GetDirectoryName(project)!))
             where !source.StartsWith("src/Shared/", StringComparison.Ordinal)
-            where !source.StartsWith("tests/Shared/", StringComparison.Ordinal) || Relative(project).StartsWith("src/", StringComparison.Ordinal)
+            where !source.StartsWith("tests/Shared/", StringComparison.Ordinal)
+                || Relative(project).StartsWith("src/", StringComparison.Ordinal)
             select $"{Relative(project)}: {source}";
 
         Assert.Empty(borrowed);

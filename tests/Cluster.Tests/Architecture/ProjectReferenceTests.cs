@@ -48,7 +48,9 @@ public sealed class ProjectReferenceTests
     {
         var projects = Directory.GetFiles(Path.Combine(Repository.Root, folder), "*.csproj", SearchOption.AllDirectories);
         Assert.NotEmpty(projects);
-        Assert.All(projects, project => Assert.Empty(References(project).Except(["Cluster", "ServiceDefaults", .. projects.Select(Path.GetFileNameWithoutExtension)]).Except(Path.GetFileName(project) == "Bank.csproj" ? ["Cluster.Silo"] : [])));
+        Assert.All(projects, project => Assert.Empty(References(project)
+            .Except(["Cluster", "ServiceDefaults", .. projects.Select(Path.GetFileNameWithoutExtension)])
+            .Except(Path.GetFileName(project) == "Bank.csproj" ? ["Cluster.Silo"] : [])));
     }
 
     [Fact]

@@ -17,7 +17,8 @@ public sealed class SliceTests
     // Locks see transactions because there is one wait-for graph over both (decision 19).
     private static readonly (string From, string To)[] DeclaredEdges =
     [
-        ("Transactions", "Registers"), ("Transactions", "Locks"), ("Locks", "Transactions"), ("Locks", "Registers"), ("Sagas", "Registers"), ("Transactions", "Sagas"),
+        ("Transactions", "Registers"), ("Transactions", "Locks"), ("Locks", "Transactions"), ("Locks", "Registers"), ("Sagas", "Registers"),
+        ("Transactions", "Sagas"),
         ("Streams", "Data"), // A stream's operators are those of pipelines over files.
         ("Streams", "Registers"), ("Streams", "Transactions"), ("Streams", "Sql"), // Its sources and sinks.
         .. new[] { "Data", "Sql", "Streams", "Learning" }.SelectMany(slice => DataHelpers.Select(helper => (slice, helper))),
@@ -27,17 +28,20 @@ public sealed class SliceTests
 
     [Theory]
     [MemberData(nameof(Rooms))]
-    public void RoomOfTheClientLibrary_SeesNoUndeclaredSlice(string room) => AssertSeesNoUndeclaredSlice(typeof(ClusterClient).Assembly, "Cluster", room);
+    public void RoomOfTheClientLibrary_SeesNoUndeclaredSlice(string room) =>
+        AssertSeesNoUndeclaredSlice(typeof(ClusterClient).Assembly, "Cluster", room);
 
     [Theory]
     [MemberData(nameof(Rooms))]
     public void RoomOfTheSilo_SeesNoUndeclaredSlice(string room) =>
         // The silo's learning is in Cluster.Learning, beside the descriptions of what it trains.
-        AssertSeesNoUndeclaredSlice(typeof(Orleans.Hosting.ClusterSiloBuilderExtensions).Assembly, room == "Learning" ? "Cluster" : "Cluster.Silo", room);
+        AssertSeesNoUndeclaredSlice(
+            typeof(Orleans.Hosting.ClusterSiloBuilderExtensions).Assembly, room == "Learning" ? "Cluster" : "Cluster.Silo", room);
 
     [Fact]
     public void Rule_ShownAnExistingEdge_FindsIt() =>
-        Assert.Contains(typeof(ClusterClient), Types.InAssembly(typeof(ClusterClient).Assembly).That().HaveDependencyOn("Cluster.Data").GetTypes());
+        Assert.Contains(
+            typeof(ClusterClient), Types.InAssembly(typeof(ClusterClient).Assembly).That().HaveDependencyOn("Cluster.Data").GetTypes());
 
     private static void AssertSeesNoUndeclaredSlice(Assembly assembly, string root, string room)
     {

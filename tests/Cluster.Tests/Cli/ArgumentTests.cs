@@ -80,7 +80,8 @@ public sealed class ArgumentTests : IDisposable
     {
         await using var appHost = await FakeAppHost.StartAsync();
 
-        var run = await CliRun.RunAsync(appHost.Folder, ["wordcount", "nope.txt", "--json"], (_, _, _) => throw new InvalidOperationException("connected"));
+        var run = await CliRun.RunAsync(
+            appHost.Folder, ["wordcount", "nope.txt", "--json"], (_, _, _) => throw new InvalidOperationException("connected"));
 
         Assert.Equal(ExitCode.Usage, run.ExitCode);
         Assert.Contains("nope.txt does not exist", run.ErrorDetail.GetProperty("message").GetString());
@@ -157,8 +158,11 @@ public sealed class ArgumentTests : IDisposable
         _folder.Write("AppHost/AppHost.csproj");
         _folder.Write("AppHost/AppHost.cs", "var builder = DistributedApplication.CreateBuilder(args);");
 
-        Assert.Equal(Path.Combine(_folder.Path, "tool", "Cluster.LocalHosting.dll"), AppHostProgram.Find(null, _folder.Path, Path.Combine(_folder.Path, "tool")).Path);
-        Assert.Contains("--project", Assert.Throws<CommandFailedException>(() => AppHostProgram.Find(null, _folder.Path, _folder.Path)).Message);
+        Assert.Equal(
+            Path.Combine(_folder.Path, "tool", "Cluster.LocalHosting.dll"),
+            AppHostProgram.Find(null, _folder.Path, Path.Combine(_folder.Path, "tool")).Path);
+        Assert.Contains(
+            "--project", Assert.Throws<CommandFailedException>(() => AppHostProgram.Find(null, _folder.Path, _folder.Path)).Message);
     }
 
     [Fact]

@@ -8,7 +8,10 @@ namespace Cluster.Tests.Cli;
 /// <summary>What one command line wrote and returned.</summary>
 internal sealed record CliRun(int ExitCode, string Output, string Error)
 {
-    /// <summary>Runs a command line in this process, in <paramref name="folder"/>. What it writes with <c>--json</c> must have the fields that were released.</summary>
+    /// <summary>
+    /// Runs a command line in this process, in <paramref name="folder"/>. What it writes with <c>--json</c> must have the fields that were
+    /// released.
+    /// </summary>
     public static async Task<CliRun> RunAsync(
         string folder,
         string[] args,
@@ -30,7 +33,8 @@ internal sealed record CliRun(int ExitCode, string Output, string Error)
         };
         var commandLine = new CommandLine(terminal)
         {
-            ConnectAsync = connect ?? ((_, _, _) => throw new CommandFailedException(Cluster.Cli.ExitCode.NoCluster, "no silo in this test")),
+            ConnectAsync = connect
+                ?? ((_, _, _) => throw new CommandFailedException(Cluster.Cli.ExitCode.NoCluster, "no silo in this test")),
         };
         var exitCode = await commandLine.RunAsync(args, cancellationToken ?? TestContext.Current.CancellationToken);
         var run = new CliRun(exitCode, output.ToString(), error.ToString());

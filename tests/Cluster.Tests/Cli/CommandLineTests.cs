@@ -68,19 +68,22 @@ public sealed class CommandLineTests : IDisposable
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Looks at a Unix pipe.");
         await using var appHost = await FakeAppHost.StartAsync();
         appHost.Logs = [.. Enumerable.Range(0, 10_000).Select(i => new LogLine(DateTimeOffset.UnixEpoch, "silo-1", false, $"line {i}"))];
-        using var logs = Process.Start(new ProcessStartInfo("dotnet", ["exec", typeof(CommandLine).Assembly.Location, "logs", "silo-1", "--follow"])
-        {
-            WorkingDirectory = appHost.Folder,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
+        using var logs = Process.Start(
+            new ProcessStartInfo("dotnet", ["exec", typeof(CommandLine).Assembly.Location, "logs", "silo-1", "--follow"])
+            {
+                WorkingDirectory = appHost.Folder,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            })!;
         try
         {
             Assert.Equal("line 0", await logs.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken));
             logs.StandardOutput.Close();
-            await logs.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+            await logs.WaitForExitAsync(TestContext.Current.CancellationToken)
+                .WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
 
-            Assert.Equal(("", ExitCode.Ok), (await logs.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken), logs.ExitCode));
+            Assert.Equal(
+                ("", ExitCode.Ok), (await logs.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken), logs.ExitCode));
         }
         finally
         {
@@ -116,7 +119,8 @@ public sealed class CommandLineTests : IDisposable
     [InlineData("wordcount .")]
     public async Task Cluster_Absent_IsToldWithExitCode3(string line)
     {
-        var run = await CliRun.RunAsync(_folder.Path, line.Split(' '), (location, _, _) => throw new InvalidOperationException($"must not connect to {location}"));
+        var run = await CliRun.RunAsync(
+            _folder.Path, line.Split(' '), (location, _, _) => throw new InvalidOperationException($"must not connect to {location}"));
 
         Assert.Equal(ExitCode.NoCluster, run.ExitCode);
         Assert.Contains("cluster up", run.Error);

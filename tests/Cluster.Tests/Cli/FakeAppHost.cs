@@ -26,7 +26,8 @@ internal sealed class FakeAppHost : IAsyncDisposable
     /// <summary>The folder that holds <c>.cluster</c>.</summary>
     public string Folder => _folder.Path;
 
-    public IReadOnlyList<ResourceStatus> Resources { get; set; } = [Resource("redis"), Resource("silo-1", "silo"), Resource("silo-2", "silo")];
+    public IReadOnlyList<ResourceStatus> Resources { get; set; } =
+        [Resource("redis"), Resource("silo-1", "silo"), Resource("silo-2", "silo")];
 
     public IReadOnlyList<LogLine> Logs { get; set; } = [];
 
@@ -44,8 +45,11 @@ internal sealed class FakeAppHost : IAsyncDisposable
     /// <summary>Ends when a command has begun to watch.</summary>
     public Task Watched => _watched.Task;
 
-    public static ResourceStatus Resource(string name, string? group = null, ResourceState state = ResourceState.Running, string? reason = null, int? exitCode = null) =>
-        new(name, "project", group ?? name, state, reason, "a test", [$"http://127.0.0.1/{name}"], 4711, DateTimeOffset.UnixEpoch, 0, exitCode, null);
+    public static ResourceStatus Resource(
+        string name, string? group = null, ResourceState state = ResourceState.Running, string? reason = null, int? exitCode = null) =>
+            new(
+                name, "project", group ?? name, state, reason, "a test", [$"http://127.0.0.1/{name}"], 4711, DateTimeOffset.UnixEpoch, 0,
+                exitCode, null);
 
     public static async Task<FakeAppHost> StartAsync(int? processId = null)
     {
@@ -56,7 +60,8 @@ internal sealed class FakeAppHost : IAsyncDisposable
         var fake = new FakeAppHost(app);
         fake.Map();
         await app.StartAsync();
-        var info = new ControlInfo(app.Urls.Single(), Token, processId ?? Environment.ProcessId, Path.Combine(fake.Folder, ".cluster"), DateTimeOffset.UnixEpoch);
+        var info = new ControlInfo(
+            app.Urls.Single(), Token, processId ?? Environment.ProcessId, Path.Combine(fake.Folder, ".cluster"), DateTimeOffset.UnixEpoch);
         fake._folder.Write(".cluster/apphost.json", JsonSerializer.Serialize(info, JsonSerializerOptions.Web));
         return fake;
     }

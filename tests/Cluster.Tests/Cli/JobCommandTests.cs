@@ -61,14 +61,16 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
         var run = await RunAsync("wordcount", Golden.PathOf("edge-whitespace.txt"), "--out", "counts.json", "--json");
 
         Assert.Equal(ExitCode.Ok, run.ExitCode);
-        using var written = JsonDocument.Parse(await File.ReadAllBytesAsync(Path.Combine(_appHost.Folder, "counts.json"), TestContext.Current.CancellationToken));
+        using var written = JsonDocument.Parse(
+            await File.ReadAllBytesAsync(Path.Combine(_appHost.Folder, "counts.json"), TestContext.Current.CancellationToken));
         Assert.Equal(run.Document.GetProperty("result").GetProperty("distinct").GetInt64(), written.RootElement.GetArrayLength());
     }
 
     [Fact]
     public async Task WordCount_OfTextInALegacyEncoding_Warns_UntilItIsNamed()
     {
-        await File.WriteAllBytesAsync(Path.Combine(_appHost.Folder, "old text.txt"), [0x63, 0x61, 0x66, 0xE9, 0x0A], TestContext.Current.CancellationToken);
+        await File.WriteAllBytesAsync(
+            Path.Combine(_appHost.Folder, "old text.txt"), [0x63, 0x61, 0x66, 0xE9, 0x0A], TestContext.Current.CancellationToken);
 
         var plain = await RunAsync("wordcount", "old text.txt");
         var json = await RunAsync("wordcount", "old text.txt", "--json");
@@ -126,7 +128,8 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
         }
 
         var error = new LineWriter();
-        var running = CliRun.RunAsync(_appHost.Folder, ["wordcount", big, "--out", "big.tsv"], ConnectAsync, cancellationToken: cancel.Token, error: error);
+        var running = CliRun.RunAsync(
+            _appHost.Folder, ["wordcount", big, "--out", "big.tsv"], ConnectAsync, cancellationToken: cancel.Token, error: error);
         var id = (await error.WaitForAsync("job "))["job ".Length..];
         await cancel.CancelAsync();
         var run = await running;
@@ -186,7 +189,9 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
 
         Assert.Equal(ExitCode.Ok, again.ExitCode);
         Assert.NotEqual(first.Document.GetProperty("id").GetString(), again.Document.GetProperty("id").GetString());
-        Assert.Equal(first.Document.GetProperty("result").GetProperty("sha256").GetString(), again.Document.GetProperty("result").GetProperty("sha256").GetString());
+        Assert.Equal(
+            first.Document.GetProperty("result").GetProperty("sha256").GetString(),
+            again.Document.GetProperty("result").GetProperty("sha256").GetString());
     }
 
     [Theory]

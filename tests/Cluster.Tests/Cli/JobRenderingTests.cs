@@ -16,7 +16,9 @@ public sealed class JobRenderingTests
         var status = Status(JobState.Succeeded) with
         {
             Output = "/data/out.tsv",
-            Result = new JobResult(1_234_567, 2, 3, [new JobEntry("the", 1_000_000), new JobEntry("\u001b[2Jcat", 234_567)], "abc123", 1, 5_000_000, TimeSpan.FromSeconds(2)),
+            Result = new JobResult(
+                1_234_567, 2, 3, [new JobEntry("the", 1_000_000), new JobEntry("\u001b[2Jcat", 234_567)], "abc123", 1, 5_000_000,
+                TimeSpan.FromSeconds(2)),
         };
 
         JobReport.Write(Terminal(output), status);
@@ -37,7 +39,8 @@ public sealed class JobRenderingTests
     {
         var output = new StringWriter();
 
-        JobReport.Write(Terminal(output), Status(JobState.Succeeded) with { Result = new JobResult(0, 0, 0, [], "e3b0", 1, 0, TimeSpan.Zero) });
+        JobReport.Write(
+            Terminal(output), Status(JobState.Succeeded) with { Result = new JobResult(0, 0, 0, [], "e3b0", 1, 0, TimeSpan.Zero) });
 
         Assert.StartsWith("0 words, 0 different", output.ToString());
     }

@@ -22,7 +22,8 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
     {
         SkipWithoutShell();
 
-        var run = await RunAsync("lock", "run", "guarded", "--", "sh", "-c", "echo \"$CLUSTER_LOCK_NAME $CLUSTER_FENCING_TOKEN\" >seen; exit 7");
+        var run = await RunAsync(
+            "lock", "run", "guarded", "--", "sh", "-c", "echo \"$CLUSTER_LOCK_NAME $CLUSTER_FENCING_TOKEN\" >seen; exit 7");
 
         Assert.True(run.ExitCode == 7, run.Error);
         Assert.Empty(run.Output);
@@ -83,7 +84,8 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
     public async Task Run_WhoseLockIsBroken_EndsItsCommandWithSigterm()
     {
         SkipWithoutShell();
-        var running = RunAsync("lock", "run", "broken", "--kill-after", "60", "--", "sh", "-c", "trap 'touch told; exit 3' TERM; touch started; while :; do sleep 0.05; done");
+        var running = RunAsync("lock", "run", "broken", "--kill-after", "60", "--", "sh", "-c",
+            "trap 'touch told; exit 3' TERM; touch started; while :; do sleep 0.05; done");
         await FileAsync("started");
 
         var broken = await RunAsync("lock", "break", "broken", "--reason", "a test", "--yes", "--json");
@@ -101,7 +103,8 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
     {
         SkipWithoutShell();
         var running = RunAsync(
-            "lock", "run", "deaf", "--kill-after", "1", "--", "sh", "-c", "trap '' TERM; sh -c 'echo $$ >child; touch started; while :; do sleep 0.05; done'; true");
+            "lock", "run", "deaf", "--kill-after", "1", "--", "sh", "-c",
+                "trap '' TERM; sh -c 'echo $$ >child; touch started; while :; do sleep 0.05; done'; true");
         await FileAsync("started");
         var child = (await File.ReadAllTextAsync(InFolder("child"), Token)).Trim();
 
@@ -110,7 +113,8 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
 
         Assert.Equal(ExitCode.LockLost, run.ExitCode);
         Assert.Contains("exit code 137", run.Error);
-        await UntilAsync(() => !Directory.Exists($"/proc/{child}") || File.ReadAllText($"/proc/{child}/stat").Contains(") Z", StringComparison.Ordinal));
+        await UntilAsync(
+            () => !Directory.Exists($"/proc/{child}") || File.ReadAllText($"/proc/{child}/stat").Contains(") Z", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -135,7 +139,8 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
     {
         await using var held = await cluster.NewClient().AcquireAsync("waited", Token);
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        var running = CliRun.RunAsync(_appHost.Folder, ["lock", "run", "waited", "--", "touch", "never"], ConnectAsync, cancellationToken: cancel.Token);
+        var running = CliRun.RunAsync(
+            _appHost.Folder, ["lock", "run", "waited", "--", "touch", "never"], ConnectAsync, cancellationToken: cancel.Token);
         await WaitersAsync("waited", 1);
 
         await cancel.CancelAsync();
@@ -162,7 +167,8 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         var first = await RunAsync("lock", "list", "--prefix", "list/", "--limit", "1");
         await cancel.CancelAsync();
 
-        Assert.Equal(["NAME", "list/[b]", "list/a", "list/c"], plain.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' ')[0]));
+        Assert.Equal(["NAME", "list/[b]", "list/a", "list/c"], plain.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(line => line.Split(' ')[0]));
         Assert.Contains("shared", plain.Output);
         Assert.Contains("2 permits", plain.Output);
         var a = json.Document.EnumerateArray().Single(l => l.GetProperty("name").GetString() == "list/a");

@@ -48,7 +48,9 @@ public sealed class RegisterCommandTests(RegisterCluster cluster) : IClassFixtur
     {
         await cluster.Client.Registers.Get<int>("cli/number").WriteAsync(-42, cancellationToken: Token);
         await cluster.Client.Registers.Get<List<int>>("cli/list").WriteAsync([1, 2, 3], cancellationToken: Token);
-        var (number, list) = ((await RunAsync("register", "get", "cli/number", "--json")).Document, (await RunAsync("register", "get", "cli/list", "--json")).Document);
+        var (number, list) = (
+            (await RunAsync("register", "get", "cli/number", "--json")).Document,
+            (await RunAsync("register", "get", "cli/list", "--json")).Document);
 
         Assert.Equal("-42", (await RunAsync("register", "get", "cli/number")).Output.Trim());
         Assert.Equal(("-42", "Int32"), (number.GetProperty("value").GetString(), number.GetProperty("type").GetString()));
@@ -145,7 +147,8 @@ public sealed class RegisterCommandTests(RegisterCluster cluster) : IClassFixtur
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(Token);
         var output = new LineWriter();
         var terminal = new Terminal { Output = output, Error = TextWriter.Null, WorkingDirectory = _appHost.Folder };
-        var watch = new CommandLine(terminal) { ConnectAsync = ConnectAsync }.RunAsync(["register", "watch", "cli/watched", "--json"], enough.Token);
+        var watch = new CommandLine(terminal) { ConnectAsync = ConnectAsync }
+            .RunAsync(["register", "watch", "cli/watched", "--json"], enough.Token);
         var register = cluster.Client.Registers.Get<string>("cli/watched");
         foreach (var value in new[] { "one", "two" })
         {
@@ -198,7 +201,8 @@ public sealed class RegisterCommandTests(RegisterCluster cluster) : IClassFixtur
     {
         await RunAsync("register", "set", "cli/listed/1", "x");
         var listed = await Eventually.GivesAsync(
-            () => RunAsync("register", "list", "--prefix", "cli/listed/", "--json"), run => run.Document.EnumerateArray().Any(register => register.GetProperty("agrees").GetBoolean()));
+            () => RunAsync("register", "list", "--prefix", "cli/listed/", "--json"),
+            run => run.Document.EnumerateArray().Any(register => register.GetProperty("agrees").GetBoolean()));
         var table = await RunAsync("register", "list", "--prefix", "cli/listed/");
         var show = await RunAsync("register", "show", "cli/listed/1");
 
@@ -207,7 +211,8 @@ public sealed class RegisterCommandTests(RegisterCluster cluster) : IClassFixtur
         Assert.Contains("agree", table.Output, StringComparison.Ordinal);
         Assert.Contains("silo-2", show.Output, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Failed, (await RunAsync("register", "show", "cli/listed/1", "--type", "map")).ExitCode);
-        Assert.Contains("no such register", (await RunAsync("register", "list", "--prefix", "cli/unlisted/")).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "no such register", (await RunAsync("register", "list", "--prefix", "cli/unlisted/")).Output, StringComparison.Ordinal);
     }
 
     [Theory]

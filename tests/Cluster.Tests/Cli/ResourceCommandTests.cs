@@ -119,7 +119,8 @@ public sealed class ResourceCommandTests
     public async Task Env_PrintsTheClientsConfigurationAndNothingElse()
     {
         await using var appHost = await FakeAppHost.StartAsync();
-        appHost.WriteClientFile("""{"Orleans":{"ClusterId":"cluster-1","Clustering":{"ProviderType":"Redis"}},""" + """ "ConnectionStrings":{"redis":"127.0.0.1:1,password=it's"},"Other":"x"}""");
+        appHost.WriteClientFile("""{"Orleans":{"ClusterId":"cluster-1","Clustering":{"ProviderType":"Redis"}},"""
+            + """ "ConnectionStrings":{"redis":"127.0.0.1:1,password=it's"},"Other":"x"}""");
 
         var shell = await CliRun.RunAsync(appHost.Folder, ["env", "--shell", "posix"]);
         var json = await CliRun.RunAsync(appHost.Folder, ["env", "--json"]);

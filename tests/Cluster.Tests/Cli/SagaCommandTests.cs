@@ -39,10 +39,12 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
     [Fact]
     public async Task StuckCompensation_IsListedForAttention_AndSkippedWithAReason()
     {
-        Script.Of("cli-2").On("pivot", _ => throw new SagaStepRefusedException("No money.")).On("undo two", _ => throw new InvalidOperationException("hotel closed"));
+        Script.Of("cli-2").On("pivot", _ => throw new SagaStepRefusedException("No money."))
+            .On("undo two", _ => throw new InvalidOperationException("hotel closed"));
         await RunAsync("saga", "start", "scripted", "cli-2", "--state", """{"script":"cli-2"}""");
         await Eventually.TrueAsync(
-            async () => (await RunAsync("saga", "list", "--attention")).Output.Contains("hotel closed", StringComparison.Ordinal), "the saga needs attention");
+            async () => (await RunAsync("saga", "list", "--attention")).Output.Contains("hotel closed", StringComparison.Ordinal),
+            "the saga needs attention");
         var retry = await RunAsync("saga", "retry", "cli-2", "two", "--reason", "once more");
         var withoutReason = await RunAsync("saga", "skip", "cli-2", "two");
         var skip = await RunAsync("saga", "skip", "cli-2", "two", "--reason", "settled by phone");
@@ -63,7 +65,8 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
         await RunAsync("saga", "start", "scripted", "cli-7", "--state", """{"script":"cli-7"}""", "--wait");
         await RunAsync("saga", "start", "scripted", "cli-77", "--state", """{"script":"cli-77"}""", "--wait");
         await Eventually.TrueAsync(
-            async () => (await RunAsync("saga", "list", "--state", "compensated")).Output.Contains("cli-7 ", StringComparison.Ordinal), "the index knows how the saga ended");
+            async () => (await RunAsync("saga", "list", "--state", "compensated")).Output.Contains("cli-7 ", StringComparison.Ordinal),
+            "the index knows how the saga ended");
 
         var history = await RunAsync("saga", "history", "cli-7");
         var runs = (await RunAsync("saga", "history", "cli-7", "--json")).Document;
@@ -94,7 +97,10 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
         Assert.True(start.ExitCode == ExitCode.Ok, start.Error);
         Assert.Contains("cli-5", start.Document.GetProperty("data").GetString(), StringComparison.Ordinal);
         Assert.Equal(ExitCode.Usage, missing.ExitCode);
-        Assert.Contains($"--state @nope.json cannot be read: there is no file {Path.Combine(_appHost.Folder, "nope.json")}", missing.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            $"--state @nope.json cannot be read: there is no file {Path.Combine(_appHost.Folder, "nope.json")}",
+            missing.Error,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -153,5 +159,6 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
     }
 
     private Task<CliRun> RunAsync(params string[] args) =>
-        CliRun.RunAsync(_appHost.Folder, args, (_, _, _) => Task.FromResult(new ClusterConnection(cluster.Client)), cancellationToken: Token);
+        CliRun.RunAsync(
+            _appHost.Folder, args, (_, _, _) => Task.FromResult(new ClusterConnection(cluster.Client)), cancellationToken: Token);
 }

@@ -30,7 +30,9 @@ public sealed class ScaleCommandTests
         Assert.Equal("""{"count":3}""", body);
         Assert.Contains("PUT /api/resources/silo/replicas", appHost.Requests);
         Assert.Equal("scale", run.Document.GetProperty("action").GetString());
-        Assert.Equal(["silo-1", "silo-2", "silo-3"], run.Document.GetProperty("resources").EnumerateArray().Select(r => r.GetProperty("name").GetString()));
+        Assert.Equal(
+            ["silo-1", "silo-2", "silo-3"],
+            run.Document.GetProperty("resources").EnumerateArray().Select(r => r.GetProperty("name").GetString()));
         Assert.Empty(run.Error);
     }
 

@@ -16,7 +16,9 @@ public sealed class StatusCommandTests
         Assert.Empty(run.Error);
         Assert.Equal(Environment.ProcessId, run.Document.GetProperty("appHost").GetProperty("processId").GetInt32());
         Assert.False(run.Document.GetProperty("appHost").TryGetProperty("token", out _), "The token must not be printed.");
-        Assert.Equal(["redis", "silo-1", "silo-2"], run.Document.GetProperty("resources").EnumerateArray().Select(r => r.GetProperty("name").GetString()));
+        Assert.Equal(
+            ["redis", "silo-1", "silo-2"],
+            run.Document.GetProperty("resources").EnumerateArray().Select(r => r.GetProperty("name").GetString()));
         Assert.Equal("Running", run.Document.GetProperty("resources")[0].GetProperty("state").GetString());
         Assert.Equal("no silo in this test", run.Document.GetProperty("silosError").GetString());
     }
@@ -25,13 +27,18 @@ public sealed class StatusCommandTests
     public async Task Status_Plain_ShowsEachResourceOnALineOfItsOwn()
     {
         await using var appHost = await FakeAppHost.StartAsync();
-        appHost.Resources = [FakeAppHost.Resource("redis"), FakeAppHost.Resource("silo-1", "silo", ResourceState.Unhealthy, "membership store unreachable")];
+        appHost.Resources =
+        [
+            FakeAppHost.Resource("redis"),
+            FakeAppHost.Resource("silo-1", "silo", ResourceState.Unhealthy, "membership store unreachable"),
+        ];
 
         var run = await CliRun.RunAsync(appHost.Folder, ["status"]);
 
         var lines = run.Output.Split('\n');
         Assert.Contains(lines, line => line.StartsWith("redis") && line.Contains("Running") && line.Contains("http://127.0.0.1/redis"));
-        Assert.Contains(lines, line => line.StartsWith("silo-1") && line.Contains("Unhealthy") && line.Contains("membership store unreachable"));
+        Assert.Contains(
+            lines, line => line.StartsWith("silo-1") && line.Contains("Unhealthy") && line.Contains("membership store unreachable"));
         Assert.Contains(lines, line => line.Contains("no silo in this test"));
     }
 
@@ -63,7 +70,8 @@ public sealed class StatusCommandTests
     public async Task Status_OfAnAppHostThatAnswersNoMore_IsExitCode3()
     {
         using var folder = new TemporaryFolder();
-        folder.Write(".cluster/apphost.json", $$"""{"url":"http://127.0.0.1:1","token":"t","processId":{{Environment.ProcessId}},""" + """ "dataFolder":"/none","startedAt":"2026-01-01T00:00:00Z"}""");
+        folder.Write(".cluster/apphost.json", $$"""{"url":"http://127.0.0.1:1","token":"t","processId":{{Environment.ProcessId}},"""
+            + """ "dataFolder":"/none","startedAt":"2026-01-01T00:00:00Z"}""");
 
         var run = await CliRun.RunAsync(folder.Path, ["status", "--json"]);
 

@@ -7,7 +7,8 @@ namespace Cluster.Tests.Cli;
 /// <summary>Tables on a terminal that is too narrow for them.</summary>
 public sealed class TerminalTests
 {
-    private static readonly Table Resources = ResourceTable.Create([FakeAppHost.Resource("silo-1"), FakeAppHost.Resource("silo-2")], DateTimeOffset.UnixEpoch);
+    private static readonly Table Resources = ResourceTable.Create(
+        [FakeAppHost.Resource("silo-1"), FakeAppHost.Resource("silo-2")], DateTimeOffset.UnixEpoch);
 
     [Fact]
     public void Table_OnANarrowTerminal_HasOneLineForEachResource()
@@ -35,5 +36,6 @@ public sealed class TerminalTests
         Assert.StartsWith("silo-2", Lines(output)[2], StringComparison.Ordinal);
     }
 
-    private static string[] Lines(StringWriter output) => output.ToString().ReplaceLineEndings("\n").Split('\n', StringSplitOptions.RemoveEmptyEntries);
+    private static string[] Lines(StringWriter output) =>
+        output.ToString().ReplaceLineEndings("\n").Split('\n', StringSplitOptions.RemoveEmptyEntries);
 }

@@ -33,11 +33,13 @@ public sealed class TransactionCommandTests(RegisterCluster cluster) : IClassFix
             Patient,
             Token);
         await Eventually.TrueAsync(
-            async () => (await cluster.Client.Transactions.DescribeAsync(name, Token))!.Events.Any(one => one is { Participant: null, Kind: TransactionEventKind.Committed }),
+            async () => (await cluster.Client.Transactions.DescribeAsync(name, Token))!.Events
+                .Any(one => one is { Participant: null, Kind: TransactionEventKind.Committed }),
             "the client has told of it");
 
         var list = await RunAsync("tx", "list", "--state", "committed");
-        var listed = (await RunAsync("tx", "list", "--json")).Document.EnumerateArray().Single(one => one.GetProperty("name").GetString() == name);
+        var listed = (await RunAsync("tx", "list", "--json")).Document.EnumerateArray()
+            .Single(one => one.GetProperty("name").GetString() == name);
         var show = await RunAsync("tx", "show", name);
         var shown = (await RunAsync("tx", "show", name, "--json")).Document;
         var resolve = await RunAsync("tx", "resolve", name);
@@ -65,7 +67,8 @@ public sealed class TransactionCommandTests(RegisterCluster cluster) : IClassFix
             },
             Patient,
             Token);
-        await Eventually.TrueAsync(async () => await cluster.Client.Transactions.DescribeAsync(name, Token) is not null, "the client has told of it");
+        await Eventually.TrueAsync(
+            async () => await cluster.Client.Transactions.DescribeAsync(name, Token) is not null, "the client has told of it");
 
         var found = await RunAsync("tx", "list", "--search", "CLI/[to", "--kind", "register", "--since", "1h");
         var none = await RunAsync("tx", "list", "--search", "cli/[to", "--kind", "lock");

@@ -18,7 +18,8 @@ public sealed class ClusterClientOptionsTests
     {
         using var host = BuildClient(name, value);
 
-        var failure = Assert.Throws<OptionsValidationException>(() => host.Services.GetRequiredService<IOptions<ClusterClientOptions>>().Value);
+        var failure = Assert.Throws<OptionsValidationException>(
+            () => host.Services.GetRequiredService<IOptions<ClusterClientOptions>>().Value);
 
         Assert.Contains($"Cluster:Client:{name} must be between", failure.Message, StringComparison.Ordinal);
         Assert.Contains(bound, failure.Message, StringComparison.Ordinal);
@@ -49,7 +50,8 @@ public sealed class ClusterClientOptionsTests
     {
         using var host = BuildClient("GatewayRefreshPeriod", "00:00:02");
 
-        Assert.Equal(TimeSpan.FromSeconds(2), host.Services.GetRequiredService<IOptions<TypeManagementOptions>>().Value.TypeMapRefreshInterval);
+        Assert.Equal(
+            TimeSpan.FromSeconds(2), host.Services.GetRequiredService<IOptions<TypeManagementOptions>>().Value.TypeMapRefreshInterval);
     }
 
     private static IHost BuildClient(string option, string value)

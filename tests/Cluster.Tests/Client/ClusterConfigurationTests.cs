@@ -152,7 +152,8 @@ public sealed class ClusterConfigurationTests : IDisposable
         return (services, clustering);
     }
 
-    private static IConfiguration Settings(Dictionary<string, string?> values) => new ConfigurationBuilder().AddInMemoryCollection(values).Build();
+    private static IConfiguration Settings(Dictionary<string, string?> values) =>
+        new ConfigurationBuilder().AddInMemoryCollection(values).Build();
 
     private void Write(string folder, string json)
     {

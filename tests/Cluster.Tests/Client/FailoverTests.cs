@@ -108,7 +108,8 @@ public sealed class FailoverTests : IAsyncLifetime
 
         // The first calls may still find a connection that is closing.
         await Eventually.TrueAsync(
-            async () => await Record.ExceptionAsync(() => grain.ReadAsync(answerFrom: 1)) is ClusterUnreachableException, "the call cannot be sent");
+            async () => await Record.ExceptionAsync(() => grain.ReadAsync(answerFrom: 1)) is ClusterUnreachableException,
+            "the call cannot be sent");
         await Assert.ThrowsAsync<ClusterUnreachableException>(grain.CountAsync);
     }
 
@@ -120,6 +121,7 @@ public sealed class FailoverTests : IAsyncLifetime
         await _cluster.StopAsync(_silo);
         await _cluster.StartSiloAsync("silo-1");
 
-        await Eventually.TrueAsync(async () => await Record.ExceptionAsync(() => grain.ReadAsync(answerFrom: 1)) is null, "the client finds the new silo");
+        await Eventually.TrueAsync(
+            async () => await Record.ExceptionAsync(() => grain.ReadAsync(answerFrom: 1)) is null, "the client finds the new silo");
     }
 }

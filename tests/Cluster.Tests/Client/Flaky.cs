@@ -10,7 +10,9 @@ public sealed class Flaky : Grain, IFlaky
     private readonly TaskCompletionSource<int> _met = new();
     private int _calls;
 
-    /// <summary>Ends the calls that were left without an answer, once nobody waits for them: a silo does not stop while its grains are at work.</summary>
+    /// <summary>
+    /// Ends the calls that were left without an answer, once nobody waits for them: a silo does not stop while its grains are at work.
+    /// </summary>
     public static void EndCalls() => Interlocked.Exchange(ref _end, new()).SetResult();
 
     public async Task<int> ReadAsync(int answerFrom)

@@ -12,7 +12,8 @@ internal sealed class BreakableMembership(IClusterMembershipService inner) : ICl
 
     public ClusterMembershipSnapshot CurrentSnapshot => inner.CurrentSnapshot;
 
-    public IAsyncEnumerable<ClusterMembershipSnapshot> MembershipUpdates => IsBroken ? throw new NotSupportedException(Fault) : inner.MembershipUpdates;
+    public IAsyncEnumerable<ClusterMembershipSnapshot> MembershipUpdates =>
+        IsBroken ? throw new NotSupportedException(Fault) : inner.MembershipUpdates;
 
     /// <summary>Puts it before the silo's own membership.</summary>
     public static void AddTo(IServiceCollection services)

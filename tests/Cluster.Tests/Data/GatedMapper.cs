@@ -2,7 +2,9 @@ using Cluster.Data;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>Counts words as the built-in mapper does, but waits with each chunk while the file named by the setting <c>gate</c> exists.</summary>
+/// <summary>
+/// Counts words as the built-in mapper does, but waits with each chunk while the file named by the setting <c>gate</c> exists.
+/// </summary>
 public sealed class GatedMapper : Mapper
 {
     private readonly WordCountMapper _words = new();

@@ -73,25 +73,26 @@ public sealed class InputTests : IDisposable
     }
 
     [Fact]
-    public void Plan_OfAnyFiles_CoversEachByteOnce_AndPacksSmallOnes() => Gen.Select(Gen.Long[0, 500].Array[1, 20], Gen.Long[1, 200]).Sample(
-        (lengths, splitBytes) =>
-        {
-            var files = lengths.Select((length, i) => new InputFile($"/{i:D2}", length, 0)).ToList();
-            var splits = SplitPlanner.Plan(files, splitBytes);
-            Assert.Equal(Enumerable.Range(0, splits.Count), splits.Select(split => split.Index));
-            Assert.All(splits, split => Assert.True(split.Bytes <= splitBytes));
-            foreach (var file in files)
+    public void Plan_OfAnyFiles_CoversEachByteOnce_AndPacksSmallOnes() =>
+        Gen.Select(Gen.Long[0, 500].Array[1, 20], Gen.Long[1, 200]).Sample(
+            (lengths, splitBytes) =>
             {
-                var ranges = splits.SelectMany(split => split.Ranges).Where(range => range.File == file).ToList();
-                Assert.Equal(0, ranges[0].Start);
-                Assert.Equal(file.Length, ranges[^1].End);
-                Assert.All(ranges.Zip(ranges.Skip(1)), pair => Assert.Equal(pair.First.End, pair.Second.Start));
-                Assert.Single(ranges, range => range.EndsFile);
-            }
+                var files = lengths.Select((length, i) => new InputFile($"/{i:D2}", length, 0)).ToList();
+                var splits = SplitPlanner.Plan(files, splitBytes);
+                Assert.Equal(Enumerable.Range(0, splits.Count), splits.Select(split => split.Index));
+                Assert.All(splits, split => Assert.True(split.Bytes <= splitBytes));
+                foreach (var file in files)
+                {
+                    var ranges = splits.SelectMany(split => split.Ranges).Where(range => range.File == file).ToList();
+                    Assert.Equal(0, ranges[0].Start);
+                    Assert.Equal(file.Length, ranges[^1].End);
+                    Assert.All(ranges.Zip(ranges.Skip(1)), pair => Assert.Equal(pair.First.End, pair.Second.Start));
+                    Assert.Single(ranges, range => range.EndsFile);
+                }
 
-            // Two neighbours that would fit into one split share one.
-            Assert.All(splits.Zip(splits.Skip(1)), pair => Assert.True(pair.First.Bytes + pair.Second.Ranges[0].Length > splitBytes));
-        });
+                // Two neighbours that would fit into one split share one.
+                Assert.All(splits.Zip(splits.Skip(1)), pair => Assert.True(pair.First.Bytes + pair.Second.Ranges[0].Length > splitBytes));
+            });
 
     [Theory]
     [InlineData(16 << 20, 4 << 20, 6, 1 << 20)]
@@ -105,7 +106,8 @@ public sealed class InputTests : IDisposable
     public void Lines_OfAnyFile_AreOwnedByOneSplitEach()
     {
         var path = Path.Combine(_folder, "lines");
-        var text = Gen.OneOf(Gen.Const("\n"), Gen.Const("x"), Gen.Const("yy\n"), Gen.Const("a long line that spans buffers\n")).Array[0, 40];
+        var text = Gen.OneOf(Gen.Const("\n"), Gen.Const("x"), Gen.Const("yy\n"), Gen.Const("a long line that spans buffers\n"))
+            .Array[0, 40];
         Gen.Select(text, Gen.Long[1, 50], Gen.Int[1, 20]).Sample(
             (pieces, splitBytes, bufferBytes) =>
             {

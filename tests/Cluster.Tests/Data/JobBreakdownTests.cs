@@ -23,7 +23,8 @@ public sealed class JobBreakdownTests
         cluster.Silos[0].ServiceProvider.GetRequiredService<BreakableMembership>().IsBroken = true;
 
         var error = await Assert.ThrowsAsync<JobFailedException>(
-            () => data.WordCountAsync(new WordCountOptions { Paths = [Golden.TextFolder] }, cancellationToken: TestContext.Current.CancellationToken));
+            () => data.WordCountAsync(
+                new WordCountOptions { Paths = [Golden.TextFolder] }, cancellationToken: TestContext.Current.CancellationToken));
 
         Assert.Contains("The job's driver broke off 5 times", error.Message, StringComparison.Ordinal);
         Assert.Contains($"NotSupportedException: {BreakableMembership.Fault}", error.Message, StringComparison.Ordinal);

@@ -32,7 +32,8 @@ public sealed class JobListTests(DataCluster cluster) : IDisposable
         JobList succeeded;
         do
         {
-            succeeded = await cluster.Data.FindAsync(new JobFilter { Text = mark.ToUpperInvariant(), State = JobState.Succeeded }, limit: 2, Ended);
+            succeeded = await cluster.Data.FindAsync(
+                new JobFilter { Text = mark.ToUpperInvariant(), State = JobState.Succeeded }, limit: 2, Ended);
         }
         while (succeeded.Total < 3);
 
@@ -49,8 +50,26 @@ public sealed class JobListTests(DataCluster cluster) : IDisposable
     public async Task Options_OfAJob_AreThoseItWasStartedWith()
     {
         var text = Write("a.txt");
-        var words = new WordCountOptions { Paths = [text], Words = WordDefinition.Unicode, FoldCase = true, StopWords = ["a", "b, c"], Top = 3, Encoding = "gbk", Output = Path.Combine(_folder, "o"), Format = OutputFormat.Json, SplitBytes = 1 << 20, Partitions = 5 };
-        var own = new MapReduceOptions { Paths = [text], Mapper = "Cluster.Data.WordCountMapper", Reducer = "Cluster.Data.WordCountReducer", Settings = new Dictionary<string, string> { ["words"] = "Text" } };
+        var words = new WordCountOptions
+        {
+            Paths = [text],
+            Words = WordDefinition.Unicode,
+            FoldCase = true,
+            StopWords = ["a", "b, c"],
+            Top = 3,
+            Encoding = "gbk",
+            Output = Path.Combine(_folder, "o"),
+            Format = OutputFormat.Json,
+            SplitBytes = 1 << 20,
+            Partitions = 5,
+        };
+        var own = new MapReduceOptions
+        {
+            Paths = [text],
+            Mapper = "Cluster.Data.WordCountMapper",
+            Reducer = "Cluster.Data.WordCountReducer",
+            Settings = new Dictionary<string, string> { ["words"] = "Text" },
+        };
 
         Assert.Equivalent(words, await StartedWithAsync(words), strict: true);
         Assert.Equivalent(own, await StartedWithAsync(own), strict: true);
@@ -61,18 +80,22 @@ public sealed class JobListTests(DataCluster cluster) : IDisposable
     public async Task Job_Checked_IsToldWhatWouldMakeItFail_WithTheOptionThatItIsAbout()
     {
         var good = new WordCountOptions { Paths = [Write("a.txt"), _folder, Path.Combine(_folder, "*.txt")] };
-        var own = new MapReduceOptions { Paths = good.Paths, Mapper = "Cluster.Data.WordCountMapper", Reducer = "Cluster.Data.WordCountReducer" };
+        var own =
+            new MapReduceOptions { Paths = good.Paths, Mapper = "Cluster.Data.WordCountMapper", Reducer = "Cluster.Data.WordCountReducer" };
 
         Assert.Null(await cluster.Data.CheckAsync(good, Ended));
         Assert.Null(await cluster.Data.CheckAsync(own, Ended));
-        await AssertAsync("Paths", "missing.txt does not exist", good with { Paths = [.. good.Paths, Path.Combine(_folder, "missing.txt")] });
+        await AssertAsync(
+            "Paths", "missing.txt does not exist", good with { Paths = [.. good.Paths, Path.Combine(_folder, "missing.txt")] });
         await AssertAsync("Paths", "No file matches", good with { Paths = [Path.Combine(_folder, "**", "*.csv")] });
-        await AssertAsync("Paths", "holds no files", good with { Paths = [Directory.CreateDirectory(Path.Combine(_folder, "empty")).FullName] });
+        await AssertAsync(
+            "Paths", "holds no files", good with { Paths = [Directory.CreateDirectory(Path.Combine(_folder, "empty")).FullName] });
         await AssertAsync("Output", "does not exist", good with { Output = Path.Combine(_folder, "nowhere", "out.tsv") });
         await AssertAsync("Mapper", "No class No.Mapper", own with { Mapper = "No.Mapper" });
         await AssertAsync("Reducer", "No class No.Reducer", own with { Reducer = "No.Reducer" });
         await AssertAsync("Assembly", "alone is allowed", own with { Assembly = "/no.dll" });
-        await AssertAsync("Settings", "refused the job's settings", own with { Settings = new Dictionary<string, string> { ["words"] = "none" } });
+        await AssertAsync(
+            "Settings", "refused the job's settings", own with { Settings = new Dictionary<string, string> { ["words"] = "none" } });
         await Assert.ThrowsAsync<ArgumentException>(() => cluster.Data.CheckAsync(good with { Top = -1 }, Ended));
     }
 
@@ -83,7 +106,8 @@ public sealed class JobListTests(DataCluster cluster) : IDisposable
         Assert.Contains(message, problem?.Message, StringComparison.Ordinal);
     }
 
-    private async Task<IEnumerable<string>> IdsAsync(JobFilter filter) => (await cluster.Data.FindAsync(filter, cancellationToken: Ended)).Jobs.Select(job => job.Id);
+    private async Task<IEnumerable<string>> IdsAsync(JobFilter filter) =>
+        (await cluster.Data.FindAsync(filter, cancellationToken: Ended)).Jobs.Select(job => job.Id);
 
     private async Task<JobOptions> StartedWithAsync(JobOptions options)
     {

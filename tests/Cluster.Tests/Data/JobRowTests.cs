@@ -51,7 +51,8 @@ public sealed class JobRowTests : IAsyncLifetime
             await CountAsync($"job-{i}", "some words");
 
         await Eventually.TrueAsync(
-            () => Task.FromResult(Owners("job").SequenceEqual(Enumerable.Range(3, Remembered).Select(i => $"job/job-{i}").Order(StringComparer.Ordinal))),
+            () => Task.FromResult(
+                Owners("job").SequenceEqual(Enumerable.Range(3, Remembered).Select(i => $"job/job-{i}").Order(StringComparer.Ordinal))),
             "the rows are those of the remembered jobs");
         Assert.Empty(Owners("job-progress").Except(Owners("job")));
     }
@@ -111,6 +112,7 @@ public sealed class JobRowTests : IAsyncLifetime
     private List<string> Owners(string stateName)
     {
         using var connection = (Microsoft.Data.Sqlite.SqliteConnection)_database.Source.OpenConnection();
-        return connection.Query(row => row.GetString(0), "SELECT COALESCE(Owner, '') FROM OrleansStorage WHERE GrainTypeString = $1 ORDER BY Owner", stateName);
+        return connection.Query(
+            row => row.GetString(0), "SELECT COALESCE(Owner, '') FROM OrleansStorage WHERE GrainTypeString = $1 ORDER BY Owner", stateName);
     }
 }

@@ -30,7 +30,8 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
         var output = PathOf("counts.json");
         await CountAsync(new WordCountOptions { Paths = [Write("in.txt", "b \"a\" b")], Output = output, Format = OutputFormat.Json });
 
-        Assert.Equal("[\n{\"key\":\"b\",\"value\":2},\n{\"key\":\"\\\"a\\\"\",\"value\":1}\n]\n", await File.ReadAllTextAsync(output, Ended));
+        Assert.Equal(
+            "[\n{\"key\":\"b\",\"value\":2},\n{\"key\":\"\\\"a\\\"\",\"value\":1}\n]\n", await File.ReadAllTextAsync(output, Ended));
     }
 
     [Fact]
@@ -40,7 +41,8 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
         foreach (var (splitBytes, partitions) in new (long, int?)[] { (64 << 10, 7), (1 << 30, 1), (100_000, null) })
         {
             var output = PathOf($"{files.Count}.tsv");
-            await CountAsync(new WordCountOptions { Paths = [Golden.TextFolder], Output = output, SplitBytes = splitBytes, Partitions = partitions });
+            await CountAsync(
+                new WordCountOptions { Paths = [Golden.TextFolder], Output = output, SplitBytes = splitBytes, Partitions = partitions });
             files.Add(await File.ReadAllBytesAsync(output, Ended));
         }
 
@@ -77,7 +79,8 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
         File.CreateSymbolicLink(PathOf("dangling"), PathOf("nowhere"));
         var output = PathOf("counts.tsv");
 
-        var error = await Assert.ThrowsAsync<JobFailedException>(() => CountAsync(new WordCountOptions { Paths = [PathOf(name)], Output = output }));
+        var error = await Assert.ThrowsAsync<JobFailedException>(
+            () => CountAsync(new WordCountOptions { Paths = [PathOf(name)], Output = output }));
 
         Assert.Contains(PathOf(name), error.Message, StringComparison.Ordinal);
         Assert.Contains(message, error.Message, StringComparison.Ordinal);
@@ -130,8 +133,13 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
         var result = await CountAsync(options with { Encoding = "windows-1252" });
 
         Assert.StartsWith($"The input file {input} is not valid UTF-8", warning, StringComparison.Ordinal);
-        Assert.Equal([new("Café", 1), new("Straße", 1), new("cafÃ©", 1), new("café", 1)], result.Top.OrderBy(entry => entry.Key, StringComparer.Ordinal));
-        Assert.StartsWith($"The input file {PathOf("good.txt")} looks like UTF-8, but was read as windows-1252", Assert.Single(result.Warnings), StringComparison.Ordinal);
+        Assert.Equal(
+            [new("Café", 1), new("Straße", 1), new("cafÃ©", 1), new("café", 1)],
+            result.Top.OrderBy(entry => entry.Key, StringComparer.Ordinal));
+        Assert.StartsWith(
+            $"The input file {PathOf("good.txt")} looks like UTF-8, but was read as windows-1252",
+            Assert.Single(result.Warnings),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -153,7 +161,8 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
     {
         var input = Write("in.txt", new string('x', (1 << 20) + 1));
 
-        var error = await Assert.ThrowsAsync<JobFailedException>(() => CountAsync(new WordCountOptions { Paths = [Write("other.txt", "a"), input] }));
+        var error = await Assert.ThrowsAsync<JobFailedException>(
+            () => CountAsync(new WordCountOptions { Paths = [Write("other.txt", "a"), input] }));
 
         Assert.Contains($"It is in the input file {input}.", error.Message, StringComparison.Ordinal);
     }
@@ -171,7 +180,8 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
     public async Task Output_AmongTheInputs_FailsTheJob_AndKeepsTheFile()
     {
         var input = Write("in.txt", "a");
-        var error = await Assert.ThrowsAsync<JobFailedException>(() => CountAsync(new WordCountOptions { Paths = [_folder], Output = input }));
+        var error = await Assert.ThrowsAsync<JobFailedException>(
+            () => CountAsync(new WordCountOptions { Paths = [_folder], Output = input }));
 
         Assert.Contains("is among the inputs", error.Message, StringComparison.Ordinal);
         Assert.Equal("a", await File.ReadAllTextAsync(input, Ended));
@@ -261,7 +271,8 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
         });
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(
-            () => cluster.Data.WordCountAsync(new WordCountOptions { Paths = [Golden.TextFolder], SplitBytes = 64 << 10 }, progress, cancel.Token));
+            () => cluster.Data.WordCountAsync(
+                new WordCountOptions { Paths = [Golden.TextFolder], SplitBytes = 64 << 10 }, progress, cancel.Token));
 
         Assert.True((await cluster.Data.Get(id!).GetStatusAsync(Ended)).IsFinal);
     }
@@ -298,7 +309,9 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
         Settings = new Dictionary<string, string> { ["gate"] = gate },
     };
 
-    /// <summary>Starts a job over 50,000 lines of 5 words, and does something to the file while the job is held at its first lines.</summary>
+    /// <summary>
+    /// Starts a job over 50,000 lines of 5 words, and does something to the file while the job is held at its first lines.
+    /// </summary>
     private async Task<DataJob> RunWhileAsync(string input, string? output, Action change)
     {
         var gate = Write("gate", "");
@@ -337,7 +350,8 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
         return PathOf(name);
     }
 
-    private void AssertNoTemporaries() => Assert.DoesNotContain(Directory.GetFiles(_folder), file => file.EndsWith(".tmp", StringComparison.Ordinal));
+    private void AssertNoTemporaries() =>
+        Assert.DoesNotContain(Directory.GetFiles(_folder), file => file.EndsWith(".tmp", StringComparison.Ordinal));
 
     /// <summary>A job that ended early is cleaned up shortly after its end.</summary>
     private async Task AssertNoTemporariesAsync()

@@ -38,23 +38,24 @@ public sealed class JobTrackerTests
     }
 
     [Fact]
-    public void Job_WhileSilosDieAndJoin_CountsEachSplitOnce() => Gen.Select(Gen.Int[0, 1_000_000], Gen.Int[1, 12], Gen.Int[1, 5], Gen.Int[1, 3]).Sample(
-        (seed, splits, partitions, shuffles) =>
-        {
-            var cluster = new SimulatedSilos(splits, partitions, seed, shuffles);
-            cluster.Join();
-            cluster.Join();
-            for (var i = 0; i < 60 && cluster.Tracker.Completed is null; i++)
+    public void Job_WhileSilosDieAndJoin_CountsEachSplitOnce() =>
+        Gen.Select(Gen.Int[0, 1_000_000], Gen.Int[1, 12], Gen.Int[1, 5], Gen.Int[1, 3]).Sample(
+            (seed, splits, partitions, shuffles) =>
             {
-                cluster.Disturb();
-            }
+                var cluster = new SimulatedSilos(splits, partitions, seed, shuffles);
+                cluster.Join();
+                cluster.Join();
+                for (var i = 0; i < 60 && cluster.Tracker.Completed is null; i++)
+                {
+                    cluster.Disturb();
+                }
 
-            cluster.RunToEnd();
+                cluster.RunToEnd();
 
-            Assert.Null(cluster.Tracker.Error);
-            Assert.Equal(cluster.Expected, cluster.Tracker.Completed!.Total);
-        },
-        iter: 2000);
+                Assert.Null(cluster.Tracker.Error);
+                Assert.Equal(cluster.Expected, cluster.Tracker.Completed!.Total);
+            },
+            iter: 2000);
 
     [Fact]
     public void Job_TakenOverByALaterDriver_KeepsWhatIsDone()
@@ -88,7 +89,13 @@ public sealed class JobTrackerTests
         var second = SimulatedSilos.NewTracker(splits: 3, partitions: 1, epoch: 2);
         second.Learn(noted);
         second.AddHost(
-            "a", "silo-1", 1, [new TaskReport { Attempt = unnoted, State = TaskState.Running }, new TaskReport { Attempt = begun[1], State = TaskState.Done }]);
+            "a",
+            "silo-1",
+            1,
+            [
+                new TaskReport { Attempt = unnoted, State = TaskState.Running },
+                new TaskReport { Attempt = begun[1], State = TaskState.Done },
+            ]);
         second.Start();
 
         Assert.Equal([2, 1], second.Partitions().Take(2).Select(partition => partition.Attempts));

@@ -10,7 +10,8 @@ public sealed class MapReduceTests(DataCluster cluster) : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-own-").FullName;
 
     /// <summary>The sample with a mapper and a reducer of its own, built beside the tests.</summary>
-    private static string OwnJob => typeof(MapReduceTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(data => data.Key == "OwnJob").Value!;
+    private static string OwnJob =>
+        typeof(MapReduceTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(data => data.Key == "OwnJob").Value!;
 
     private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
@@ -34,7 +35,8 @@ public sealed class MapReduceTests(DataCluster cluster) : IDisposable
     [Fact]
     public async Task Job_OfOwnClasses_ReceivesUtf8_WhateverTheFileIs()
     {
-        var options = new MapReduceOptions { Paths = [_folder], Mapper = typeof(PriceMapper).FullName!, Reducer = typeof(MaxReducer).FullName! };
+        var options =
+            new MapReduceOptions { Paths = [_folder], Mapper = typeof(PriceMapper).FullName!, Reducer = typeof(MaxReducer).FullName! };
         await File.WriteAllTextAsync(Path.Combine(_folder, "utf-16.txt"), "1 äpfel\n7 birne\n", System.Text.Encoding.Unicode, Ended);
         await File.WriteAllTextAsync(Path.Combine(_folder, "marked.txt"), "9 äpfel\n", System.Text.Encoding.UTF8, Ended);
         await File.WriteAllBytesAsync(Path.Combine(_folder, "legacy.txt"), [.. "8 "u8, 0xE4, .. "pfel\n"u8], Ended);
@@ -157,14 +159,21 @@ public sealed class MapReduceTests(DataCluster cluster) : IDisposable
             Settings = new Dictionary<string, string> { ["words"] = "syllables" },
         }));
 
-        Assert.Contains("The setting words is 'syllables'; it must be one of Ascii, Unicode, Space", error.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "The setting words is 'syllables'; it must be one of Ascii, Unicode, Space", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Job_WhoseMapperThrows_IsTriedAgain_AndFails_WithItsError()
     {
         var job = await cluster.Data.StartAsync(
-            new MapReduceOptions { Paths = [Write("no price\n")], Mapper = typeof(PriceMapper).FullName!, Reducer = typeof(MaxReducer).FullName! }, Ended);
+            new MapReduceOptions
+            {
+                Paths = [Write("no price\n")],
+                Mapper = typeof(PriceMapper).FullName!,
+                Reducer = typeof(MaxReducer).FullName!,
+            },
+            Ended);
         var error = await Assert.ThrowsAsync<JobFailedException>(() => job.WaitAsync(Ended));
         var status = await job.GetStatusAsync(Ended);
 
@@ -182,7 +191,8 @@ public sealed class MapReduceTests(DataCluster cluster) : IDisposable
         Assert.Equal(1, (await job.GetStatusAsync(Ended)).Partitions[0].Attempts);
     }
 
-    private async Task<JobResult> RunAsync(MapReduceOptions options) => await (await cluster.Data.StartAsync(options, Ended)).WaitAsync(Ended);
+    private async Task<JobResult> RunAsync(MapReduceOptions options) =>
+        await (await cluster.Data.StartAsync(options, Ended)).WaitAsync(Ended);
 
     private string Write(string content)
     {

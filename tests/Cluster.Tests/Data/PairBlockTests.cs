@@ -5,7 +5,8 @@ namespace Cluster.Tests.Data;
 
 public sealed class PairBlockTests
 {
-    private static readonly Gen<(byte[] Key, long Value)> Pairs = Gen.Select(Gen.Byte.Array[0, 300], Gen.OneOf(Gen.Long, Gen.Long[-200, 200]));
+    private static readonly Gen<(byte[] Key, long Value)> Pairs = Gen.Select(
+        Gen.Byte.Array[0, 300], Gen.OneOf(Gen.Long, Gen.Long[-200, 200]));
 
     [Fact]
     public void Pairs_WrittenToBlocks_AreReadBack() => Pairs.Array[0, 2000].Sample(
@@ -78,7 +79,8 @@ public sealed class PairBlockTests
                     Sorted(merged, ordering).Select(pair => (Convert.ToHexString(pair.Key), pair.Value)));
                 Assert.All(
                     merged.Zip(merged.Skip(1)),
-                    pair => Assert.True(PairOrder.Compare(ordering, pair.First.Key, pair.First.Value, pair.Second.Key, pair.Second.Value) <= 0));
+                    pair => Assert.True(
+                        PairOrder.Compare(ordering, pair.First.Key, pair.First.Value, pair.Second.Key, pair.Second.Value) <= 0));
             },
             iter: 200);
 

@@ -8,7 +8,8 @@ public sealed class PriceMapper : Mapper
 {
     private long _factor = 1;
 
-    public override void Configure(IReadOnlyDictionary<string, string> settings) => _factor = long.Parse(settings.GetValueOrDefault("factor", "1"));
+    public override void Configure(IReadOnlyDictionary<string, string> settings) =>
+        _factor = long.Parse(settings.GetValueOrDefault("factor", "1"));
 
     public override void Map(ReadOnlySpan<byte> lines, MapOutput output)
     {

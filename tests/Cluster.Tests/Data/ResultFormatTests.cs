@@ -8,7 +8,9 @@ public sealed class ResultFormatTests
 {
     [Fact]
     public void Tsv_OfAWordCount_WritesBytesAsTheyAre() =>
-        Assert.Equal([.. "a\tb\t2\n\\"u8, 0xFF, .. "\t-1\n"u8], Write(new TsvFormat(escapes: false), ("a\tb"u8.ToArray(), 2), ([(byte)'\\', 0xFF], -1)));
+        Assert.Equal(
+            [.. "a\tb\t2\n\\"u8, 0xFF, .. "\t-1\n"u8],
+            Write(new TsvFormat(escapes: false), ("a\tb"u8.ToArray(), 2), ([(byte)'\\', 0xFF], -1)));
 
     [Fact]
     public void Tsv_OfOtherJobs_EscapesWhatSeparates() =>
@@ -21,7 +23,9 @@ public sealed class ResultFormatTests
     {
         var json = Write(new JsonFormat(), ([.. "\"\\\n\u007Fé"u8, 0xE2, 0x82], 3), ("b"u8.ToArray(), long.MinValue));
 
-        Assert.Equal("[\n{\"key\":\"\\\"\\\\\\u000a\u007Fé\uFFFD\",\"value\":3},\n{\"key\":\"b\",\"value\":-9223372036854775808}\n]\n", Encoding.UTF8.GetString(json));
+        Assert.Equal(
+            "[\n{\"key\":\"\\\"\\\\\\u000a\u007Fé\uFFFD\",\"value\":3},\n{\"key\":\"b\",\"value\":-9223372036854775808}\n]\n",
+            Encoding.UTF8.GetString(json));
         Assert.Equal("\"\\\n\u007Fé\uFFFD", JsonDocument.Parse(json).RootElement[0].GetProperty("key").GetString());
     }
 

@@ -6,8 +6,8 @@ using Cluster.Silo.Files;
 namespace Cluster.Tests.Data;
 
 /// <summary>
-/// Silos that run a tracker's orders in a random order, one step at a time. A map of split i yields 2^i for every partition, so that the sum
-/// at the end tells which splits were counted, and how often. Each later shuffle sums up all that the one before it yields.
+/// Silos that run a tracker's orders in a random order, one step at a time. A map of split i yields 2^i for every partition, so that the
+/// sum at the end tells which splits were counted, and how often. Each later shuffle sums up all that the one before it yields.
 /// </summary>
 internal sealed class SimulatedSilos
 {
@@ -138,7 +138,8 @@ internal sealed class SimulatedSilos
         }
 
         var silo = Any();
-        foreach (var attempt in silo.Reports.Values.Where(report => report.State is TaskState.Running or TaskState.Ready).Select(report => report.Attempt).ToList())
+        foreach (var attempt in silo.Reports.Values.Where(report => report.State is TaskState.Running or TaskState.Ready)
+            .Select(report => report.Attempt).ToList())
         {
             silo.Reports[attempt] = Run(silo, attempt);
         }
@@ -174,7 +175,9 @@ internal sealed class SimulatedSilos
         var folded = silo.Folded.TryGetValue(attempt, out var known) ? known : silo.Folded[attempt] = [];
         var lost = report.Lost.ToList();
         var shuffle = attempt.Task.Index / _partitions;
-        var sources = shuffle == 0 ? Enumerable.Range(0, _splits).Select(TaskId.Map) : Enumerable.Range((shuffle - 1) * _partitions, _partitions).Select(TaskId.Reduce);
+        var sources = shuffle == 0
+            ? Enumerable.Range(0, _splits).Select(TaskId.Map)
+            : Enumerable.Range((shuffle - 1) * _partitions, _partitions).Select(TaskId.Reduce);
         foreach (var source in sources)
         {
             if (folded.ContainsKey(source.Index) || !silo.Known.TryGetValue(source, out var output) || lost.Contains(output.Attempt))

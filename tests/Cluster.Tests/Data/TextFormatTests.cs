@@ -156,7 +156,8 @@ public sealed class TextFormatTests : IDisposable
     public void File_ThatIsATarArchive_IsRefused()
     {
         using var tar = new MemoryStream();
-        System.Formats.Tar.TarFile.CreateFromDirectory(Directory.CreateDirectory(Path.Combine(_folder, "empty")).FullName, tar, includeBaseDirectory: true);
+        System.Formats.Tar.TarFile.CreateFromDirectory(
+            Directory.CreateDirectory(Path.Combine(_folder, "empty")).FullName, tar, includeBaseDirectory: true);
 
         Assert.Contains("a tar archive", Assert.Throws<InputException>(() => Count(Gzip(tar.ToArray()))).Message, StringComparison.Ordinal);
     }
@@ -168,7 +169,8 @@ public sealed class TextFormatTests : IDisposable
         File.WriteAllText(Path.Combine(_folder, "b"), Text, Encoding.Unicode);
         File.WriteAllText(Path.Combine(_folder, "c"), Text, Encoding.UTF8);
 
-        var files = TextInspection.Inspect(InputListing.List([_folder], TestContext.Current.CancellationToken), null, TestContext.Current.CancellationToken);
+        var files = TextInspection.Inspect(
+            InputListing.List([_folder], TestContext.Current.CancellationToken), null, TestContext.Current.CancellationToken);
 
         Assert.Equal(["b", "c", "a.gz"], files.Select(file => Path.GetFileName(file.Path)));
         Assert.Equal([true, false, true], files.Select(file => file.ModifiedTicks < 0));
@@ -178,7 +180,9 @@ public sealed class TextFormatTests : IDisposable
     [Fact]
     public void Options_WithAnUnknownEncoding_AreRefused() => Assert.Contains(
         "The encoding 'klingon' is not known",
-        Assert.Throws<ArgumentException>(() => JobOptionsValidation.ThrowIfInvalid("job", new WordCountOptions { Paths = ["/a"], Encoding = "klingon" })).Message,
+        Assert.Throws<ArgumentException>(
+            () => JobOptionsValidation.ThrowIfInvalid("job", new WordCountOptions { Paths = ["/a"], Encoding = "klingon" }))
+            .Message,
         StringComparison.Ordinal);
 
     [Theory]
@@ -209,7 +213,8 @@ public sealed class TextFormatTests : IDisposable
 
     private static void Check(JobResult result)
     {
-        Assert.Equal(Counts.OrderBy(entry => entry.Key, StringComparer.Ordinal), result.Top.OrderBy(entry => entry.Key, StringComparer.Ordinal));
+        Assert.Equal(
+            Counts.OrderBy(entry => entry.Key, StringComparer.Ordinal), result.Top.OrderBy(entry => entry.Key, StringComparer.Ordinal));
         Assert.Equal(6, result.Total);
     }
 

@@ -25,7 +25,8 @@ public sealed class ManifestTests
     public void Manifest_HasKnownFieldsOnly(string file) => Assert.NotEmpty(Load(File.ReadAllText(Path.Combine(Folder, file))));
 
     [Fact]
-    public void Manifest_WithAnUnknownField_IsRefused() => Assert.ThrowsAny<Exception>(() => Load("{ apiVersion: v1, kind: Service, metadata: { name: silo }, spec: { clusterIp: None } }"));
+    public void Manifest_WithAnUnknownField_IsRefused() =>
+        Assert.ThrowsAny<Exception>(() => Load("{ apiVersion: v1, kind: Service, metadata: { name: silo }, spec: { clusterIp: None } }"));
 
     [Theory]
     [InlineData("compose.yaml")]
@@ -46,13 +47,20 @@ public sealed class ManifestTests
         var certificates = File.ReadAllText(Path.Combine(Folder, "cert-manager", "certificates.yaml"));
         var docs = File.ReadAllText(Path.Combine(Repository.Root, "docs", "deploy.md"));
 
-        Assert.Contains($"secretName: {silo.Volumes.Single(volume => volume.Secret is not null).Secret.SecretName}", certificates, StringComparison.Ordinal);
-        Assert.All(silo.Containers.Single().Env.Select(variable => variable.ValueFrom?.SecretKeyRef).OfType<V1SecretKeySelector>(), secret =>
+        Assert.Contains(
+            $"secretName: {silo.Volumes.Single(volume => volume.Secret is not null).Secret.SecretName}",
+            certificates,
+            StringComparison.Ordinal);
+        Assert.All(
+            silo.Containers.Single().Env.Select(variable => variable.ValueFrom?.SecretKeyRef).OfType<V1SecretKeySelector>(), secret =>
+            {
+                Assert.Contains($"create secret generic {secret.Name}", docs, StringComparison.Ordinal);
+                Assert.Contains($"--from-literal={secret.Key}=", docs, StringComparison.Ordinal);
+            });
+        Assert.Equal(["/settled", "/health", "/alive"], new[]
         {
-            Assert.Contains($"create secret generic {secret.Name}", docs, StringComparison.Ordinal);
-            Assert.Contains($"--from-literal={secret.Key}=", docs, StringComparison.Ordinal);
-        });
-        Assert.Equal(["/settled", "/health", "/alive"], new[] { silo.Containers[0].StartupProbe, silo.Containers[0].ReadinessProbe, silo.Containers[0].LivenessProbe }.Select(probe => probe.HttpGet.Path));
+            silo.Containers[0].StartupProbe, silo.Containers[0].ReadinessProbe, silo.Containers[0].LivenessProbe,
+        }.Select(probe => probe.HttpGet.Path));
     }
 
     /// <summary>A query has four kinds of temporary files: spilled data, converted files, its slice of a file, exchanged rows.</summary>
@@ -74,7 +82,8 @@ public sealed class ManifestTests
         Process kubectl;
         try
         {
-            kubectl = Process.Start(new ProcessStartInfo("kubectl", ["kustomize", Folder]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+            kubectl = Process.Start(
+                new ProcessStartInfo("kubectl", ["kustomize", Folder]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         }
         catch (System.ComponentModel.Win32Exception)
         {
@@ -88,7 +97,9 @@ public sealed class ManifestTests
             var built = await kubectl.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
             await kubectl.WaitForExitAsync(TestContext.Current.CancellationToken);
             Assert.True(kubectl.ExitCode == 0, await error);
-            var silo = Load(string.Join("\n---\n", built.Split("\n---\n").Where(text => !text.Contains("cert-manager.io", StringComparison.Ordinal)))).OfType<V1StatefulSet>().Single();
+            var silo = Load(
+                string.Join("\n---\n", built.Split("\n---\n").Where(text => !text.Contains("cert-manager.io", StringComparison.Ordinal))))
+                .OfType<V1StatefulSet>().Single();
             Assert.Equal("cluster", silo.Metadata.NamespaceProperty);
             Assert.Null(silo.Spec.Replicas);
         }

@@ -146,7 +146,8 @@ public sealed partial class ConfigurationTests
     [GeneratedRegex(@"\bCluster(?:(?::|__)[A-Z][A-Za-z0-9]*)+")]
     private static partial Regex KeyInSource();
 
-    [GeneratedRegex(@"AddSection<(?<type>\w+)>\((?!this|options)|AddOptions<(?<type>\w+)>\(\)\s*\.Bind|Configure<(?<type>\w+)>\([\w.]*GetSection"
-        + @"|GetSection\([^;]*?\)\s*\.Get<(?<type>[A-Z]\w+)>\(\)")]
+    [GeneratedRegex(
+        @"AddSection<(?<type>\w+)>\((?!this|options)|AddOptions<(?<type>\w+)>\(\)\s*\.Bind|Configure<(?<type>\w+)>\([\w.]*GetSection"
+            + @"|GetSection\([^;]*?\)\s*\.Get<(?<type>[A-Z]\w+)>\(\)")]
     private static partial Regex BindCall();
 }

@@ -23,10 +23,14 @@ public sealed partial class LinkTests
     private static bool Exists(string page, string link)
     {
         var parts = link.Split('#', 2);
-        var file = parts[0].Length == 0 ? page : Path.GetFullPath(Path.Combine(Path.GetDirectoryName(page)!, Uri.UnescapeDataString(parts[0])));
+        var file = parts[0].Length == 0
+            ? page
+            : Path.GetFullPath(Path.Combine(Path.GetDirectoryName(page)!, Uri.UnescapeDataString(parts[0])));
         return parts.Length == 1
             ? File.Exists(file) || Directory.Exists(file)
-            : File.Exists(file) && Heading().Matches(Block().Replace(File.ReadAllText(file), "")).Any(heading => Anchor(heading.Groups[1].Value) == parts[1]);
+            : File.Exists(file)
+                && Heading().Matches(Block().Replace(File.ReadAllText(file), ""))
+                    .Any(heading => Anchor(heading.Groups[1].Value) == parts[1]);
     }
 
     /// <summary>As GitHub makes it: lower case, without punctuation, spaces as hyphens.</summary>

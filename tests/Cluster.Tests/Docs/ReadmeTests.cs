@@ -29,7 +29,8 @@ public sealed partial class ReadmeTests
         // Grammar may turn their order within a section.
         Assert.Equal(English.Select(Found), Chinese.Select(Found));
 
-        string Found(string section) => string.Join(' ', what.Matches(Prose(section)).Select(match => match.Value).Order(StringComparer.Ordinal));
+        string Found(string section) =>
+            string.Join(' ', what.Matches(Prose(section)).Select(match => match.Value).Order(StringComparer.Ordinal));
     }
 
     /// <summary>The text of a file, cut at its headings, with the links between the languages left out.</summary>
@@ -43,10 +44,12 @@ public sealed partial class ReadmeTests
 
     private static string Prose(string section) => Block().Replace(section, "");
 
-    private static IEnumerable<string> CodeBlocks(string section) => Block().Matches(section).Select(block => Comment().Replace(block.Value, ""));
+    private static IEnumerable<string> CodeBlocks(string section) =>
+        Block().Matches(section).Select(block => Comment().Replace(block.Value, ""));
 
     /// <summary>The place before a heading that is not a comment in a code block: an even number of fences follows.</summary>
-    [GeneratedRegex(@"^(?=#{1,6} )(?=(?:(?:(?!^```).)*^```(?:(?!^```).)*^```)*(?:(?!^```).)*\z)", RegexOptions.Multiline | RegexOptions.Singleline)]
+    [GeneratedRegex(
+        @"^(?=#{1,6} )(?=(?:(?:(?!^```).)*^```(?:(?!^```).)*^```)*(?:(?!^```).)*\z)", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Heading();
 
     [GeneratedRegex("^```.*?^```", RegexOptions.Multiline | RegexOptions.Singleline)]

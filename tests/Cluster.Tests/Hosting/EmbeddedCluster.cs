@@ -55,7 +55,8 @@ public sealed class EmbeddedCluster : IAsyncDisposable
         }));
     }
 
-    public async Task<ClusterClient> StartClientAsync(Action<ClusterClientOptions>? configure = null, Dictionary<string, string?>? settings = null)
+    public async Task<ClusterClient> StartClientAsync(
+        Action<ClusterClientOptions>? configure = null, Dictionary<string, string?>? settings = null)
     {
         var host = Build([.. ClientSettings, .. settings ?? []], builder => builder.Services.AddCluster(builder.Configuration, configure));
         await StartAsync(host);

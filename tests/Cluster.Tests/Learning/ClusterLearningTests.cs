@@ -15,7 +15,9 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
         var table = await Learning.ReadAsync(LearningCluster.File("penguins.csv"), cancellationToken: Token);
 
         Assert.Equal(344, table.Rows);
-        Assert.Equal(["species: 3 categories", "island: 3 categories", "bill_length_mm: number, 2 missing"], table.Schema.ToString().Split(Environment.NewLine).Take(3));
+        Assert.Equal(
+            ["species: 3 categories", "island: 3 categories", "bill_length_mm: number, 2 missing"],
+            table.Schema.ToString().Split(Environment.NewLine).Take(3));
         Assert.Equal(["Adelie", "Chinstrap", "Gentoo"], table.Schema.Columns[0].Categories);
     }
 
@@ -31,7 +33,8 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
 
         using var folder = new TemporaryFolder();
         var other = Path.Combine(folder.Path, "other.csv");
-        await File.WriteAllTextAsync(other, "petal_width_(cm);petal_length_(cm);sepal_width_(cm);sepal_length_(cm)\n0,2;1,4;3,5;5,1\n2,1;5,8;3,0;7,1\n", Token);
+        await File.WriteAllTextAsync(
+            other, "petal_width_(cm);petal_length_(cm);sepal_width_(cm);sepal_length_(cm)\n0,2;1,4;3,5;5,1\n2,1;5,8;3,0;7,1\n", Token);
         Assert.Equal(["0", "2"], await model.PredictAsync(await Learning.ReadAsync(other, cancellationToken: Token), Token));
     }
 
@@ -43,10 +46,13 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
         Assert.Contains("Put a OneHotEncoder into the pipeline", await FailureAsync(new SVC()));
         Assert.Contains("Column 'sex' has no value in line 5 of ", await FailureAsync(new Pipeline(new OneHotEncoder(), new SVC())));
         Assert.Contains("Use a classifier", await FailureAsync(new Ridge()));
-        Assert.Contains("MinSamplesSplit is 1", await FailureAsync(new Pipeline(new SimpleImputer(), new OneHotEncoder(), new DecisionTreeClassifier { MinSamplesSplit = 1 })));
+        Assert.Contains(
+            "MinSamplesSplit is 1",
+            await FailureAsync(new Pipeline(new SimpleImputer(), new OneHotEncoder(), new DecisionTreeClassifier { MinSamplesSplit = 1 })));
 
         async Task<string> FailureAsync(Estimator estimator) =>
-            (await Assert.ThrowsAsync<LearningFailedException>(() => estimator.FitAsync(table, "species", cancellationToken: Token))).Message;
+            (await Assert.ThrowsAsync<LearningFailedException>(() => estimator.FitAsync(table, "species", cancellationToken: Token)))
+                .Message;
     }
 
     [Fact]
@@ -55,7 +61,8 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
         var table = await Learning.ReadAsync(LearningCluster.File("digits.csv"), cancellationToken: Token);
         using var cancelling = CancellationTokenSource.CreateLinkedTokenSource(Token);
         // Hours of work: a million trees.
-        var training = new RandomForestClassifier { NEstimators = 1_000_000 }.FitAsync(table, "target", cancellationToken: cancelling.Token);
+        var training = new RandomForestClassifier { NEstimators = 1_000_000 }
+            .FitAsync(table, "target", cancellationToken: cancelling.Token);
         while (shared.Cluster.Driver is null)
         {
             await Task.Delay(20, Token);
@@ -76,13 +83,20 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
         // 19 MB as numbers, and as much again when they are scaled.
         using var folder = new TemporaryFolder();
         var random = new Random(1);
-        await File.WriteAllLinesAsync(folder.File("large.csv"), Enumerable.Range(0, 240_000).Select(row => $"{row % 2},{string.Join(',', Enumerable.Range(0, 9).Select(_ => random.Next(99) + (row % 2)))}"), Token);
-        await using var small = await LearningCluster.StartAsync(1, silo => silo.AddClusterLearning(options => options.MemoryBytes = 16 << 20));
+        await File.WriteAllLinesAsync(
+            folder.File("large.csv"),
+            Enumerable.Range(0, 240_000)
+                .Select(row => $"{row % 2},{string.Join(',', Enumerable.Range(0, 9).Select(_ => random.Next(99) + (row % 2)))}"),
+            Token);
+        await using var small = await LearningCluster.StartAsync(
+            1, silo => silo.AddClusterLearning(options => options.MemoryBytes = 16 << 20));
 
         Assert.Equal(await FitAsync(Learning), await FitAsync(small.Client.Learning));
 
         async Task<byte[]> FitAsync(ClusterLearning learning) =>
-            (await new Pipeline(new StandardScaler(), new LogisticRegression()).FitAsync(await learning.ReadAsync(folder.File("large.csv"), null, Token), "1", null, Token)).Bytes;
+            (await new Pipeline(new StandardScaler(), new LogisticRegression())
+                .FitAsync(await learning.ReadAsync(folder.File("large.csv"), null, Token), "1", null, Token))
+                .Bytes;
     }
 
     [Fact]
@@ -93,12 +107,16 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
         await File.WriteAllLinesAsync(Path.Combine(folder.Path, "a.csv"), lines[..80], Token);
         await File.WriteAllLinesAsync(Path.Combine(folder.Path, "b.csv"), [lines[0], .. lines[80..]], Token);
 
-        var whole = await new LinearRegression().FitAsync(await Learning.ReadAsync(LearningCluster.File("iris.csv"), cancellationToken: Token), "target", cancellationToken: Token);
-        var parts = await new LinearRegression().FitAsync(await Learning.ReadAsync(folder.Path, cancellationToken: Token), "target", cancellationToken: Token);
+        var whole = await new LinearRegression().FitAsync(
+            await Learning.ReadAsync(LearningCluster.File("iris.csv"), cancellationToken: Token), "target", cancellationToken: Token);
+        var parts = await new LinearRegression()
+            .FitAsync(await Learning.ReadAsync(folder.Path, cancellationToken: Token), "target", cancellationToken: Token);
 
         Assert.Equal(whole.Report.Coefficients[0], parts.Report.Coefficients[0]);
 
         await File.WriteAllTextAsync(Path.Combine(folder.Path, "c.csv"), "x,y\n1,2\n", Token);
-        Assert.Contains("has other columns than", (await Assert.ThrowsAsync<LearningFailedException>(() => Learning.ReadAsync(folder.Path, cancellationToken: Token))).Message);
+        Assert.Contains(
+            "has other columns than",
+            (await Assert.ThrowsAsync<LearningFailedException>(() => Learning.ReadAsync(folder.Path, cancellationToken: Token))).Message);
     }
 }

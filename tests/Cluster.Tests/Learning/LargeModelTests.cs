@@ -65,7 +65,8 @@ public sealed class LargeModelTests(SmallMessageCluster small) : IDisposable
 
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         var next = new Journal(silos[1], task);
-        while (next.Find(0) is null) await next.RestoreAsync().WaitAsync(patience.Token);
+        while (next.Find(0) is null)
+            await next.RestoreAsync().WaitAsync(patience.Token);
         Assert.Equal(values, ((Trained<FittedImputer>)next.Find(0)!.Step).Model.Values);
     }
 

@@ -23,10 +23,13 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
     {
         foreach (var (options, golden) in new[]
         {
-            ("logistic --scale", "LogisticRegression_scaled"), ("svc", "SVC_rbf"), ("svc --scale", "SVC_rbf_scaled"), ("tree", "DecisionTreeClassifier"), ("forest", "RandomForestClassifier"),
+            ("logistic --scale", "LogisticRegression_scaled"), ("svc", "SVC_rbf"), ("svc --scale", "SVC_rbf_scaled"),
+            ("tree", "DecisionTreeClassifier"), ("forest", "RandomForestClassifier"),
         })
         {
-            Assert.Equal((golden, LearningCluster.ScoreOf(table, golden)), (golden, (await FitAsync(table, options)).GetProperty("score").GetDouble()));
+            Assert.Equal(
+                (golden, LearningCluster.ScoreOf(table, golden)),
+                (golden, (await FitAsync(table, options)).GetProperty("score").GetDouble()));
         }
     }
 
@@ -36,30 +39,41 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
     [InlineData("svr --scale", "SVR_rbf_scaled")]
     [InlineData("forest", "RandomForestRegressor")]
     public async Task Fit_Numbers_HasScikitLearnsScore(string options, string golden) =>
-        Assert.Equal(LearningCluster.ScoreOf("diabetes", golden), (await FitAsync("diabetes", options)).GetProperty("score").GetDouble(), options.StartsWith("svr", StringComparison.Ordinal) ? 1e-3 : 1e-9);
+        Assert.Equal(
+            LearningCluster.ScoreOf("diabetes", golden),
+            (await FitAsync("diabetes", options)).GetProperty("score").GetDouble(),
+            options.StartsWith("svr", StringComparison.Ordinal) ? 1e-3 : 1e-9);
 
     [Fact]
     public async Task Fit_CategoriesAndMissingValues_HasScikitLearnsScore()
     {
-        using var references = JsonDocument.Parse(await File.ReadAllTextAsync(LearningCluster.File("penguins.json"), TestContext.Current.CancellationToken));
+        using var references = JsonDocument.Parse(
+            await File.ReadAllTextAsync(LearningCluster.File("penguins.json"), TestContext.Current.CancellationToken));
         foreach (var reference in references.RootElement.EnumerateArray())
         {
             var (target, model) = (reference.GetProperty("target").GetString()!, reference.GetProperty("model").GetString()!);
             var fitted = await FitAsync("penguins", reference.GetProperty("scale").GetBoolean() ? $"{model} --scale" : model, target);
             // Both stop a thousandth before the optimum of support vectors.
             var tolerance = model == "svr" ? 1e-3 : 1e-9;
-            Assert.True(Math.Abs(reference.GetProperty("score").GetDouble() - fitted.GetProperty("score").GetDouble()) < tolerance, $"{reference}, but {fitted.GetProperty("score")}");
+            Assert.True(Math.Abs(reference.GetProperty("score").GetDouble() - fitted.GetProperty("score").GetDouble()) < tolerance,
+                $"{reference}, but {fitted.GetProperty("score")}");
         }
     }
 
     [Fact]
     public async Task Report_TellsWhatWasDone()
     {
-        var run = await RunAsync("learning", "fit", LearningCluster.File("penguins.csv"), "--target", "species", "--model", "logistic", "--scale", "--random-state", "42");
+        var run = await RunAsync(
+            "learning", "fit", LearningCluster.File("penguins.csv"), "--target", "species", "--model", "logistic", "--scale",
+            "--random-state", "42");
 
         Assert.Equal("", string.Join("", run.Error.Split('\n').Where(line => line.StartsWith("error", StringComparison.Ordinal))));
         Assert.StartsWith("accuracy ", run.Output, StringComparison.Ordinal);
-        Assert.Contains("missing values filled: bill_length_mm, bill_depth_mm, flipper_length_mm, body_mass_g, sex; one column for each category: island, sex", run.Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "missing values filled: bill_length_mm, bill_depth_mm, flipper_length_mm, body_mass_g, sex; one column for each category: "
+                + "island, sex",
+            run.Output,
+            StringComparison.Ordinal);
         Assert.Contains("Chinstrap", run.Output, StringComparison.Ordinal);
         Assert.Contains("island=Dream", run.Output, StringComparison.Ordinal);
         Assert.Contains("logistic regression, round", run.Error, StringComparison.Ordinal);
@@ -81,7 +95,8 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
     public async Task WrongUse_IsExplained(int exitCode, string message, params string[] options)
     {
         using var folder = new TemporaryFolder();
-        var file = folder.Write("table.csv", "price,target\n" + string.Concat(Enumerable.Range(0, 1500).Select(row => $"{row}.5,{row % 2}\n")));
+        var file = folder.Write(
+            "table.csv", "price,target\n" + string.Concat(Enumerable.Range(0, 1500).Select(row => $"{row}.5,{row % 2}\n")));
         var run = await RunAsync(["learning", "fit", file, .. options]);
 
         Assert.Equal(exitCode, run.ExitCode);
@@ -134,8 +149,16 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
     }
 
     private async Task<JsonElement> FitAsync(string table, string options, string target = "target") => (await RunAsync(
-        ["learning", "fit", LearningCluster.File(table + ".csv"), "--target", target, "--test-size", "0.2", "--random-state", "42", "--json", "--model", .. options.Split(' ')])).Document;
+        [
+            "learning", "fit", LearningCluster.File(table + ".csv"), "--target", target, "--test-size", "0.2", "--random-state", "42",
+            "--json", "--model", .. options.Split(' '),
+        ]))
+            .Document;
 
     private async Task<CliRun> RunAsync(params string[] args) =>
-        await CliRun.RunAsync(_appHost.Folder, args, (_, _, _) => Task.FromResult(new ClusterConnection(shared.Cluster.Client)), cancellationToken: TestContext.Current.CancellationToken);
+        await CliRun.RunAsync(
+            _appHost.Folder,
+            args,
+            (_, _, _) => Task.FromResult(new ClusterConnection(shared.Cluster.Client)),
+            cancellationToken: TestContext.Current.CancellationToken);
 }

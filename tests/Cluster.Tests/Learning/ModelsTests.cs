@@ -43,7 +43,8 @@ public sealed class ModelsTests(SharedLearningCluster shared) : IDisposable
     {
         var (target, estimator) = Trained[place];
         var table = (await Cluster.Learning.ReadAsync(LearningCluster.File("penguins.csv"), cancellationToken: Token)).DropMissing(target);
-        var model = await new Pipeline(new SimpleImputer(), new StandardScaler(), new OneHotEncoder(), estimator).FitAsync(table, target, cancellationToken: Token);
+        var model = await new Pipeline(new SimpleImputer(), new StandardScaler(), new OneHotEncoder(), estimator)
+            .FitAsync(table, target, cancellationToken: Token);
         var expected = await model.PredictAsync(table, Token);
         var file = _folder.File("model.onnx");
         await model.SaveOnnxAsync(file, Token);
@@ -57,7 +58,8 @@ public sealed class ModelsTests(SharedLearningCluster shared) : IDisposable
         var served = await Cluster.Models.PredictManyAsync("penguins", rows, Token);
         Assert.Equal(expected, served.Select(prediction => prediction.ToString()));
 
-        var run = new OnnxRuntime().Load(await File.ReadAllBytesAsync(file, Token), new OnnxOptions()).Predict([.. rows.Select(row => JsonSerializer.SerializeToElement(row))]).ToList();
+        var run = new OnnxRuntime().Load(await File.ReadAllBytesAsync(file, Token), new OnnxOptions())
+            .Predict([.. rows.Select(row => JsonSerializer.SerializeToElement(row))]).ToList();
         Assert.Equal(served.Select(prediction => prediction.Label), run.Select(prediction => prediction.Label));
         // Sums are rounded in another order, and the trees of ONNX answer in single precision.
         var tolerance = estimator is TreeEstimator ? 1e-6 : 1e-11;
@@ -73,20 +75,32 @@ public sealed class ModelsTests(SharedLearningCluster shared) : IDisposable
     public async Task Versions_CountUp_AndAnEarlierOneCanAnswerAgain()
     {
         var table = await Cluster.Learning.ReadAsync(LearningCluster.File("iris.csv"), cancellationToken: Token);
-        var row = new Dictionary<string, double> { ["sepal_length_(cm)"] = 5.1, ["sepal_width_(cm)"] = 3.5, ["petal_length_(cm)"] = 1.4, ["petal_width_(cm)"] = 0.2 };
-        await Cluster.Models.PublishAsync("flowers", await new DecisionTreeClassifier().FitAsync(table, "target", cancellationToken: Token), Token);
+        var row = new Dictionary<string, double>
+        {
+            ["sepal_length_(cm)"] = 5.1,
+            ["sepal_width_(cm)"] = 3.5,
+            ["petal_length_(cm)"] = 1.4,
+            ["petal_width_(cm)"] = 0.2,
+        };
+        await Cluster.Models.PublishAsync(
+            "flowers", await new DecisionTreeClassifier().FitAsync(table, "target", cancellationToken: Token), Token);
         Assert.Equal(("0", 1), Answer(await Cluster.Models.PredictAsync("flowers", row, Token)));
 
-        var second = await Cluster.Models.PublishAsync("flowers", await new LinearRegression().FitAsync(table, "target", cancellationToken: Token), Token);
+        var second = await Cluster.Models.PublishAsync(
+            "flowers", await new LinearRegression().FitAsync(table, "target", cancellationToken: Token), Token);
         Assert.Equal(["DecisionTreeClassifier", "LinearRegression"], second.Versions.Select(version => version.Kind));
         Assert.Equal((null, 2), Answer(await Cluster.Models.PredictAsync("flowers", row, Token)));
 
         await Cluster.Models.UseVersionAsync("flowers", 1, Token);
         Assert.Equal(("0", 1), Answer(await Cluster.Models.PredictAsync("flowers", row, Token)));
-        Assert.Contains("no version 3", (await Assert.ThrowsAsync<ModelNotFoundException>(() => Cluster.Models.UseVersionAsync("flowers", 3, Token))).Message);
+        Assert.Contains(
+            "no version 3",
+            (await Assert.ThrowsAsync<ModelNotFoundException>(() => Cluster.Models.UseVersionAsync("flowers", 3, Token))).Message);
 
         await Cluster.Models.DeleteAsync("flowers", Token);
-        Assert.Contains("no model 'flowers'", (await Assert.ThrowsAsync<ModelNotFoundException>(() => Cluster.Models.PredictAsync("flowers", row, Token))).Message);
+        Assert.Contains(
+            "no model 'flowers'",
+            (await Assert.ThrowsAsync<ModelNotFoundException>(() => Cluster.Models.PredictAsync("flowers", row, Token))).Message);
 
         static (string?, int) Answer(ModelPrediction prediction) => (prediction.Label, prediction.Version);
     }
@@ -94,21 +108,29 @@ public sealed class ModelsTests(SharedLearningCluster shared) : IDisposable
     [Fact]
     public async Task Predict_WhatDoesNotFit_SaysWhatHelps()
     {
-        var table = (await Cluster.Learning.ReadAsync(LearningCluster.File("penguins.csv"), cancellationToken: Token)).Drop("sex", "year", "bill_depth_mm", "flipper_length_mm", "body_mass_g");
-        var model = await new Pipeline(new OneHotEncoder(), new DecisionTreeClassifier()).FitAsync(table.DropMissing("bill_length_mm"), "species", cancellationToken: Token);
+        var table = (await Cluster.Learning.ReadAsync(LearningCluster.File("penguins.csv"), cancellationToken: Token))
+            .Drop("sex", "year", "bill_depth_mm", "flipper_length_mm", "body_mass_g");
+        var model = await new Pipeline(new OneHotEncoder(), new DecisionTreeClassifier())
+            .FitAsync(table.DropMissing("bill_length_mm"), "species", cancellationToken: Token);
         await Cluster.Models.PublishAsync("strict", model, Token);
 
         Assert.Contains("no column 'bill'. Its columns are bill_length_mm, island", await FailureAsync(new { bill = 1 }));
         Assert.Contains("Row 1 has no value in column 'island'", await FailureAsync(new { bill_length_mm = 40 }));
         Assert.Contains("'Texel' did not occur in column 'island'", await FailureAsync(new { bill_length_mm = 40, island = "Texel" }));
         Assert.Contains("holds numbers, and \"long\" is none", await FailureAsync(new { bill_length_mm = "long", island = "Dream" }));
-        Assert.Contains("cannot be the name of a model", (await Assert.ThrowsAsync<ArgumentException>(() => Cluster.Models.PublishAsync("a b", model, Token))).Message);
+        Assert.Contains(
+            "cannot be the name of a model",
+            (await Assert.ThrowsAsync<ArgumentException>(() => Cluster.Models.PublishAsync("a b", model, Token))).Message);
 
         var text = _folder.File("text.onnx");
         await File.WriteAllTextAsync(text, "no model", Token);
-        Assert.Contains("no ONNX file", (await Assert.ThrowsAsync<LearningFailedException>(() => Cluster.Models.PublishAsync("strict", text, cancellationToken: Token))).Message);
+        Assert.Contains(
+            "no ONNX file",
+            (await Assert.ThrowsAsync<LearningFailedException>(() => Cluster.Models.PublishAsync("strict", text, cancellationToken: Token)))
+                .Message);
 
-        async Task<string> FailureAsync(object row) => (await Assert.ThrowsAsync<LearningFailedException>(() => Cluster.Models.PredictAsync("strict", row, Token))).Message;
+        async Task<string> FailureAsync(object row) =>
+            (await Assert.ThrowsAsync<LearningFailedException>(() => Cluster.Models.PredictAsync("strict", row, Token))).Message;
     }
 
     [Theory]
@@ -120,19 +142,26 @@ public sealed class ModelsTests(SharedLearningCluster shared) : IDisposable
         using var golden = JsonDocument.Parse(await File.ReadAllTextAsync(LearningCluster.File($"onnx/{name}.json"), Token));
         var rows = golden.RootElement.GetProperty("rows").EnumerateArray().Select(row => (object)row).ToList();
 
-        await Cluster.Models.PublishAsync("foreign", LearningCluster.File($"onnx/{name}.onnx"), new OnnxOptions { Classes = ["a", "b", "c"] }, Token);
+        await Cluster.Models.PublishAsync(
+            "foreign", LearningCluster.File($"onnx/{name}.onnx"), new OnnxOptions { Classes = ["a", "b", "c"] }, Token);
         var predictions = await Cluster.Models.PredictManyAsync("foreign", rows, Token);
 
-        Assert.Equal(golden.RootElement.GetProperty("labels").EnumerateArray().Select(label => "abc"[label.GetInt32()].ToString()), predictions.Select(prediction => prediction.Label));
-        var scores = golden.RootElement.GetProperty("scores").EnumerateArray().SelectMany(row => row.EnumerateArray().Select(score => score.GetDouble()));
-        Assert.All(scores.Zip(predictions.SelectMany(prediction => prediction.Scores)), pair => Assert.Equal(pair.First, pair.Second, 1e-5));
+        Assert.Equal(
+            golden.RootElement.GetProperty("labels").EnumerateArray().Select(label => "abc"[label.GetInt32()].ToString()),
+            predictions.Select(prediction => prediction.Label));
+        var scores = golden.RootElement.GetProperty("scores").EnumerateArray()
+            .SelectMany(row => row.EnumerateArray().Select(score => score.GetDouble()));
+        Assert.All(
+            scores.Zip(predictions.SelectMany(prediction => prediction.Scores)), pair => Assert.Equal(pair.First, pair.Second, 1e-5));
     }
 
     [Fact]
     public void ModelOfAnotherProgram_OnASiloWithoutOnnxRuntime_SaysWhatToAdd()
     {
         var file = File.ReadAllBytes(LearningCluster.File("onnx/tree_wine.onnx"));
-        Assert.Contains("AddOnnxModels", Assert.Throws<LearningFailedException>(() => ServedModel.Open(file, new OnnxOptions(), null, new([]))).Message);
+        Assert.Contains(
+            "AddOnnxModels",
+            Assert.Throws<LearningFailedException>(() => ServedModel.Open(file, new OnnxOptions(), null, new([]))).Message);
     }
 
     [Fact]
@@ -141,12 +170,15 @@ public sealed class ModelsTests(SharedLearningCluster shared) : IDisposable
         await RunAsync(async cluster =>
         {
             var table = await cluster.Learning.ReadAsync(LearningCluster.File("iris.csv"), cancellationToken: Token);
-            await cluster.Models.PublishAsync("iris", await new DecisionTreeClassifier().FitAsync(table, "target", cancellationToken: Token), Token);
+            await cluster.Models.PublishAsync(
+                "iris", await new DecisionTreeClassifier().FitAsync(table, "target", cancellationToken: Token), Token);
         });
         await RunAsync(async cluster =>
         {
             var description = await cluster.Models.DescribeAsync("iris", Token);
-            Assert.Equal("2", (await cluster.Models.PredictAsync("iris", description.Inputs.ToDictionary(input => input.Name, _ => 6.0), Token)).Label);
+            Assert.Equal(
+                "2",
+                (await cluster.Models.PredictAsync("iris", description.Inputs.ToDictionary(input => input.Name, _ => 6.0), Token)).Label);
         });
 
         async Task RunAsync(Func<ClusterClient, Task> use)
@@ -168,8 +200,11 @@ public sealed class ModelsTests(SharedLearningCluster shared) : IDisposable
     {
         var lines = File.ReadAllLines(LearningCluster.File("penguins.csv")).Select(line => line.Split(',')).ToList();
         var names = lines[0];
-        return [.. lines.Skip(1).Where(fields => fields[Array.IndexOf(names, target)] != "NA").Select(fields => names.Zip(fields).Where(field => field.First != target).ToDictionary(
-            field => field.First,
-            object? (field) => field.Second == "NA" ? null : double.TryParse(field.Second, CultureInfo.InvariantCulture, out var number) ? number : field.Second))];
+        return [.. lines.Skip(1).Where(fields => fields[Array.IndexOf(names, target)] != "NA")
+            .Select(fields => names.Zip(fields).Where(field => field.First != target).ToDictionary(
+                field => field.First,
+                object? (field) => field.Second == "NA" ? null
+                    : double.TryParse(field.Second, CultureInfo.InvariantCulture, out var number) ? number
+                    : field.Second))];
     }
 }

@@ -8,7 +8,10 @@ namespace Cluster.Tests.Learning;
 public sealed class ParquetTableTests(SharedLearningCluster shared) : IDisposable
 {
     private static readonly House[] Houses =
-        [.. Enumerable.Range(0, 250).Select(i => new House(i % 7 == 3 ? null : $"town {i % 4}", i % 3 == 0, i == 130 ? null : 1 + (i % 5), 40.5 + i, 1000.25m * (i % 41)))];
+        [
+            .. Enumerable.Range(0, 250).Select(i =>
+                new House(i % 7 == 3 ? null : $"town {i % 4}", i % 3 == 0, i == 130 ? null : 1 + (i % 5), 40.5 + i, 1000.25m * (i % 41))),
+        ];
 
     private readonly TemporaryFolder _folder = new();
 
@@ -20,7 +23,12 @@ public sealed class ParquetTableTests(SharedLearningCluster shared) : IDisposabl
     public async Task Model_OfParquetFiles_HasTheBitsOfThatOfTheCsvFile()
     {
         await File.WriteAllLinesAsync(
-            _folder.File("houses.csv"), ["Town,Garden,Rooms,Area,Price", .. Houses.Select(house => $"{house.Town},{(house.Garden ? "true" : "false")},{house.Rooms},{house.Area},{house.Price}")], Token);
+            _folder.File("houses.csv"),
+            [
+                "Town,Garden,Rooms,Area,Price",
+                .. Houses.Select(house => $"{house.Town},{(house.Garden ? "true" : "false")},{house.Rooms},{house.Area},{house.Price}"),
+            ],
+            Token);
         Directory.CreateDirectory(_folder.File("spark"));
         await WriteAsync("spark/part-0", Houses[..120]);
         await WriteAsync("spark/part-1", Houses[120..]);
@@ -31,7 +39,8 @@ public sealed class ParquetTableTests(SharedLearningCluster shared) : IDisposabl
         var pipeline = new Pipeline(new SimpleImputer(), new OneHotEncoder(), new Ridge());
         Assert.Equal(text.Schema.ToString(), parquet.Schema.ToString());
         Assert.Equal(
-            (await pipeline.FitAsync(text.TrainTestSplit(0.2, 1).Train, "Price", null, Token)).Bytes, (await pipeline.FitAsync(parquet.TrainTestSplit(0.2, 1).Train, "Price", null, Token)).Bytes);
+            (await pipeline.FitAsync(text.TrainTestSplit(0.2, 1).Train, "Price", null, Token)).Bytes,
+            (await pipeline.FitAsync(parquet.TrainTestSplit(0.2, 1).Train, "Price", null, Token)).Bytes);
     }
 
     [Theory]
@@ -56,9 +65,14 @@ public sealed class ParquetTableTests(SharedLearningCluster shared) : IDisposabl
         var others = await WriteAsync("others.parquet", [Houses[0], Houses[1] with { Town = "Oslo", Area = double.PositiveInfinity }]);
         var odd = await ReadAsync(others);
 
-        Assert.Contains($"Column 'Rooms' has no value in row 131 of {file}", await FailureAsync(new Ridge().FitAsync(table.Drop("Town", "Garden"), "Price", null, Token)));
-        Assert.Contains($"Column 'Town' has 'Oslo' in row 2 of {others}, which did not occur", await FailureAsync(model.PredictAsync(odd, Token)));
-        Assert.Contains("Column 'Area' has an infinite value in row 2", await FailureAsync(new Ridge().FitAsync(odd.Drop("Town", "Garden"), "Price", null, Token)));
+        Assert.Contains(
+            $"Column 'Rooms' has no value in row 131 of {file}",
+            await FailureAsync(new Ridge().FitAsync(table.Drop("Town", "Garden"), "Price", null, Token)));
+        Assert.Contains(
+            $"Column 'Town' has 'Oslo' in row 2 of {others}, which did not occur", await FailureAsync(model.PredictAsync(odd, Token)));
+        Assert.Contains(
+            "Column 'Area' has an infinite value in row 2",
+            await FailureAsync(new Ridge().FitAsync(odd.Drop("Town", "Garden"), "Price", null, Token)));
 
         await File.WriteAllBytesAsync(file, (await File.ReadAllBytesAsync(file, Token))[..500], Token);
         Assert.Contains($"{file} cannot be read as Parquet", await FailureAsync(ReadAsync(file)));
@@ -66,11 +80,13 @@ public sealed class ParquetTableTests(SharedLearningCluster shared) : IDisposabl
         static async Task<string> FailureAsync(Task work) => (await Assert.ThrowsAsync<LearningFailedException>(() => work)).Message;
     }
 
-    private Task<LearningTable> ReadAsync(string path, TableOptions? options = null) => shared.Cluster.Client.Learning.ReadAsync(path, options, Token);
+    private Task<LearningTable> ReadAsync(string path, TableOptions? options = null) =>
+        shared.Cluster.Client.Learning.ReadAsync(path, options, Token);
 
     private async Task<string> WriteAsync(string name, House[] houses)
     {
-        await ParquetSerializer.SerializeAsync(houses, _folder.File(name), new ParquetOptions { RowGroupSize = 50 }, cancellationToken: Token);
+        await ParquetSerializer.SerializeAsync(
+            houses, _folder.File(name), new ParquetOptions { RowGroupSize = 50 }, cancellationToken: Token);
         return _folder.File(name);
     }
 

@@ -30,12 +30,15 @@ public sealed class SelectionTests(SharedLearningCluster shared)
     public async Task GridSearch_FindsScikitLearnsBest_AndTrainsItOnAllRows()
     {
         var table = await ReadAsync("breast_cancer");
-        var search = new GridSearch(new Pipeline(new StandardScaler(), new SVC()), folds: 3) { ["Gamma"] = ["scale", 0.01], ["C"] = [0.1, 1, 10] };
+        var search =
+            new GridSearch(new Pipeline(new StandardScaler(), new SVC()), folds: 3) { ["Gamma"] = ["scale", 0.01], ["C"] = [0.1, 1, 10] };
         var found = await search.FitAsync(table.TrainTestSplit(0.2, 42).Train, "target", cancellationToken: Token);
 
         var golden = Golden.GetProperty("grid");
         Assert.Equal("C = 1, Gamma = scale: 0.9692", found.Best.ToString());
-        Assert.All(golden.GetProperty("scores").EnumerateArray().Zip(found.Trials), pair => Assert.Equal(pair.First.GetDouble(), pair.Second.Score, 1e-12));
+        Assert.All(
+            golden.GetProperty("scores").EnumerateArray().Zip(found.Trials),
+            pair => Assert.Equal(pair.First.GetDouble(), pair.Second.Score, 1e-12));
         Assert.Equal(golden.GetProperty("test").GetDouble(), (await found.Model.ScoreAsync(table, Token)).Score, 1e-12);
     }
 
@@ -53,5 +56,6 @@ public sealed class SelectionTests(SharedLearningCluster shared)
 
     private static double[] Numbers(string name) => [.. Golden.GetProperty(name).EnumerateArray().Select(number => number.GetDouble())];
 
-    private Task<LearningTable> ReadAsync(string name) => shared.Cluster.Client.Learning.ReadAsync(LearningCluster.File($"{name}.csv"), cancellationToken: Token);
+    private Task<LearningTable> ReadAsync(string name) =>
+        shared.Cluster.Client.Learning.ReadAsync(LearningCluster.File($"{name}.csv"), cancellationToken: Token);
 }

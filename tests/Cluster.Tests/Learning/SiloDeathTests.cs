@@ -23,7 +23,8 @@ public sealed class SiloDeathTests
         foreach (var estimator in Estimators)
         {
             var hash = await HashAsync(one, "breast_cancer", estimator);
-            Assert.Equal((hash, hash), (await HashAsync(two, "breast_cancer", estimator), await HashAsync(three, "breast_cancer", estimator)));
+            Assert.Equal(
+                (hash, hash), (await HashAsync(two, "breast_cancer", estimator), await HashAsync(three, "breast_cancer", estimator)));
         }
     }
 
@@ -69,7 +70,8 @@ public sealed class SiloDeathTests
         return await HashAsync(cluster, file, estimator);
     }
 
-    private static async Task<string> HashAsync(LearningCluster cluster, string file, Estimator estimator, IProgress<TrainingProgress>? progress = null)
+    private static async Task<string> HashAsync(
+        LearningCluster cluster, string file, Estimator estimator, IProgress<TrainingProgress>? progress = null)
     {
         var table = await cluster.Client.Learning.ReadAsync(LearningCluster.File(file + ".csv"), cancellationToken: Token);
         var (train, _) = table.TrainTestSplit(0.2, 42);

@@ -118,7 +118,8 @@ public sealed class TableReadingTests(SharedLearningCluster shared) : IDisposabl
 
     private async Task<LearningTable> ReadAsync(string name, params string[] lines)
     {
-        if (lines.Length > 0) await File.WriteAllLinesAsync(_folder.File(name), lines, Token);
+        if (lines.Length > 0)
+            await File.WriteAllLinesAsync(_folder.File(name), lines, Token);
         return await shared.Cluster.Client.Learning.ReadAsync(_folder.File(name), null, Token);
     }
 

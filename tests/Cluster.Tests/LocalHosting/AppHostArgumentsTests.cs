@@ -20,7 +20,10 @@ public sealed class AppHostArgumentsTests
     public void Parse_EveryForm_ReachesOptionsAndConfiguration()
     {
         var parsed = AppHostArguments.Parse(
-            ["--silos", "5", "--port=8080", "--no-tour", "--EMBEDDED=true", "--data", "/tmp/x", "--logs", "silo-2", "--plain", "false", "--ConnectionStrings:redis", "a:1"]);
+            [
+                "--silos", "5", "--port=8080", "--no-tour", "--EMBEDDED=true", "--data", "/tmp/x", "--logs", "silo-2", "--plain", "false",
+                "--ConnectionStrings:redis", "a:1",
+            ]);
 
         Assert.Equal("5", parsed.Configuration["silos"]);
         Assert.Equal("8080", parsed.Configuration["port"]);
@@ -84,7 +87,13 @@ public sealed class AppHostArgumentsTests
     public void ConnectionStrings_OfTheEnvironment_CountUnlessTheyAreThoseOfACluster(string? data, string expected)
     {
         var environment = new ConfigurationBuilder()
-            .AddInMemoryCollection(new Dictionary<string, string?> { ["CLUSTER_DATA"] = data, ["ConnectionStrings:grains"] = "Host=db", ["silos"] = "5", ["port"] = "8080" })
+            .AddInMemoryCollection(new Dictionary<string, string?>
+            {
+                ["CLUSTER_DATA"] = data,
+                ["ConnectionStrings:grains"] = "Host=db",
+                ["silos"] = "5",
+                ["port"] = "8080",
+            })
             .Build();
 
         var settings = AppHostArguments.Parse(["--silos", "7"]).Over(environment);

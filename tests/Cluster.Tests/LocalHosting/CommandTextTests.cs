@@ -22,7 +22,8 @@ public sealed class CommandTextTests
         Assert.Equal("dotnet run --project src/Cluster.Cli --", CommandText.OfCheckout(program, Repository.Root));
         Assert.Equal("dotnet run --project Cluster.Cli --", CommandText.OfCheckout(program, Path.Combine(Repository.Root, "src")));
         Assert.Equal(
-            $"dotnet run --project {CommandText.Quote(Path.Combine(Repository.Root, "src", "Cluster.Cli"))} --", CommandText.OfCheckout(program, Path.Combine(Path.GetTempPath(), "elsewhere")));
+            $"dotnet run --project {CommandText.Quote(Path.Combine(Repository.Root, "src", "Cluster.Cli"))} --",
+            CommandText.OfCheckout(program, Path.Combine(Path.GetTempPath(), "elsewhere")));
         Assert.Null(CommandText.OfCheckout(Path.GetTempPath(), Path.GetTempPath()));
     }
 }

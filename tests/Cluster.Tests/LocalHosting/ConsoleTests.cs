@@ -24,14 +24,18 @@ public sealed class ConsoleTests
         }
 
         Assert.Equal(
-            ["silo-1       starting", "silo-1       running          http://127.0.0.1:5000", "the 5", "silo-1       waiting          (was ended by signal 9)", ""],
+            [
+                "silo-1       starting", "silo-1       running          http://127.0.0.1:5000", "the 5",
+                "silo-1       waiting          (was ended by signal 9)", "",
+            ],
             output.ToString().Split('\n'));
     }
 
     [Fact]
     public async Task Plain_AServerThatWasGivenAndCannotBeReached_IsSaidToBeSo()
     {
-        var redis = Silo with { Name = "redis", State = ResourceState.Starting, ProcessId = null, Source = "given by ConnectionStrings:redis" };
+        var redis =
+            Silo with { Name = "redis", State = ResourceState.Starting, ProcessId = null, Source = "given by ConnectionStrings:redis" };
         var output = new StringWriter();
         await using (var console = new AppHostConsole(output, null))
         {
@@ -39,7 +43,8 @@ public sealed class ConsoleTests
             console.Show(redis with { Reason = "does not answer PING at 127.0.0.1:1" });
         }
 
-        Assert.Equal(["redis        starting", "redis        starting         (does not answer PING at 127.0.0.1:1)", ""], output.ToString().Split('\n'));
+        Assert.Equal(["redis        starting", "redis        starting         (does not answer PING at 127.0.0.1:1)", ""], output.ToString()
+            .Split('\n'));
     }
 
     [Fact]
@@ -65,7 +70,8 @@ public sealed class ConsoleTests
     [Fact]
     public void Live_AReasonWithBrackets_IsShownAsItIs()
     {
-        var lines = AppHostConsole.Render([Silo with { Reason = "refused [127.0.0.1:6379]" }], 120, 20, ColorSystem.NoColors).TrimEnd().Split('\n');
+        var lines = AppHostConsole.Render([Silo with { Reason = "refused [127.0.0.1:6379]" }], 120, 20, ColorSystem.NoColors).TrimEnd()
+            .Split('\n');
 
         Assert.Contains(lines, l => l.Contains("running refused [127.0.0.1:6379]", StringComparison.Ordinal));
         Assert.All(lines, l => Assert.InRange(l.Length, 1, 120));
@@ -94,6 +100,7 @@ public sealed class ConsoleTests
 
     private sealed class ClosedWriter : StringWriter
     {
-        public override Task WriteAsync(StringBuilder? value, CancellationToken cancellationToken = default) => throw new IOException("Broken pipe");
+        public override Task WriteAsync(StringBuilder? value, CancellationToken cancellationToken = default) =>
+            throw new IOException("Broken pipe");
     }
 }

@@ -37,9 +37,11 @@ public sealed class ControlServerTests
     [InlineData("PUT", "silo/replicas", "{\"count\": 33}", 400, "'silo' cannot have 33 replicas. Use 1 to 32.")]
     [InlineData("PUT", "silo/replicas", "{}", 400, "The body has no count. Send {\"count\": 5}.")]
     [InlineData("PUT", "dashboard/replicas", "{\"count\": 2}", 400, "'dashboard' has no replicas. Those that have: silo.")]
-    [InlineData("PUT", "other/replicas", "{\"count\": 2}", 404, "There is no resource 'other'. There are: redis, pg, grains, silo-1, dashboard.")]
+    [InlineData(
+        "PUT", "other/replicas", "{\"count\": 2}", 404, "There is no resource 'other'. There are: redis, pg, grains, silo-1, dashboard.")]
     [InlineData("DELETE", "silo", null, 404, "The control API has no DELETE /api/resources/silo.")]
-    public async Task Request_ThatIsWrong_GetsAProblemThatSaysWhatIsRight(string method, string path, string? body, int status, string detail)
+    public async Task Request_ThatIsWrong_GetsAProblemThatSaysWhatIsRight(
+        string method, string path, string? body, int status, string detail)
     {
         await using var running = await RunningEngine.PrepareAsync();
         using var http = Authorized(running);
@@ -62,7 +64,9 @@ public sealed class ControlServerTests
         using var http = Authorized(running);
 
         using var answer = await http.PutAsync(
-            new Uri(running.Engine.Control!.Url + "/api/resources/silo/replicas"), new StringContent("five", Encoding.UTF8, "application/json"), Cancelled);
+            new Uri(running.Engine.Control!.Url + "/api/resources/silo/replicas"),
+            new StringContent("five", Encoding.UTF8, "application/json"),
+            Cancelled);
 
         Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
         Assert.Contains("Send {\"count\": 5}.", await DetailOfAsync(answer), StringComparison.Ordinal);

@@ -19,7 +19,9 @@ public sealed class LocalEngineTests
 
         Assert.Equal(["redis: embedded SQLite (--embedded)", "pg: embedded SQLite (--embedded)"], running.Announced);
         Assert.Equal(["redis", "pg", "grains", "silo-1", "silo-2", "dashboard", "tour"], running.Engine.Statuses.Select(s => s.Name));
-        Assert.Equal($"the tour sees {running.Status("dashboard").Endpoints[0]}", Assert.Single(running.Engine.Logs.Tail(n => n == "tour", 10)).Text);
+        Assert.Equal(
+            $"the tour sees {running.Status("dashboard").Endpoints[0]}",
+            Assert.Single(running.Engine.Logs.Tail(n => n == "tour", 10)).Text);
         Assert.All(
             ["silo-1", "silo-2", "dashboard"],
             name => Assert.True(running.Status(name).StartedAt < running.Status("tour").StartedAt, $"{name} before the tour"));
@@ -41,7 +43,9 @@ public sealed class LocalEngineTests
         Assert.Equal("silo-1", silo["Orleans__Name"]);
         Assert.Equal(("Sqlite", "redis"), (silo["Orleans__Clustering__ProviderType"], silo["Orleans__Clustering__ServiceKey"]));
         Assert.Equal(("Sqlite", "redis"), (silo["Orleans__Reminders__ProviderType"], silo["Orleans__Reminders__ServiceKey"]));
-        Assert.Equal(("Sqlite", "grains"), (silo["Orleans__GrainStorage__Default__ProviderType"], silo["Orleans__GrainStorage__Default__ServiceKey"]));
+        Assert.Equal(
+            ("Sqlite", "grains"),
+            (silo["Orleans__GrainStorage__Default__ProviderType"], silo["Orleans__GrainStorage__Default__ServiceKey"]));
         Assert.Equal((database, database), (silo["ConnectionStrings__redis"], silo["ConnectionStrings__grains"]));
         Assert.NotEqual(silo["Orleans__Endpoints__SiloPort"], silo["Orleans__Endpoints__GatewayPort"]);
         Assert.Equal("127.0.0.1", silo["Orleans__Endpoints__AdvertisedIPAddress"]);
@@ -63,12 +67,15 @@ public sealed class LocalEngineTests
         await using var running = await RunningEngine.PrepareAsync();
         var folder = running.Engine.DataFolderPath;
 
-        var keys = JsonSerializer.Deserialize<Dictionary<string, string>>(await File.ReadAllTextAsync(Path.Combine(folder, "silo.json"), Cancelled))!;
+        var keys = JsonSerializer.Deserialize<Dictionary<string, string>>(
+            await File.ReadAllTextAsync(Path.Combine(folder, "silo.json"), Cancelled))!;
 
         var database = $"Data Source={folder}/cluster.db";
         Assert.StartsWith("cluster-", keys["Orleans:ClusterId"], StringComparison.Ordinal);
         Assert.Equal("cluster-platform", keys["Orleans:ServiceId"]);
-        Assert.All(["Clustering", "Reminders", "GrainStorage:Default"], section => Assert.Equal("Sqlite", keys[$"Orleans:{section}:ProviderType"]));
+        Assert.All(
+            ["Clustering", "Reminders", "GrainStorage:Default"],
+            section => Assert.Equal("Sqlite", keys[$"Orleans:{section}:ProviderType"]));
         Assert.Equal((database, database), (keys["ConnectionStrings:redis"], keys["ConnectionStrings:grains"]));
         Assert.Equal("127.0.0.1", keys["Orleans:Endpoints:AdvertisedIPAddress"]);
         Assert.Equal((folder, Path.Combine(folder, "jobs")), (keys["CLUSTER_DATA"], keys["Cluster:Data:JobAssemblies"]));
@@ -105,7 +112,8 @@ public sealed class LocalEngineTests
             Assert.All([control, client, silo], f => Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(f)));
             Assert.Equal(engine.Control, JsonSerializer.Deserialize<ControlInfo>(File.ReadAllText(control), JsonSerializerOptions.Web));
             using var keys = JsonDocument.Parse(File.ReadAllText(client));
-            Assert.Equal("Sqlite", keys.RootElement.GetProperty("Orleans").GetProperty("Clustering").GetProperty("ProviderType").GetString());
+            Assert.Equal(
+                "Sqlite", keys.RootElement.GetProperty("Orleans").GetProperty("Clustering").GetProperty("ProviderType").GetString());
             Assert.NotNull(keys.RootElement.GetProperty("ConnectionStrings").GetProperty("redis").GetString());
         }
 
@@ -168,7 +176,8 @@ public sealed class LocalEngineTests
         await running.PostAsync("silo-1", "/health/Degraded");
 
         await Eventually.TrueAsync(
-            () => running.Status("silo-1") is { State: ResourceState.Running, Reason: "membership is Degraded" }, "it is degraded, and serves");
+            () => running.Status("silo-1") is { State: ResourceState.Running, Reason: "membership is Degraded" },
+            "it is degraded, and serves");
     }
 
     [Fact]

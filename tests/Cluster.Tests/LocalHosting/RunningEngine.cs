@@ -5,7 +5,10 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cluster.Tests.LocalHosting;
 
-/// <summary>An engine in this process over a folder of its own, with one silo, no tour and a client of its control API. Its programs are those of tests/Cluster.StandIn.</summary>
+/// <summary>
+/// An engine in this process over a folder of its own, with one silo, no tour and a client of its control API. Its programs are those of
+/// tests/Cluster.StandIn.
+/// </summary>
 internal sealed class RunningEngine : IAsyncDisposable
 {
     private readonly TestFolder _folder;
@@ -47,9 +50,15 @@ internal sealed class RunningEngine : IAsyncDisposable
     {
         // .../tests/Cluster.Tests/bin/CONFIGURATION/net10.0/
         var output = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
-        var program = Path.Combine(output.Parent!.Parent!.Parent!.Parent!.FullName, "Cluster.StandIn", "bin", output.Parent.Name, output.Name, "Cluster.StandIn.dll");
+        var program = Path.Combine(
+            output.Parent!.Parent!.Parent!.Parent!.FullName, "Cluster.StandIn", "bin", output.Parent.Name, output.Name,
+            "Cluster.StandIn.dll");
         var parsed = AppHostArguments.Parse(["--embedded", "--silos", "1", "--no-tour", "--data", folder, .. arguments]);
-        return new LocalEngine(new ClusterPrograms(program, program, program), parsed.Options, parsed.Over(new ConfigurationBuilder().Build()), TimeProvider.System);
+        return new LocalEngine(
+            new ClusterPrograms(program, program, program),
+            parsed.Options,
+            parsed.Over(new ConfigurationBuilder().Build()),
+            TimeProvider.System);
     }
 
     public ResourceStatus Status(string name) => Engine.Statuses.Single(s => s.Name == name);

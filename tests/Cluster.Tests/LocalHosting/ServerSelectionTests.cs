@@ -83,7 +83,10 @@ public sealed class ServerSelectionTests : IDisposable
 
         var thrown = await Assert.ThrowsAsync<CannotStartException>(() => BeginAsync(new() { Servers = true }));
 
-        Assert.StartsWith($"--storage servers cannot be used with {_folder.FolderPath}: the data of 'redis' is in SQLite", thrown.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"--storage servers cannot be used with {_folder.FolderPath}: the data of 'redis' is in SQLite",
+            thrown.Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -127,7 +130,8 @@ public sealed class ServerSelectionTests : IDisposable
     {
         await BeginAsync(new() { Embedded = true });
 
-        var (redis, _) = await BeginAsync(new(), ("ConnectionStrings:redis", "10.0.0.5:6379"), ("ConnectionStrings:grains", "Host=db;Username=me;Password=x"));
+        var (redis, _) = await BeginAsync(
+            new(), ("ConnectionStrings:redis", "10.0.0.5:6379"), ("ConnectionStrings:grains", "Host=db;Username=me;Password=x"));
 
         Assert.Equal("given by ConnectionStrings:redis", redis.Source);
     }
@@ -137,14 +141,19 @@ public sealed class ServerSelectionTests : IDisposable
     [InlineData("redis", "server.conf", "--embedded", "Redis")]
     [InlineData("redis", "server.conf", "--garnet", "Redis")]
     [InlineData("redis", "garnet.conf", "--embedded", "Garnet")]
-    public async Task Option_ThatAsksForAnotherStoreThanHasTheData_IsRefusedWithTheRemedy(string resource, string file, string option, string store)
+    public async Task Option_ThatAsksForAnotherStoreThanHasTheData_IsRefusedWithTheRemedy(
+        string resource, string file, string option, string store)
     {
         var data = Directory.CreateDirectory(Path.Combine(_folder.FolderPath, resource)).FullName;
         await File.WriteAllTextAsync(Path.Combine(data, file), "7\n", Cancelled);
 
-        var thrown = await Assert.ThrowsAsync<CannotStartException>(() => BeginAsync(new() { Embedded = option == "--embedded", Garnet = option == "--garnet" }));
+        var thrown = await Assert.ThrowsAsync<CannotStartException>(
+            () => BeginAsync(new() { Embedded = option == "--embedded", Garnet = option == "--garnet" }));
 
-        Assert.StartsWith($"{option} cannot be used with {_folder.FolderPath}: the data of '{resource}' is in {store} ({data})", thrown.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"{option} cannot be used with {_folder.FolderPath}: the data of '{resource}' is in {store} ({data})",
+            thrown.Message,
+            StringComparison.Ordinal);
         Assert.EndsWith($"Omit {option}, or start over in another folder with --data DIR.", thrown.Message, StringComparison.Ordinal);
     }
 
@@ -154,7 +163,8 @@ public sealed class ServerSelectionTests : IDisposable
         WriteReleasedDatabase();
 
         var thrown = await Assert.ThrowsAsync<CannotStartException>(
-            () => BeginAsync(new(), ("ConnectionStrings:redis", "10.0.0.5:6379"), ("ConnectionStrings:grains", "Host=db;Username=me;Password=x")));
+            () => BeginAsync(
+                new(), ("ConnectionStrings:redis", "10.0.0.5:6379"), ("ConnectionStrings:grains", "Host=db;Username=me;Password=x")));
 
         Assert.StartsWith("ConnectionStrings:grains cannot be used with", thrown.Message, StringComparison.Ordinal);
     }
@@ -177,17 +187,20 @@ public sealed class ServerSelectionTests : IDisposable
     [Fact]
     public async Task Server_ThatWasGiven_HasToBeGivenAgainAndItsPasswordIsNotKept()
     {
-        await BeginAsync(new(), ("ConnectionStrings:redis", "10.0.0.5:6379,password=secret"), ("ConnectionStrings:grains", "Host=db;Username=me;Password=secret"));
+        await BeginAsync(new(), ("ConnectionStrings:redis", "10.0.0.5:6379,password=secret"), (
+            "ConnectionStrings:grains", "Host=db;Username=me;Password=secret"));
 
         var thrown = await Assert.ThrowsAsync<CannotStartException>(() => BeginAsync(new()));
-        var (moved, _) = await BeginAsync(new(), ("ConnectionStrings:redis", "10.0.0.6:6379,password=secret"), ("ConnectionStrings:grains", "Host=db;Username=me;Password=secret"));
+        var (moved, _) = await BeginAsync(new(), ("ConnectionStrings:redis", "10.0.0.6:6379,password=secret"), (
+            "ConnectionStrings:grains", "Host=db;Username=me;Password=secret"));
 
         Assert.Contains(
             "is on the server at 10.0.0.5:6379, which ConnectionStrings:redis specified at an earlier start",
             thrown.Message,
             StringComparison.Ordinal);
         Assert.Equal(["10.0.0.6:6379"], moved.Endpoints);
-        Assert.DoesNotContain("secret", await File.ReadAllTextAsync(Path.Combine(_folder.FolderPath, "stores.json"), Cancelled), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "secret", await File.ReadAllTextAsync(Path.Combine(_folder.FolderPath, "stores.json"), Cancelled), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -225,7 +238,8 @@ public sealed class ServerSelectionTests : IDisposable
     }
 
     /// <summary>Selects as one start of an AppHost does, and records it.</summary>
-    private async Task<(StorageDriver Redis, StorageDriver Server)> BeginAsync(AppHostOptions options, params (string Key, string Value)[] configuration)
+    private async Task<(StorageDriver Redis, StorageDriver Server)> BeginAsync(
+        AppHostOptions options, params (string Key, string Value)[] configuration)
     {
         var selection = Selection(options, configuration);
         await using var redis = await selection.SelectRedisAsync(Cancelled);

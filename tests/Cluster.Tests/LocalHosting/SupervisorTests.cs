@@ -101,7 +101,8 @@ public sealed class SupervisorTests : IAsyncDisposable
 
         Signals.Send(first, Signals.Kill);
         await Eventually.TrueAsync(
-            () => supervisor.Status is { State: ResourceState.Waiting, Reason: "was ended by signal 9; starts again after 0.5 s", ExitCode: 137 },
+            () => supervisor.Status
+                is { State: ResourceState.Waiting, Reason: "was ended by signal 9; starts again after 0.5 s", ExitCode: 137 },
             "it waits before it starts again");
 
         await StateAsync(supervisor, ResourceState.Running);
@@ -247,7 +248,8 @@ public sealed class SupervisorTests : IAsyncDisposable
         () => supervisor.Status.State == state && supervisor.Status.Reason == reason,
         $"{state} ({reason}); it is {supervisor.Status}");
 
-    private Task LoggedAsync(string line) => PumpAsync(() => _logs.Tail(_ => true, 100).Any(l => l.Text == line), $"the log holds '{line}'");
+    private Task LoggedAsync(string line) =>
+        PumpAsync(() => _logs.Tail(_ => true, 100).Any(l => l.Text == line), $"the log holds '{line}'");
 
     /// <summary>Waits for a condition while time goes on for the supervisors.</summary>
     private Task PumpAsync(Func<bool> condition, string expectation) => Eventually.TrueAsync(

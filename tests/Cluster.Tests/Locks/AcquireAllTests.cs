@@ -63,16 +63,17 @@ public sealed class AcquireAllTests(LockCluster cluster) : IClassFixture<LockClu
             .Select(_ => Enumerable.Range(0, 6).OrderBy(_ => random.Next()).Take(3).Select(i => $"crossing/{i}").ToArray())
             .ToArray();
         var inside = new int[6];
-        await Parallel.ForEachAsync(wanted.Index(), new ParallelOptions { MaxDegreeOfParallelism = 12, CancellationToken = Token }, async (item, token) =>
-        {
-            using var owner = item.Index % 2 == 0 ? LockOwner.Begin() : null;
-            await using var held = await clients[item.Index % 3].AcquireAllAsync(item.Item, cancellationToken: token);
-            foreach (var handle in held)
-                Assert.Equal(1, Interlocked.Increment(ref inside[handle.Name[^1] - '0']));
-            await Task.Yield();
-            foreach (var handle in held)
-                Interlocked.Decrement(ref inside[handle.Name[^1] - '0']);
-        });
+        await Parallel.ForEachAsync(
+            wanted.Index(), new ParallelOptions { MaxDegreeOfParallelism = 12, CancellationToken = Token }, async (item, token) =>
+            {
+                using var owner = item.Index % 2 == 0 ? LockOwner.Begin() : null;
+                await using var held = await clients[item.Index % 3].AcquireAllAsync(item.Item, cancellationToken: token);
+                foreach (var handle in held)
+                    Assert.Equal(1, Interlocked.Increment(ref inside[handle.Name[^1] - '0']));
+                await Task.Yield();
+                foreach (var handle in held)
+                    Interlocked.Decrement(ref inside[handle.Name[^1] - '0']);
+            });
     }
 
     [Fact]

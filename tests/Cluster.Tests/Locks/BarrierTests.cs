@@ -26,7 +26,8 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
                 Assert.Equal(Count, Volatile.Read(ref reached[phase]));
             }
         })).WaitAsync(LockCluster.Patience, Token);
-        await WaitFor(async () => (await cluster.NewClient().ListAsync("barrier:phases/", cancellationToken: Token)).Count == 0, "nothing is left of the participants' locks");
+        await WaitFor(async () => (await cluster.NewClient().ListAsync("barrier:phases/", cancellationToken: Token)).Count == 0,
+            "nothing is left of the participants' locks");
     }
 
     [Fact]
@@ -38,7 +39,8 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => a.SignalAndWaitAsync(cancellationToken: soon.Token));
 
         await Assert.ThrowsAsync<TimeoutException>(() => b.SignalAndWaitAsync(TimeSpan.FromMilliseconds(50), Token));
-        await Task.WhenAll(a.SignalAndWaitAsync(cancellationToken: Token), b.SignalAndWaitAsync(cancellationToken: Token)).WaitAsync(LockCluster.Patience, Token);
+        await Task.WhenAll(a.SignalAndWaitAsync(cancellationToken: Token), b.SignalAndWaitAsync(cancellationToken: Token))
+            .WaitAsync(LockCluster.Patience, Token);
         await a.DisposeAsync();
         await b.DisposeAsync();
     }
@@ -184,7 +186,8 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
         Assert.Equal(BarrierStanding.Whole, barrier.Join(a, "client-a", 5).Result.Standing);
     }
 
-    private Task<BarrierParticipant> JoinAsync(string name, int participants) => cluster.NewClient().Barrier(name, participants).JoinAsync(Token);
+    private Task<BarrierParticipant> JoinAsync(string name, int participants) =>
+        cluster.NewClient().Barrier(name, participants).JoinAsync(Token);
 
     private static async Task WaitFor(Func<Task<bool>> condition, string what)
     {

@@ -58,17 +58,18 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
         var inside = 0;
         var newest = 0L;
         var total = 0;
-        await Parallel.ForEachAsync(Enumerable.Range(0, 600), new ParallelOptions { MaxDegreeOfParallelism = 24, CancellationToken = Token }, async (i, token) =>
-        {
-            await using var held = await clients[i % 3].AcquireAsync("crowd", token);
-            Assert.Equal(1, Interlocked.Increment(ref inside));
-            Assert.True(held.FencingToken > newest);
-            newest = held.FencingToken;
-            total++;
-            if (i % 50 == 0)
-                await Task.Yield();
-            Interlocked.Decrement(ref inside);
-        });
+        await Parallel.ForEachAsync(
+            Enumerable.Range(0, 600), new ParallelOptions { MaxDegreeOfParallelism = 24, CancellationToken = Token }, async (i, token) =>
+            {
+                await using var held = await clients[i % 3].AcquireAsync("crowd", token);
+                Assert.Equal(1, Interlocked.Increment(ref inside));
+                Assert.True(held.FencingToken > newest);
+                newest = held.FencingToken;
+                total++;
+                if (i % 50 == 0)
+                    await Task.Yield();
+                Interlocked.Decrement(ref inside);
+            });
 
         Assert.Equal(600, total);
     }
@@ -191,7 +192,8 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
         {
             Assert.False(await upgradeable.TryUpgradeToWriteLockAsync(cancellationToken: Token));
             Assert.Equal(LockMode.Upgradeable, upgradeable.Mode);
-            await using var second = await b.TryAcquireReadLockAsync(LockCluster.Patience, Token); // the attempt is over, and keeps nobody waiting
+            // the attempt is over, and keeps nobody waiting
+            await using var second = await b.TryAcquireReadLockAsync(LockCluster.Patience, Token);
             Assert.NotNull(second);
         }
 
@@ -207,7 +209,8 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
         var locks = cluster.NewClient();
         await Task.WhenAll(Enumerable.Range(0, 50).Select(async i =>
         {
-            await using var upgradeable = await locks.ReaderWriterLock($"up-many/{i}").AcquireUpgradeableReadLockAsync(cancellationToken: Token);
+            await using var upgradeable = await locks.ReaderWriterLock($"up-many/{i}")
+                .AcquireUpgradeableReadLockAsync(cancellationToken: Token);
             Assert.True(await upgradeable.TryUpgradeToWriteLockAsync(cancellationToken: Token));
         })).WaitAsync(LockCluster.Patience, Token);
     }
@@ -239,7 +242,8 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
 
         var record = await other.BreakAsync("broken", "the holder hangs", by: "admin", cancellationToken: Token);
 
-        Assert.Equal(("broken", "admin", "the holder hangs", held.FencingToken <= record!.Through), (record.Name, record.By, record.Reason, true));
+        Assert.Equal(
+            ("broken", "admin", "the holder hangs", held.FencingToken <= record!.Through), (record.Name, record.By, record.Reason, true));
         await lost.Task.WaitAsync(LockCluster.Patience, Token);
         Assert.False(held.IsHeld);
         await using var next = await other.TryAcquireAsync("broken", LockCluster.Patience, Token);
@@ -282,7 +286,8 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
     [Fact]
     public async Task AcquireAsync_InGrains_ExcludesThem()
     {
-        var counts = await Task.WhenAll(Enumerable.Range(0, 20).Select(i => cluster.Cluster.Client.GetGrain<ILockingGrain>($"{i}").CountAsync()))
+        var counts = await Task
+            .WhenAll(Enumerable.Range(0, 20).Select(i => cluster.Cluster.Client.GetGrain<ILockingGrain>($"{i}").CountAsync()))
             .WaitAsync(LockCluster.Patience, Token);
         Assert.Equal(Enumerable.Range(1, 20), counts.Order());
     }

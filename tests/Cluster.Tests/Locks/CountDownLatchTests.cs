@@ -76,7 +76,8 @@ public sealed class CountDownLatchTests(LockCluster cluster) : IClassFixture<Loc
     [InlineData(0)]
     [InlineData(10_001)]
     public async Task TrySetCountAsync_OutOfRange_IsRefused(int count) =>
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => cluster.NewClient().CountDownLatch("range").TrySetCountAsync(count, Token));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(
+            () => cluster.NewClient().CountDownLatch("range").TrySetCountAsync(count, Token));
 
     [Fact]
     public void Record_WithRepeatedOperations_CountsEachOnce() =>

@@ -65,9 +65,11 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
         IDistributedReaderWriterLock shared = client.ReaderWriterLock("self-foreign");
         await using var held = await exclusive.AcquireAsync(cancellationToken: Token);
 
-        var refused = await Assert.ThrowsAsync<Medallion.Threading.DeadlockException>(async () => await exclusive.AcquireAsync(LockCluster.Patience, Token));
+        var refused = await Assert.ThrowsAsync<Medallion.Threading.DeadlockException>(
+            async () => await exclusive.AcquireAsync(LockCluster.Patience, Token));
         Assert.Contains("foreign", Assert.IsType<DeadlockException>(refused.InnerException).Message, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<Medallion.Threading.DeadlockException>(async () => await shared.TryAcquireReadLockAsync(LockCluster.Patience, Token));
+        await Assert.ThrowsAsync<Medallion.Threading.DeadlockException>(
+            async () => await shared.TryAcquireReadLockAsync(LockCluster.Patience, Token));
         Assert.Throws<Medallion.Threading.DeadlockException>(() => shared.AcquireWriteLock(LockCluster.Patience, Token));
 
         // Through this library's own interface it stays this library's exception.
@@ -79,7 +81,8 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
     public async Task Deadlock_InAGrainThatBlocks_IsTheExceptionThatItsCallerGets()
     {
         var grain = cluster.Cluster.Client.GetGrain<ILockingGrain>("blocks");
-        var refused = await Assert.ThrowsAsync<Medallion.Threading.DeadlockException>(() => grain.TakeTwiceAsync().WaitAsync(LockCluster.Patience, Token));
+        var refused = await Assert.ThrowsAsync<Medallion.Threading.DeadlockException>(
+            () => grain.TakeTwiceAsync().WaitAsync(LockCluster.Patience, Token));
         Assert.Contains("blocks", refused.Message, StringComparison.Ordinal);
     }
 
@@ -90,7 +93,8 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
         using var owner = LockOwner.Begin("forgetful");
         await using var held = await client.AcquireAsync("self", Token);
 
-        var refused = await Assert.ThrowsAsync<DeadlockException>(async () => await client.AcquireAsync("self", Token).AsTask().WaitAsync(LockCluster.Patience, Token));
+        var refused = await Assert.ThrowsAsync<DeadlockException>(
+            async () => await client.AcquireAsync("self", Token).AsTask().WaitAsync(LockCluster.Patience, Token));
 
         Assert.Contains("forgetful", refused.Message, StringComparison.Ordinal);
         Assert.True(held.IsHeld);
@@ -146,8 +150,10 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
         }
 
         var ends = await Task.WhenAll(
-            RunAsync("permits first", () => a.Semaphore("circle-permits", 2).AcquireAsync(permits: 2, cancellationToken: Token), () => a.AcquireAsync("circle-lock", Token)),
-            RunAsync("lock first", () => b.AcquireAsync("circle-lock", Token), () => b.Semaphore("circle-permits", 2).AcquireAsync(cancellationToken: Token)))
+            RunAsync("permits first", () => a.Semaphore("circle-permits", 2).AcquireAsync(permits: 2, cancellationToken: Token), () =>
+                a.AcquireAsync("circle-lock", Token)),
+            RunAsync("lock first", () => b.AcquireAsync("circle-lock", Token), () => b.Semaphore("circle-permits", 2)
+                .AcquireAsync(cancellationToken: Token)))
             .WaitAsync(LockCluster.Patience, Token);
 
         Assert.IsType<DeadlockException>(Assert.Single(ends, e => e is not null));

@@ -54,7 +54,8 @@ public sealed class LeaderElectionTests(LockCluster cluster) : IClassFixture<Loc
         var client = cluster.NewClient();
         await using var leads = await client.LeaderElection("cancelled").CampaignAsync("leader", Token);
         using var soon = new CancellationTokenSource(TimeSpan.FromMilliseconds(50));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cluster.NewClient().LeaderElection("cancelled").CampaignAsync("other", soon.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => cluster.NewClient().LeaderElection("cancelled").CampaignAsync("other", soon.Token));
         while (await client.DescribeAsync("election:cancelled", cancellationToken: Token) is not { Waiters.Count: 0 })
             await Task.Delay(10, Token);
     }
@@ -114,7 +115,8 @@ public sealed class LeaderElectionTests(LockCluster cluster) : IClassFixture<Loc
         return heard.Reader;
     }
 
-    private static async Task<Leader?> NextAsync(ChannelReader<Leader?> heard) => await heard.ReadAsync(Token).AsTask().WaitAsync(LockCluster.Patience, Token);
+    private static async Task<Leader?> NextAsync(ChannelReader<Leader?> heard) =>
+        await heard.ReadAsync(Token).AsTask().WaitAsync(LockCluster.Patience, Token);
 
     /// <summary>Between two leaders an observer may, or may not, see that there was none.</summary>
     private static async Task<Leader?> NextLeaderAsync(ChannelReader<Leader?> heard)

@@ -23,14 +23,18 @@ public sealed class LeaseClockTests(LockCluster cluster) : IClassFixture<LockClu
         Assert.InRange(read, before, Uptime() + 0.01); // the file has two decimals
     }
 
-    /// <summary>To the processes in this time namespace the machine has been up for a day longer than its monotonic clock has run.</summary>
+    /// <summary>
+    /// To the processes in this time namespace the machine has been up for a day longer than its monotonic clock has run.
+    /// </summary>
     [Fact]
     public async Task Timestamp_OnAMachineThatWasSuspendedForADay_IsTheTimeSinceItStarted()
     {
-        Assert.SkipUnless(await RunAsync("unshare", "--time", "--boottime", "86400", "true") == 0, "Time namespaces need Linux 5.6, unshare and the rights of an administrator.");
+        Assert.SkipUnless(await RunAsync("unshare", "--time", "--boottime", "86400", "true") == 0,
+            "Time namespaces need Linux 5.6, unshare and the rights of an administrator.");
 
         Assert.Equal(0, await RunAsync(
-            "unshare", "--time", "--boottime", "86400", "dotnet", typeof(LeaseClockTests).Assembly.Location, "--filter-method", $"*.{nameof(Timestamp_IsTheTimeSinceTheMachineStarted)}"));
+            "unshare", "--time", "--boottime", "86400", "dotnet", typeof(LeaseClockTests).Assembly.Location, "--filter-method",
+                $"*.{nameof(Timestamp_IsTheTimeSinceTheMachineStarted)}"));
     }
 
     [Fact]
@@ -60,7 +64,8 @@ public sealed class LeaseClockTests(LockCluster cluster) : IClassFixture<LockClu
     {
         try
         {
-            using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+            using var process = Process.Start(
+                new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
             await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync(), process.WaitForExitAsync());
             return process.ExitCode;
         }

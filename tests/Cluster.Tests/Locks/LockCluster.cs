@@ -35,7 +35,8 @@ public sealed class LockCluster : IAsyncLifetime
         builder.ConfigureSilo((_, silo) =>
         {
             silo.Services.AddKeyedSingleton<IGrainStorage>("Default", Storage);
-            silo.Services.AddSingleton(provider => new ClusterClient(provider.GetRequiredService<IGrainFactory>(), provider.GetRequiredService<LockSession>()));
+            silo.Services.AddSingleton(
+                provider => new ClusterClient(provider.GetRequiredService<IGrainFactory>(), provider.GetRequiredService<LockSession>()));
             silo.AddIncomingGrainCallFilter(async call =>
             {
                 await call.Invoke();
@@ -48,7 +49,8 @@ public sealed class LockCluster : IAsyncLifetime
                 options.Authority = TimeSpan.FromSeconds(1);
             });
             silo.Services.AddSingleton(provider => ActivatorUtilities.CreateInstance<LockHost>(provider, _clock));
-            silo.Services.AddSingleton(provider => new LockSession(provider.GetRequiredService<IGrainFactory>(), _clock, NullLogger<LockSession>.Instance, new ClusterLocksClientOptions()));
+            silo.Services.AddSingleton(provider => new LockSession(
+                provider.GetRequiredService<IGrainFactory>(), _clock, NullLogger<LockSession>.Instance, new ClusterLocksClientOptions()));
         });
         _cluster = builder.Build();
         await _cluster.DeployAsync();

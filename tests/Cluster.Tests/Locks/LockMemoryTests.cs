@@ -69,7 +69,10 @@ public sealed class LockMemoryTests(ITestOutputHelper output) : ILockShardHost
     {
     }
 
-    /// <summary>What is in use, once the garbage of the tests before is gone. Some of it may go later: then what is measured here is too little, never too much.</summary>
+    /// <summary>
+    /// What is in use, once the garbage of the tests before is gone. Some of it may go later: then what is measured here is too little,
+    /// never too much.
+    /// </summary>
     private static long Settled()
     {
         for (var i = 0; i < 3; i++)
@@ -84,7 +87,8 @@ public sealed class LockMemoryTests(ITestOutputHelper output) : ILockShardHost
     private LockShard NewShard()
     {
         var shard = new LockShard(
-            0, LockShard.TakeOver(null, Guid.NewGuid(), Times), null, Times, LockRules.Standard, new LockShardSettings(), this, TimeSpan.Zero, TimeSpan.Zero);
+            0, LockShard.TakeOver(null, Guid.NewGuid(), Times), null, Times, LockRules.Standard, new LockShardSettings(), this,
+            TimeSpan.Zero, TimeSpan.Zero);
         shard.Receive(Request() with { Label = "client" }, TimeSpan.Zero);
         Assert.NotNull(_saving);
         shard.Saved(TimeSpan.Zero, TimeSpan.Zero);
@@ -93,7 +97,15 @@ public sealed class LockMemoryTests(ITestOutputHelper output) : ILockShardHost
         return shard;
     }
 
-    private LockOp Acquire(string name) => new() { Kind = LockOpKind.Acquire, Claim = ++_claims, Terms = new LockTerms(name, LockMode.Exclusive), Tokens = 1, TellWanted = true };
+    private LockOp Acquire(string name) =>
+        new()
+        {
+            Kind = LockOpKind.Acquire,
+            Claim = ++_claims,
+            Terms = new LockTerms(name, LockMode.Exclusive),
+            Tokens = 1,
+            TellWanted = true,
+        };
 
     private void Say(LockShard shard, IEnumerable<LockOp> said)
     {

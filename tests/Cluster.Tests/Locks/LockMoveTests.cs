@@ -126,7 +126,8 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task SiloThatAnswersLate_ForAWhile_IsSpokenToAfterwards()
     {
-        // An answer that came after its message had been given up for lost once made the session go on by a way that sends nothing any more.
+        // An answer that came after its message had been given up for lost once made the session go on by a way that sends nothing any
+        // more.
         var client = _cluster.NewClient();
         await using var before = await client.AcquireAsync("late/0", Token);
         await AcquireWhileAnswersAreLateAsync(client, Enumerable.Range(1, 40).Select(i => $"late/{i}"));

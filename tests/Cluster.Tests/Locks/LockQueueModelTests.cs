@@ -72,7 +72,8 @@ public sealed class LockQueueModelTests
                     queue.Remove(leaving);
                     model.Leave(leaving.Id);
                     break;
-                case StepKind.Upgrade when claims.Find(c => c.Holds && c.Mode == LockMode.Upgradeable) is { } upgradeable && queue.Upgrading is null:
+                case StepKind.Upgrade
+                    when claims.Find(c => c.Holds && c.Mode == LockMode.Upgradeable) is { } upgradeable && queue.Upgrading is null:
                     queue.BeginUpgrade(upgradeable);
                     model.Upgrading = upgradeable.Id;
                     break;

@@ -5,7 +5,9 @@ using Cluster.Locks;
 
 namespace Cluster.Tests.Locks;
 
-/// <summary>What locks tell of themselves. Other tests of this process may be heard as well: names and sums are chosen so that they do no harm.</summary>
+/// <summary>
+/// What locks tell of themselves. Other tests of this process may be heard as well: names and sums are chosen so that they do no harm.
+/// </summary>
 public sealed class LockTelemetryTests(LockCluster cluster) : IClassFixture<LockCluster>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -56,7 +58,8 @@ public sealed class LockTelemetryTests(LockCluster cluster) : IClassFixture<Lock
         await cluster.NewClient().BreakAsync("broken-hold", "a test", cancellationToken: Token);
 
         Activity? hold;
-        while ((hold = ended.FirstOrDefault(a => a.OperationName == "lock hold" && a.GetTagItem("cluster.lock.name") is "broken-hold")) is null)
+        while ((hold = ended.FirstOrDefault(
+            a => a.OperationName == "lock hold" && a.GetTagItem("cluster.lock.name") is "broken-hold")) is null)
             await Task.Delay(10, Token);
         Assert.Equal("broken", hold.GetTagItem("cluster.lock.end"));
         Assert.Equal(ActivityStatusCode.Error, hold.Status);
@@ -66,10 +69,20 @@ public sealed class LockTelemetryTests(LockCluster cluster) : IClassFixture<Lock
     public async Task Meters_Collected_HaveTheInstrumentsOfClientAndSilo()
     {
         var measured = new ConcurrentDictionary<string, double>();
-        using var listener = new MeterListener { InstrumentPublished = (instrument, me) => { if (instrument.Meter.Name == "Cluster.Locks") me.EnableMeasurementEvents(instrument); } };
-        listener.SetMeasurementEventCallback<long>((instrument, value, _, _) => measured.AddOrUpdate(instrument.Name, value, (_, sum) => sum + value));
-        listener.SetMeasurementEventCallback<int>((instrument, value, _, _) => measured.AddOrUpdate(instrument.Name, value, (_, sum) => sum + value));
-        listener.SetMeasurementEventCallback<double>((instrument, value, _, _) => measured.AddOrUpdate(instrument.Name, 1, (_, count) => count + 1));
+        using var listener = new MeterListener
+        {
+            InstrumentPublished = (instrument, me) =>
+            {
+                if (instrument.Meter.Name == "Cluster.Locks")
+                    me.EnableMeasurementEvents(instrument);
+            },
+        };
+        listener.SetMeasurementEventCallback<long>(
+            (instrument, value, _, _) => measured.AddOrUpdate(instrument.Name, value, (_, sum) => sum + value));
+        listener.SetMeasurementEventCallback<int>(
+            (instrument, value, _, _) => measured.AddOrUpdate(instrument.Name, value, (_, sum) => sum + value));
+        listener.SetMeasurementEventCallback<double>(
+            (instrument, value, _, _) => measured.AddOrUpdate(instrument.Name, 1, (_, count) => count + 1));
         listener.Start();
         var (first, second) = (cluster.NewClient(), cluster.NewClient());
 

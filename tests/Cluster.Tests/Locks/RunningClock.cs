@@ -1,7 +1,8 @@
 namespace Cluster.Tests.Locks;
 
 /// <summary>
-/// A clock that leaves out the time in which the thread pool does not run. Other tests can stall this process for longer than a short lease, and then all its clients would lose their locks at once.
+/// A clock that leaves out the time in which the thread pool does not run. Other tests can stall this process for longer than a short
+/// lease, and then all its clients would lose their locks at once.
 /// </summary>
 internal sealed class RunningClock : TimeProvider, IDisposable
 {

@@ -54,7 +54,8 @@ public sealed class ClusterSilosTests : IAsyncLifetime
         await _cluster.StopAsync(leaving);
 
         await Eventually.TrueAsync(async () => (await client.Silos.ListAsync()).Count == 1, "silo-2 is gone");
-        var gone = Assert.Single(await client.Silos.ListAsync(includeDead: true, TestContext.Current.CancellationToken), silo => silo.Name == "silo-2");
+        var gone = Assert.Single(
+            await client.Silos.ListAsync(includeDead: true, TestContext.Current.CancellationToken), silo => silo.Name == "silo-2");
         Assert.Equal("Dead", gone.State);
         Assert.Null(gone.MemoryBytes);
     }
@@ -91,7 +92,8 @@ public sealed class ClusterSilosTests : IAsyncLifetime
     [Fact]
     public async Task SiloName_WithNoneConfigured_IsTheServiceInstance()
     {
-        var silo = await _cluster.StartSiloAsync(null, settings: new() { ["OTEL_RESOURCE_ATTRIBUTES"] = "team=a, service.instance.id=silo-7" });
+        var silo = await _cluster.StartSiloAsync(
+            null, settings: new() { ["OTEL_RESOURCE_ATTRIBUTES"] = "team=a, service.instance.id=silo-7" });
 
         Assert.Equal("silo-7", silo.Services.GetRequiredService<ILocalSiloDetails>().Name);
     }

@@ -42,7 +42,8 @@ public sealed class OneLineSiloTests : IDisposable
         {
             using var host = Build(Single, settings: settings);
             await host.StartAsync(Cancelled);
-            var visits = await host.Services.GetRequiredService<ClusterClient>().Registers.Get<int>("visits").UpdateAsync(now => now.Value + 1, Cancelled);
+            var visits = await host.Services.GetRequiredService<ClusterClient>().Registers.Get<int>("visits")
+                .UpdateAsync(now => now.Value + 1, Cancelled);
             await host.StopAsync(Cancelled);
             return visits.Value;
         }
@@ -59,7 +60,9 @@ public sealed class OneLineSiloTests : IDisposable
         var silos = await first.Services.GetRequiredService<ClusterClient>().Silos.ListAsync(cancellationToken: Cancelled);
 
         Assert.Equal(["Shop.1", "Shop.2"], silos.Select(silo => silo.Name));
-        var endpoints = new[] { first, second }.Select(host => host.Services.GetRequiredService<Microsoft.Extensions.Options.IOptions<EndpointOptions>>().Value).ToList();
+        var endpoints = new[] { first, second }
+            .Select(host => host.Services.GetRequiredService<Microsoft.Extensions.Options.IOptions<EndpointOptions>>().Value)
+            .ToList();
         Assert.All(endpoints, endpoint => Assert.Equal("127.0.0.1", endpoint.AdvertisedIPAddress.ToString()));
         Assert.Equal(4, endpoints.SelectMany(endpoint => new[] { endpoint.SiloPort, endpoint.GatewayPort }).Distinct().Count());
         await second.StopAsync(Cancelled);
@@ -68,9 +71,11 @@ public sealed class OneLineSiloTests : IDisposable
 
     private void Single(ISiloBuilder silo) => silo.AddCluster().UseSqlite(_folder.File("data"));
 
-    private static IHost Build(Action<ISiloBuilder> configure, string environment = "Production", params (string Key, string Value)[] settings)
+    private static IHost Build(
+        Action<ISiloBuilder> configure, string environment = "Production", params (string Key, string Value)[] settings)
     {
-        var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings { ApplicationName = "Shop", EnvironmentName = environment, DisableDefaults = true });
+        var builder = Host.CreateApplicationBuilder(
+            new HostApplicationBuilderSettings { ApplicationName = "Shop", EnvironmentName = environment, DisableDefaults = true });
         builder.Configuration.AddInMemoryCollection(settings.ToDictionary(setting => setting.Key, string? (setting) => setting.Value));
         builder.UseOrleans(configure);
         return builder.Build();

@@ -19,7 +19,8 @@ public sealed class SiloHealthTests : IAsyncLifetime
     {
         var silo = await _cluster.StartSiloAsync("silo-1");
 
-        await Eventually.TrueAsync(async () => (await CheckAsync(silo)).Status == HealthStatus.Healthy, "the silo is healthy, its registers included");
+        await Eventually.TrueAsync(
+            async () => (await CheckAsync(silo)).Status == HealthStatus.Healthy, "the silo is healthy, its registers included");
         var report = await CheckAsync(silo);
 
         Assert.Contains("silo-1", report.Entries["silo"].Description, StringComparison.Ordinal);
@@ -52,14 +53,17 @@ public sealed class SiloHealthTests : IAsyncLifetime
         var client = await _cluster.StartClientAsync();
 
         table!.IsBroken = true;
-        await Eventually.TrueAsync(async () => (await CheckAsync(silo)).Entries["membership-store"].Status == HealthStatus.Degraded, "the silo says that its store does not answer");
+        await Eventually.TrueAsync(async () => (await CheckAsync(silo)).Entries["membership-store"].Status == HealthStatus.Degraded,
+            "the silo says that its store does not answer");
         var report = await CheckAsync(silo);
         Assert.Contains("The store is broken.", report.Entries["membership-store"].Description, StringComparison.Ordinal);
         Assert.Equal(HealthStatus.Healthy, report.Entries["silo"].Status);
-        Assert.Equal(["silo-1"], (await client.Silos.ListAsync(cancellationToken: TestContext.Current.CancellationToken)).Select(known => known.Name));
+        Assert.Equal(["silo-1"], (await client.Silos.ListAsync(cancellationToken: TestContext.Current.CancellationToken))
+            .Select(known => known.Name));
 
         table.IsBroken = false;
-        await Eventually.TrueAsync(async () => (await CheckAsync(silo)).Status == HealthStatus.Healthy, "the silo says that its store answers again");
+        await Eventually.TrueAsync(
+            async () => (await CheckAsync(silo)).Status == HealthStatus.Healthy, "the silo says that its store answers again");
     }
 
     [Fact]
@@ -67,7 +71,9 @@ public sealed class SiloHealthTests : IAsyncLifetime
     {
         var ended = new EndedSilo();
         var silo = await _cluster.StartSiloAsync(
-            "silo-1", builder => builder.Services.AddSingleton<IFatalErrorHandler>(ended), new() { ["Cluster:Silo:MembershipStoreCheckPeriod"] = "00:00:00.5" });
+            "silo-1",
+            builder => builder.Services.AddSingleton<IFatalErrorHandler>(ended),
+            new() { ["Cluster:Silo:MembershipStoreCheckPeriod"] = "00:00:00.5" });
         var table = silo.Services.GetRequiredService<IMembershipTable>();
 
         await table.DeleteMembershipTableEntriesAsync(_cluster.ClientSettings["Orleans:ClusterId"]!, TestContext.Current.CancellationToken);
@@ -75,7 +81,10 @@ public sealed class SiloHealthTests : IAsyncLifetime
         // As another silo does that joins; without it this one could not write that it stops.
         await table.InitializeMembershipTableAsync(true, TestContext.Current.CancellationToken);
 
-        Assert.StartsWith("The membership store has no row of this silo", await ended.Reason.Task.WaitAsync(TimeSpan.FromMinutes(3), TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "The membership store has no row of this silo",
+            await ended.Reason.Task.WaitAsync(TimeSpan.FromMinutes(3), TestContext.Current.CancellationToken),
+            StringComparison.Ordinal);
         var report = await CheckAsync(silo);
         Assert.Equal(HealthStatus.Unhealthy, report.Entries["membership-store"].Status);
         Assert.Contains("has no row of this silo", report.Entries["membership-store"].Description, StringComparison.Ordinal);

@@ -28,7 +28,8 @@ internal sealed class UnreliableMembershipTable(IMembershipTable inner) : IMembe
 
     public Task<bool> InsertRow(MembershipEntry entry, TableVersion tableVersion) => Inner.InsertRow(entry, tableVersion);
 
-    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) => Inner.UpdateRow(entry, etag, tableVersion);
+    public Task<bool> UpdateRow(MembershipEntry entry, string etag, TableVersion tableVersion) =>
+        Inner.UpdateRow(entry, etag, tableVersion);
 
     public Task UpdateIAmAlive(MembershipEntry entry) => Inner.UpdateIAmAlive(entry);
 }

@@ -25,11 +25,14 @@ public sealed class LinkTests(RegisterCluster cluster)
 
     [Fact]
     public Task Registers_UsedOften_GoOverLinks() => UntilLinkedAsync(
-        () => cluster.Client.Registers.Get<int>("links/often").WriteAsync(1, cancellationToken: Token).AsTask(), LinkKind.RegisterOperations, LinkKind.ReplicaRequests);
+        () => cluster.Client.Registers.Get<int>("links/often").WriteAsync(1, cancellationToken: Token).AsTask(),
+        LinkKind.RegisterOperations,
+        LinkKind.ReplicaRequests);
 
     [Fact]
     public Task Transactions_UsedOften_GoOverLinks() => UntilLinkedAsync(
-        () => cluster.Client.Transactions.RunAsync(_ => cluster.Client.Grains.GetGrain<IAccountGrain>("links/often").AddAsync(1), Patient, Token),
+        () => cluster.Client.Transactions.RunAsync(
+            _ => cluster.Client.Grains.GetGrain<IAccountGrain>("links/often").AddAsync(1), Patient, Token),
         LinkKind.ParticipantRequests,
         LinkKind.ParticipantAnswers);
 
@@ -87,7 +90,8 @@ public sealed class LinkTests(RegisterCluster cluster)
         for (; silo < 2; silo++)
         {
             await Eventually.TrueAsync(
-                async () => (await route.AskAsync(LinkKind.RegisterOperations, Array.Empty<RegisterOp>(), Patient.Timeout, _ => byGrain).OnPoolAsync()).Silo == $"silo-{silo + 1}",
+                async () => (await route.AskAsync(LinkKind.RegisterOperations, Array.Empty<RegisterOp>(), Patient.Timeout, _ => byGrain)
+                    .OnPoolAsync()).Silo == $"silo-{silo + 1}",
                 "the route has a link to the grain's silo");
         }
     }
@@ -100,7 +104,16 @@ public sealed class LinkTests(RegisterCluster cluster)
     public async Task Write_OfThePlatformsOwnRegister_IsRefusedOnALink()
     {
         var link = await OfClient.OpenAsync(() => Task.FromResult(OfSilos.First().Offer));
-        RegisterOp[] ops = [new() { Id = new RegisterOpId(Guid.NewGuid(), 1), Name = "cluster/transactions/participant/links", Kind = RegisterOpKind.Write, Timeout = Patient.Timeout }];
+        RegisterOp[] ops =
+        [
+            new()
+            {
+                Id = new RegisterOpId(Guid.NewGuid(), 1),
+                Name = "cluster/transactions/participant/links",
+                Kind = RegisterOpKind.Write,
+                Timeout = Patient.Timeout,
+            },
+        ];
 
         Assert.Null(await link!.AskAsync((byte)LinkKind.RegisterOperations, OfClient.Encode(ops), Patient.Timeout).OnPoolAsync());
     }
@@ -108,7 +121,8 @@ public sealed class LinkTests(RegisterCluster cluster)
     [Fact]
     public async Task Client_WithLinksOff_WorksByGrainCalls()
     {
-        var client = await cluster.Cluster.StartClientAsync(options => options.Links = false, new() { ["Cluster:Registers:Timeout"] = "00:01:00" });
+        var client = await cluster.Cluster.StartClientAsync(
+            options => options.Links = false, new() { ["Cluster:Registers:Timeout"] = "00:01:00" });
 
         for (var number = 0; number < 4 * LinkRoute.CallsBeforeLink; number++)
             await client.Registers.Get<int>("links/off").WriteAsync(number, cancellationToken: Token);
@@ -123,7 +137,8 @@ public sealed class LinkTests(RegisterCluster cluster)
     [InlineData("defaults", true)]
     public void Silo_TakesLinks_UnlessTheyWouldPassByMiddleware(string with, bool hasLinks)
     {
-        using var silo = cluster.Cluster.BuildSilo("protected", settings: with == "links off" ? new() { ["Cluster:Silo:Links"] = "false" } : null);
+        using var silo = cluster.Cluster.BuildSilo(
+            "protected", settings: with == "links off" ? new() { ["Cluster:Silo:Links"] = "false" } : null);
         var connections = silo.Services.GetRequiredService<IOptions<SiloConnectionOptions>>().Value;
         if (with == "silos' middleware")
             connections.ConfigureSiloInboundConnection(connection => connection.Use(next => next));

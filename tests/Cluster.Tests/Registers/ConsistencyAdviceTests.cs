@@ -13,7 +13,11 @@ public sealed class ConsistencyAdviceTests
         { new ConsistencyNeeds { MaxAge = Second }, ConsistencyKind.BoundedStaleness, ConsistencyKind.Strong },
         { new ConsistencyNeeds { MaxAge = TimeSpan.Zero }, ConsistencyKind.Strong, ConsistencyKind.Strong },
         { new ConsistencyNeeds { MaxAge = Second, ReadsItsOwnWrites = true }, ConsistencyKind.Strong, ConsistencyKind.Strong },
-        { new ConsistencyNeeds { ReadsItsOwnWrites = true, GoesOnWithoutMajority = true }, ConsistencyKind.Session, ConsistencyKind.Session },
+        {
+            new ConsistencyNeeds { ReadsItsOwnWrites = true, GoesOnWithoutMajority = true },
+            ConsistencyKind.Session,
+            ConsistencyKind.Session
+        },
         { new ConsistencyNeeds(), ConsistencyKind.Eventual, ConsistencyKind.Eventual },
         { new ConsistencyNeeds { MustNotLoseWrites = false }, ConsistencyKind.Weak, ConsistencyKind.Weak },
     };
@@ -31,7 +35,8 @@ public sealed class ConsistencyAdviceTests
     [Fact]
     public void Advise_ForWhatNoLevelGives_SaysSo()
     {
-        var failure = Assert.Throws<ArgumentException>(() => ClusterRegisters.Advise(new ConsistencyNeeds { SeesLatestWrite = true, GoesOnWithoutMajority = true }));
+        var failure = Assert.Throws<ArgumentException>(
+            () => ClusterRegisters.Advise(new ConsistencyNeeds { SeesLatestWrite = true, GoesOnWithoutMajority = true }));
         Assert.Contains("majority", failure.Message, StringComparison.Ordinal);
     }
 }

@@ -24,7 +24,8 @@ public sealed class ConsistencyTests(RegisterCluster cluster)
         foreach (var silo in cluster.Silos.Select(ClientOf))
         {
             await Eventually.TrueAsync(
-                async () => (await silo.Registers.Get<string>(register).ReadAsync(ConsistencyLevel.Eventual, Token)).Value == "hello", "every silo has the value");
+                async () => (await silo.Registers.Get<string>(register).ReadAsync(ConsistencyLevel.Eventual, Token)).Value == "hello",
+                "every silo has the value");
         }
     }
 
@@ -83,8 +84,10 @@ public sealed class ConsistencyTests(RegisterCluster cluster)
             await register.ReadAsync(ConsistencyLevel.Eventual, Token);
         }
 
-        var target = new ObservedTarget { MaxStaleness = Long, ReadLatency = Long, WriteLatency = Long, Confidence = 0.5, LatencyConfidence = 0.5 };
-        await Eventually.TrueAsync(async () => (await Registers.AdviseAsync(target, Token)).Read?.Kind == ConsistencyKind.Eventual, "eventual is advised");
+        var target =
+            new ObservedTarget { MaxStaleness = Long, ReadLatency = Long, WriteLatency = Long, Confidence = 0.5, LatencyConfidence = 0.5 };
+        await Eventually.TrueAsync(
+            async () => (await Registers.AdviseAsync(target, Token)).Read?.Kind == ConsistencyKind.Eventual, "eventual is advised");
         await Assert.ThrowsAsync<ArgumentException>(async () => await Registers.AdviseAsync(target with { Confidence = 0 }, Token));
     }
 
@@ -98,7 +101,10 @@ public sealed class ConsistencyTests(RegisterCluster cluster)
         var last = await register.WriteAsync(3, cancellationToken: Token);
         var weak = await register.WriteAsync(4, ConsistencyLevel.Eventual, cancellationToken: Token);
 
-        Assert.Equal((3, 0, 4), (last.Version.ChangesSince(first.Version), last.Version.ChangesSince(last.Version), last.Version.ChangesSince(RegisterVersion.None)));
+        Assert.Equal((3, 0, 4), (
+            last.Version.ChangesSince(first.Version),
+            last.Version.ChangesSince(last.Version),
+            last.Version.ChangesSince(RegisterVersion.None)));
         Assert.Null(weak.Version.ChangesSince(first.Version));
         Assert.Throws<ArgumentException>(() => first.Version.ChangesSince(last.Version));
     }
@@ -125,8 +131,10 @@ public sealed class ConsistencyTests(RegisterCluster cluster)
         var silos = cluster.Silos.Select(ClientOf).ToList();
         for (var round = 1; round <= 10; round++)
         {
-            await silos[round % 3].Registers.Get<int>("raw").WriteAsync(round, ConsistencyLevel.Replicas(read: 1, write: 1), cancellationToken: Token);
-            var read = await silos[(round + 1) % 3].Registers.Get<int>("raw").ReadAsync(ConsistencyLevel.Replicas(read: 3, write: 1), Token);
+            await silos[round % 3].Registers.Get<int>("raw")
+                .WriteAsync(round, ConsistencyLevel.Replicas(read: 1, write: 1), cancellationToken: Token);
+            var read = await silos[(round + 1) % 3].Registers.Get<int>("raw")
+                .ReadAsync(ConsistencyLevel.Replicas(read: 3, write: 1), Token);
             Assert.Equal(round, read.Value);
         }
     }
@@ -170,7 +178,8 @@ public sealed class ConsistencyTests(RegisterCluster cluster)
 
         await Registers.Get<string>("short-lived weakly").WriteAsync("x", ConsistencyLevel.Eventual, TimeSpan.FromMilliseconds(300), Token);
         await Eventually.TrueAsync(
-            async () => !(await Registers.Get<string>("short-lived weakly").ReadAsync(ConsistencyLevel.Eventual, Token)).Exists, "the weaker value has ended");
+            async () => !(await Registers.Get<string>("short-lived weakly").ReadAsync(ConsistencyLevel.Eventual, Token)).Exists,
+            "the weaker value has ended");
     }
 
     [Fact]
@@ -182,7 +191,8 @@ public sealed class ConsistencyTests(RegisterCluster cluster)
 
         Assert.Equal(201, read.Count);
         Assert.False(read["batch/none"].Exists);
-        Assert.All(values, value => Assert.Equal((value.Value, written[value.Key].Version), (read[value.Key].Value, read[value.Key].Version)));
+        Assert.All(
+            values, value => Assert.Equal((value.Value, written[value.Key].Version), (read[value.Key].Value, read[value.Key].Version)));
     }
 
     [Fact]
@@ -227,8 +237,10 @@ public sealed class ConsistencyTests(RegisterCluster cluster)
 
         foreach (var client in cluster.Silos.Select(ClientOf))
         {
-            await Eventually.TrueAsync(async () => await client.Registers.Counter("count").ReadAsync(Token) == 120, "the counter has every addition");
-            await Eventually.TrueAsync(async () => await client.Registers.GrowOnlyCounter("count").ReadAsync(Token) == 60, "the growing counter has every addition");
+            await Eventually.TrueAsync(
+                async () => await client.Registers.Counter("count").ReadAsync(Token) == 120, "the counter has every addition");
+            await Eventually.TrueAsync(async () => await client.Registers.GrowOnlyCounter("count").ReadAsync(Token) == 60,
+                "the growing counter has every addition");
         }
 
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await Registers.GrowOnlyCounter("count").AddAsync(-1, Token));
@@ -242,18 +254,23 @@ public sealed class ConsistencyTests(RegisterCluster cluster)
         await other.Set<string>("colours").AddAsync("blue", Token);
         await one.Map<int>("sizes").PutAsync("small", 1, Token);
         await other.Map<int>("sizes").PutAsync("large", 3, Token);
-        await Eventually.TrueAsync(async () => (await other.Set<string>("colours").ReadAsync(Token)).SetEquals(["red", "blue"]), "the set has both");
+        await Eventually.TrueAsync(
+            async () => (await other.Set<string>("colours").ReadAsync(Token)).SetEquals(["red", "blue"]), "the set has both");
         await Eventually.TrueAsync(async () => (await one.Map<int>("sizes").ReadAsync(Token)).Count == 2, "the map has both");
 
         await other.Set<string>("colours").RemoveAsync("red", Token);
         await one.Map<int>("sizes").RemoveAsync("large", Token);
-        await Eventually.TrueAsync(async () => (await one.Set<string>("colours").ReadAsync(Token)).SetEquals(["blue"]), "the removal is seen");
-        await Eventually.TrueAsync(async () => await other.Map<int>("sizes").ReadAsync(Token) is { Count: 1 } sizes && sizes["small"].SequenceEqual([1]), "the map's removal is seen");
+        await Eventually.TrueAsync(
+            async () => (await one.Set<string>("colours").ReadAsync(Token)).SetEquals(["blue"]), "the removal is seen");
+        await Eventually.TrueAsync(
+            async () => await other.Map<int>("sizes").ReadAsync(Token) is { Count: 1 } sizes && sizes["small"].SequenceEqual([1]),
+            "the map's removal is seen");
 
         await one.MultiValue<int>("several").WriteAsync(1, Token);
         await Eventually.TrueAsync(async () => await other.MultiValue<int>("several").ReadAsync(Token) is [1], "the value is there");
         await other.MultiValue<int>("several").WriteAsync(2, Token);
-        await Eventually.TrueAsync(async () => await one.MultiValue<int>("several").ReadAsync(Token) is [2], "the later value has replaced the one it had seen");
+        await Eventually.TrueAsync(
+            async () => await one.MultiValue<int>("several").ReadAsync(Token) is [2], "the later value has replaced the one it had seen");
     }
 
     [Fact]
@@ -261,7 +278,8 @@ public sealed class ConsistencyTests(RegisterCluster cluster)
     {
         var written = await Registers.Get<int>("weak version").WriteAsync(1, ConsistencyLevel.Eventual, cancellationToken: Token);
 
-        await Assert.ThrowsAsync<ArgumentException>(async () => await Registers.Get<int>("weak version").CompareAndSetAsync(written.Version, 2, cancellationToken: Token));
+        await Assert.ThrowsAsync<ArgumentException>(
+            async () => await Registers.Get<int>("weak version").CompareAndSetAsync(written.Version, 2, cancellationToken: Token));
         Assert.Equal(written.Version, RegisterVersion.Parse(written.Version.ToString()));
     }
 
@@ -285,7 +303,8 @@ public sealed class ConsistencyTests(RegisterCluster cluster)
     private Task EventuallyReadsAsync(string register, int value) => Eventually.TrueAsync(
         async () =>
         {
-            var read = await Task.WhenAll(cluster.Silos.Select(silo => ClientOf(silo).Registers.Get<int>(register).ReadAsync(ConsistencyLevel.Eventual, Token).AsTask()));
+            var read = await Task.WhenAll(cluster.Silos.Select(
+                silo => ClientOf(silo).Registers.Get<int>(register).ReadAsync(ConsistencyLevel.Eventual, Token).AsTask()));
             return read.All(one => one.Value == value);
         },
         $"every silo has {value}");

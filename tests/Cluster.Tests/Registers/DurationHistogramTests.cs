@@ -6,13 +6,14 @@ namespace Cluster.Tests.Registers;
 public sealed class DurationHistogramTests
 {
     [Fact]
-    public void Quantile_OfAnyDurations_IsNoLessThanTheTrueOneAndLessThanHalfAsMuchMore() => Gen.Long[1, 1_000_000_000].Array[1, 200].Sample(microseconds =>
-    {
-        var histogram = Of(microseconds);
-        var median = microseconds.Order().ElementAt((int)Math.Ceiling(microseconds.Length * 0.5) - 1);
-        var told = histogram.Quantile(0.5)!.Value.TotalMicroseconds;
-        Assert.InRange(told, median * 0.999, (median * 1.4143) + 1);
-    });
+    public void Quantile_OfAnyDurations_IsNoLessThanTheTrueOneAndLessThanHalfAsMuchMore() =>
+        Gen.Long[1, 1_000_000_000].Array[1, 200].Sample(microseconds =>
+        {
+            var histogram = Of(microseconds);
+            var median = microseconds.Order().ElementAt((int)Math.Ceiling(microseconds.Length * 0.5) - 1);
+            var told = histogram.Quantile(0.5)!.Value.TotalMicroseconds;
+            Assert.InRange(told, median * 0.999, (median * 1.4143) + 1);
+        });
 
     [Fact]
     public void Since_OfAnEarlierReading_IsWhatCameBetween()

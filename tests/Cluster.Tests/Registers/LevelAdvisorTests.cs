@@ -33,7 +33,15 @@ public sealed class LevelAdvisorTests
     {
         // 995 of 1000 writes spread within 10 ms, the others within 1 s.
         var observed = new RegisterStatistics(Usual, 0, Histogram((10, 995), (1000, 5)));
-        var advice = LevelAdvisor.Advise(Target(staleness) with { Confidence = confidence, ReadLatency = readLatency * Millisecond, WriteLatency = writeLatency * Millisecond, MustNotLoseWrites = keeps }, observed);
+        var advice = LevelAdvisor.Advise(
+            Target(staleness) with
+            {
+                Confidence = confidence,
+                ReadLatency = readLatency * Millisecond,
+                WriteLatency = writeLatency * Millisecond,
+                MustNotLoseWrites = keeps,
+            },
+            observed);
 
         Assert.Equal(expected, advice.Read?.Kind);
         Assert.Equal(expected is not null, advice.IsMet);
@@ -47,7 +55,8 @@ public sealed class LevelAdvisorTests
         Assert.Equal(ConsistencyKind.BoundedStaleness, advice.Read!.Kind);
         Assert.Null(advice.Levels[0].Fresh);
 
-        var latency = LevelAdvisor.Advise(Target(100) with { ReadLatency = Millisecond }, new RegisterStatistics([], 0, Histogram((1, 1000))));
+        var latency = LevelAdvisor.Advise(
+            Target(100) with { ReadLatency = Millisecond }, new RegisterStatistics([], 0, Histogram((1, 1000))));
         Assert.False(latency.IsMet);
         Assert.Contains("only 0 reads", latency.Levels[0].Reason, StringComparison.Ordinal);
     }
@@ -56,7 +65,9 @@ public sealed class LevelAdvisorTests
     public void Advise_WhenTooManyOperationsFailed_SaysHowMany()
     {
         var failing = Use(ConsistencyKind.Strong, true, 1) with { Failed = 500 };
-        var level = LevelAdvisor.Advise(Target(0) with { ReadLatency = Millisecond }, new RegisterStatistics([failing], 0, Histogram((1, 1000)))).Levels[^1];
+        var level = LevelAdvisor
+            .Advise(Target(0) with { ReadLatency = Millisecond }, new RegisterStatistics([failing], 0, Histogram((1, 1000))))
+            .Levels[^1];
 
         Assert.Equal(TimeSpan.MaxValue, level.ReadLatency);
         Assert.Contains("500 of ", level.Reason, StringComparison.Ordinal);
@@ -68,20 +79,23 @@ public sealed class LevelAdvisorTests
     {
         var observed = new RegisterStatistics(Usual, 500, Histogram((1, 1000)));
         Assert.Equal(ConsistencyKind.BoundedStaleness, LevelAdvisor.Advise(Target(100) with { Confidence = 0.9 }, observed).Read!.Kind);
-        Assert.Equal(ConsistencyKind.Eventual, LevelAdvisor.Advise(Target(100) with { Confidence = 0.9 }, observed with { Owed = 0 }).Read!.Kind);
+        Assert.Equal(
+            ConsistencyKind.Eventual, LevelAdvisor.Advise(Target(100) with { Confidence = 0.9 }, observed with { Owed = 0 }).Read!.Kind);
     }
 
     [Fact]
     public void Advise_WhereManyOperationsFailed_CountsThemAsTooSlow()
     {
         RegisterUse[] uses = [.. Usual.Select(use => use.Level == ConsistencyKind.Strong && use.IsRead ? use with { Failed = 500 } : use)];
-        var advice = LevelAdvisor.Advise(Target(0) with { ReadLatency = TimeSpan.FromSeconds(10) }, new RegisterStatistics(uses, 0, DurationHistogram.Empty));
+        var advice = LevelAdvisor.Advise(
+            Target(0) with { ReadLatency = TimeSpan.FromSeconds(10) }, new RegisterStatistics(uses, 0, DurationHistogram.Empty));
         Assert.False(advice.IsMet);
     }
 
     private static ObservedTarget Target(double milliseconds) => new() { MaxStaleness = milliseconds * Millisecond };
 
-    private static RegisterUse Use(ConsistencyKind level, bool isRead, double milliseconds) => new() { Level = level, IsRead = isRead, Latency = Histogram((milliseconds, 1000)) };
+    private static RegisterUse Use(ConsistencyKind level, bool isRead, double milliseconds) =>
+        new() { Level = level, IsRead = isRead, Latency = Histogram((milliseconds, 1000)) };
 
     private static DurationHistogram Histogram(params (double Milliseconds, long Count)[] durations)
     {

@@ -46,7 +46,11 @@ public sealed class PrefixWatchTests(RegisterCluster cluster)
         Task WriteAsync(int value) => Registers.WriteManyAsync(
             Enumerable.Range(0, 1200).ToDictionary(number => $"crowd/{number}", _ => value), cancellationToken: Token);
         await WriteAsync(1);
-        var writing = Task.Run(async () => { await WriteAsync(2); await WriteAsync(3); }, Token);
+        var writing = Task.Run(async () =>
+        {
+            await WriteAsync(2);
+            await WriteAsync(3);
+        }, Token);
         var (view, isListed) = (new Dictionary<string, PrefixEvent<int>>(), false);
 
         await foreach (var change in cluster.Other.Registers.WatchPrefixAsync<int>("crowd/", cancellationToken: Token))

@@ -65,7 +65,8 @@ public sealed class PromiseTests(RegisterCluster cluster)
         Assert.Equal(TransactionVote.Yes, await work.PrepareAsync("", Token));
 
         await Eventually.TrueAsync(
-            () => cluster.Silos.All(silo => !silo.Services.GetRequiredService<ConvergentReplicas>().Promises.OlderThan(TimeSpan.Zero).Contains("unmet")),
+            () => cluster.Silos.All(
+                silo => !silo.Services.GetRequiredService<ConvergentReplicas>().Promises.OlderThan(TimeSpan.Zero).Contains("unmet")),
             "no silo knows a promise in the register any more");
         Assert.False((await Registers.Get<int>("unmet").ReadAsync(cancellationToken: Token)).Exists);
     }
@@ -135,13 +136,15 @@ public sealed class PromiseTests(RegisterCluster cluster)
         var (promise, work) = Begin();
         work.Write("weakly", Registers.Bytes(2), null);
         Assert.Equal(TransactionVote.Yes, await work.PrepareAsync("", Token));
-        await Eventually.TrueAsync(async () => (await register.ReadAsync(ConsistencyLevel.Eventual, Token)).Exists, "a replica has heard of it");
+        await Eventually.TrueAsync(
+            async () => (await register.ReadAsync(ConsistencyLevel.Eventual, Token)).Exists, "a replica has heard of it");
 
         var weak = await register.ReadAsync(ConsistencyLevel.Eventual, Token);
         Assert.Equal((1, written.Version), (weak.Value, weak.Version));
         Assert.True(await Decisions.DecideAsync(promise, isKept: true, Token));
         await work.CommitAsync("", Token);
-        await Eventually.TrueAsync(async () => (await register.ReadAsync(ConsistencyLevel.Eventual, Token)).Value == 2, "a weak read shows the kept value");
+        await Eventually.TrueAsync(
+            async () => (await register.ReadAsync(ConsistencyLevel.Eventual, Token)).Value == 2, "a weak read shows the kept value");
     }
 
     [Fact]

@@ -5,13 +5,16 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>Three silos in this process with a log each and links to each other, all of them replicas of all registers, and two clients.</summary>
+/// <summary>
+/// Three silos in this process with a log each and links to each other, all of them replicas of all registers, and two clients.
+/// </summary>
 public sealed class RegisterCluster : IAsyncLifetime
 {
     private static readonly string[] Names = ["silo-1", "silo-2", "silo-3"];
 
     /// <summary>Far longer than anything here takes, on a machine that does much else.</summary>
-    private static readonly Dictionary<string, string?> Patience = new() { ["Cluster:Registers:Timeout"] = "00:01:00", ["Cluster:Registers:AllowDrills"] = "true" };
+    private static readonly Dictionary<string, string?> Patience =
+        new() { ["Cluster:Registers:Timeout"] = "00:01:00", ["Cluster:Registers:AllowDrills"] = "true" };
 
     public EmbeddedCluster Cluster { get; } = new();
 
@@ -32,5 +35,6 @@ public sealed class RegisterCluster : IAsyncLifetime
     public ValueTask DisposeAsync() => Cluster.DisposeAsync();
 
     private static bool IsSettled(IHost silo) =>
-        silo.Services.GetRequiredService<RegisterConfigurations>().Latest is { } map && map.Shards.All(shard => shard is { IsActive: true, Members.Count: 3 });
+        silo.Services.GetRequiredService<RegisterConfigurations>().Latest is { } map
+            && map.Shards.All(shard => shard is { IsActive: true, Members.Count: 3 });
 }

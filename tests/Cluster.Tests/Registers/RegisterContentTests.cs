@@ -19,7 +19,8 @@ public sealed class RegisterContentTests
     [InlineData(null, null)]
     public void Promise_ShowsTheValueBefore_AndComesToEither(byte[]? before, byte[]? after)
     {
-        var promised = RegisterContent.Of(new Versioned(At, default, RegisterContent.Of(new Versioned(Before, default, before)).With(Promise, after)));
+        var promised = RegisterContent.Of(
+            new Versioned(At, default, RegisterContent.Of(new Versioned(Before, default, before)).With(Promise, after)));
         var kept = RegisterContent.Of(new Versioned(Later, default, promised.Settled(isKept: true)));
         var broken = RegisterContent.Of(new Versioned(Later, default, promised.Settled(isKept: false)));
 
@@ -35,7 +36,8 @@ public sealed class RegisterContentTests
     [Fact]
     public void BrokenPromise_Twice_StillHasTheFirstVersion()
     {
-        var once = RegisterContent.Of(new Versioned(At, default, RegisterContent.Of(new Versioned(Before, default, [0, 1])).With(Promise, [0, 2])));
+        var once = RegisterContent.Of(
+            new Versioned(At, default, RegisterContent.Of(new Versioned(Before, default, [0, 1])).With(Promise, [0, 2])));
         var back = RegisterContent.Of(new Versioned(Later, default, once.Settled(isKept: false)));
         var twice = RegisterContent.Of(new Versioned(Later.Plus(1), default, back.With(Promise, [0, 3])));
 
@@ -45,7 +47,8 @@ public sealed class RegisterContentTests
     [Theory]
     [InlineData(new byte[] { 2, 1, 1 })]
     [InlineData(new byte[] { 3 })]
-    public void Promise_CutShort_IsRefused(byte[] held) => Assert.Throws<FormatException>(() => RegisterContent.Of(new Versioned(At, default, held)));
+    public void Promise_CutShort_IsRefused(byte[] held) =>
+        Assert.Throws<FormatException>(() => RegisterContent.Of(new Versioned(At, default, held)));
 
     [Fact]
     public void DecisionTable_KeepsTheFirst_AndForgetsJustTheOne()
@@ -53,7 +56,10 @@ public sealed class RegisterContentTests
         var other = Promise with { Attempt = 5 };
         var table = DecisionRegisters.With(DecisionRegisters.With([], Promise, isKept: true), other, isKept: false);
 
-        Assert.Equal((true, false, null), (DecisionRegisters.Find(table, Promise), DecisionRegisters.Find(table, other), DecisionRegisters.Find(table, Promise with { Number = 9 })));
+        Assert.Equal(
+            (true, false, null),
+            (DecisionRegisters.Find(table, Promise), DecisionRegisters.Find(table, other), DecisionRegisters.Find(
+                table, Promise with { Number = 9 })));
         var smaller = DecisionRegisters.Without(table, Promise)!;
         Assert.Equal((null, false), (DecisionRegisters.Find(smaller, Promise), DecisionRegisters.Find(smaller, other)));
         Assert.Null(DecisionRegisters.Without(smaller, Promise));

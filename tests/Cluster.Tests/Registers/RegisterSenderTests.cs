@@ -24,7 +24,9 @@ public sealed class RegisterSenderTests
     }
 
     private static RegisterCall Write(long number) =>
-        new(new RegisterOp { Id = new RegisterOpId(Guid.Empty, number), Name = "a", Kind = RegisterOpKind.Write, Timeout = Timeout }, Timeout);
+        new(
+            new RegisterOp { Id = new RegisterOpId(Guid.Empty, number), Name = "a", Kind = RegisterOpKind.Write, Timeout = Timeout },
+            Timeout);
 
     private sealed class SilentSilo : IRegisterRoute
     {

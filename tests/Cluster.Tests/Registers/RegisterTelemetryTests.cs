@@ -5,7 +5,9 @@ using Cluster.Registers;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>What registers tell of themselves. Other tests of this process may be heard as well: only what is this test's own is looked at.</summary>
+/// <summary>
+/// What registers tell of themselves. Other tests of this process may be heard as well: only what is this test's own is looked at.
+/// </summary>
 [Collection(SharedRegisters.Name)]
 public sealed class RegisterTelemetryTests(RegisterCluster cluster)
 {
@@ -32,9 +34,16 @@ public sealed class RegisterTelemetryTests(RegisterCluster cluster)
 
         var own = ended.Where(activity => activity.TraceId == caller.TraceId && activity.ParentSpanId == caller.SpanId).ToList();
         Assert.Equal(
-            [("register write", "strong", "done"), ("register read", "eventual", "done"), ("register compare-and-set", "strong", "mismatch"), ("register read", "replicas", "no quorum")],
-            own.Select(activity => (activity.OperationName, (string)activity.GetTagItem("cluster.register.level")!, (string)activity.GetTagItem("cluster.register.outcome")!)));
-        Assert.Equal([ActivityStatusCode.Unset, ActivityStatusCode.Unset, ActivityStatusCode.Unset, ActivityStatusCode.Error], own.Select(activity => activity.Status));
+            [
+                ("register write", "strong", "done"), ("register read", "eventual", "done"),
+                ("register compare-and-set", "strong", "mismatch"), ("register read", "replicas", "no quorum"),
+            ],
+            own.Select(
+                activity => (activity.OperationName, (string)activity.GetTagItem("cluster.register.level")!, (string)activity.GetTagItem(
+                    "cluster.register.outcome")!)));
+        Assert.Equal(
+            [ActivityStatusCode.Unset, ActivityStatusCode.Unset, ActivityStatusCode.Unset, ActivityStatusCode.Error],
+            own.Select(activity => activity.Status));
         Assert.All(own, activity => Assert.Equal("spans", activity.GetTagItem("cluster.register.name")));
     }
 
@@ -46,11 +55,13 @@ public sealed class RegisterTelemetryTests(RegisterCluster cluster)
         {
             InstrumentPublished = (instrument, listening) =>
             {
-                if (instrument.Meter.Name == "Cluster.Registers" && instrument.Name is "cluster.registers.operation.duration" or "cluster.registers.staleness")
+                if (instrument.Meter.Name == "Cluster.Registers"
+                    && instrument.Name is "cluster.registers.operation.duration" or "cluster.registers.staleness")
                     listening.EnableMeasurementEvents(instrument);
             },
         };
-        listener.SetMeasurementEventCallback<double>((instrument, _, tags, _) => measured.Enqueue((instrument.Name, Tag(tags, "level")!, Tag(tags, "outcome"))));
+        listener.SetMeasurementEventCallback<double>(
+            (instrument, _, tags, _) => measured.Enqueue((instrument.Name, Tag(tags, "level")!, Tag(tags, "outcome"))));
         listener.Start();
 
         await cluster.Client.Registers.Get<int>("measured").ReadAsync(ConsistencyLevel.BoundedStaleness(TimeSpan.FromSeconds(1)), Token);

@@ -47,7 +47,8 @@ public sealed class RegisterTests(RegisterCluster cluster)
     {
         await Registers.Get<int>("typed").WriteAsync(5, cancellationToken: Token);
 
-        var failure = await Assert.ThrowsAsync<RegisterTypeException>(() => Registers.Get<string>("typed").ReadAsync(cancellationToken: Token).AsTask());
+        var failure = await Assert.ThrowsAsync<RegisterTypeException>(
+            () => Registers.Get<string>("typed").ReadAsync(cancellationToken: Token).AsTask());
 
         Assert.Contains("String", failure.Message, StringComparison.Ordinal);
     }
@@ -71,7 +72,8 @@ public sealed class RegisterTests(RegisterCluster cluster)
         var register = Registers.Get<int>("swapped");
         var created = await register.CompareAndSetAsync(RegisterVersion.None, 1, cancellationToken: Token);
         var again = await register.CompareAndSetAsync(RegisterVersion.None, 2, cancellationToken: Token);
-        var next = await cluster.Other.Registers.Get<int>("swapped").CompareAndSetAsync(created.Current.Version, 3, cancellationToken: Token);
+        var next = await cluster.Other.Registers.Get<int>("swapped")
+            .CompareAndSetAsync(created.Current.Version, 3, cancellationToken: Token);
 
         Assert.True(created.Succeeded);
         Assert.False(again.Succeeded);
@@ -106,8 +108,10 @@ public sealed class RegisterTests(RegisterCluster cluster)
     [Fact]
     public async Task WriteAsync_OfManyRegistersAtOnce_KeepsThemApart()
     {
-        await Task.WhenAll(Enumerable.Range(0, 500).Select(number => Registers.Get<int>($"many/{number}").WriteAsync(number, cancellationToken: Token).AsTask()));
-        var read = await Task.WhenAll(Enumerable.Range(0, 500).Select(number => cluster.Other.Registers.Get<int>($"many/{number}").ReadAsync(cancellationToken: Token).AsTask()));
+        await Task.WhenAll(Enumerable.Range(0, 500)
+            .Select(number => Registers.Get<int>($"many/{number}").WriteAsync(number, cancellationToken: Token).AsTask()));
+        var read = await Task.WhenAll(Enumerable.Range(0, 500)
+            .Select(number => cluster.Other.Registers.Get<int>($"many/{number}").ReadAsync(cancellationToken: Token).AsTask()));
 
         Assert.Equal(Enumerable.Range(0, 500), read.Select(value => value.Value));
     }
@@ -115,7 +119,8 @@ public sealed class RegisterTests(RegisterCluster cluster)
     [Fact]
     public async Task WriteAsync_OfTooLargeAValue_SaysHowLargeItMayBe()
     {
-        var failure = await Assert.ThrowsAsync<ArgumentException>(async () => await Registers.Get<byte[]>("large").WriteAsync(new byte[70_000], cancellationToken: Token));
+        var failure = await Assert.ThrowsAsync<ArgumentException>(
+            async () => await Registers.Get<byte[]>("large").WriteAsync(new byte[70_000], cancellationToken: Token));
 
         Assert.Contains($"{ClusterRegisters.MaxValueBytes:N0}", failure.Message, StringComparison.Ordinal);
         await Registers.Get<byte[]>("large").WriteAsync(new byte[60_000], cancellationToken: Token);

@@ -20,7 +20,8 @@ public sealed class RegisterTypeTests(RegisterCluster cluster)
 
         Assert.Equal(100u, (await Registers.Get<uint>("types/int").ReadAsync(cancellationToken: Token)).Value);
         Assert.Equal(100.0, (await Registers.Get<double>("types/int").ReadAsync(cancellationToken: Token)).Value);
-        Assert.Equal(100L, (await Registers.Get<long>("types/int").ReadAsync(ConsistencyLevel.BoundedStaleness(TimeSpan.Zero), Token)).Value);
+        Assert.Equal(
+            100L, (await Registers.Get<long>("types/int").ReadAsync(ConsistencyLevel.BoundedStaleness(TimeSpan.Zero), Token)).Value);
         await AssertRefusedAsync(() => Registers.Get<bool>("types/int").ReadAsync(cancellationToken: Token));
         await AssertRefusedAsync(() => Registers.Get<uint>("types/negative").ReadAsync(cancellationToken: Token));
     }
@@ -50,7 +51,8 @@ public sealed class RegisterTypeTests(RegisterCluster cluster)
     {
         await Registers.Get<bool>("types/cas").WriteAsync(true, cancellationToken: Token);
 
-        var refusal = await Assert.ThrowsAsync<RegisterTypeException>(async () => await Registers.Get<int>("types/cas").CompareAndSetAsync(RegisterVersion.None, 5, cancellationToken: Token));
+        var refusal = await Assert.ThrowsAsync<RegisterTypeException>(
+            async () => await Registers.Get<int>("types/cas").CompareAndSetAsync(RegisterVersion.None, 5, cancellationToken: Token));
 
         Assert.StartsWith("Nothing was written", refusal.Message, StringComparison.Ordinal);
         Assert.True((await Registers.Get<bool>("types/cas").ReadAsync(cancellationToken: Token)).Value);
@@ -94,12 +96,16 @@ public sealed class RegisterTypeTests(RegisterCluster cluster)
     {
         await Registers.Get<decimal>("types/any").WriteAsync(12.5m, cancellationToken: Token);
 
-        Assert.Equal(("Decimal", "12.5"), (await Registers.Get<AnyValue>("types/any").ReadAsync(cancellationToken: Token)).Value is { } any ? (any.Type, any.Text) : default);
+        Assert.Equal(("Decimal", "12.5"), (await Registers.Get<AnyValue>("types/any").ReadAsync(cancellationToken: Token)).Value is { } any
+            ? (any.Type, any.Text)
+            : default);
         Assert.False((await Registers.Get<AnyValue>("types/none").ReadAsync(cancellationToken: Token)).Exists);
-        await Assert.ThrowsAsync<ArgumentException>(async () => await Registers.Get<AnyValue>("types/any").WriteAsync(new AnyValue("", "5", false, 1), cancellationToken: Token));
+        await Assert.ThrowsAsync<ArgumentException>(
+            async () => await Registers.Get<AnyValue>("types/any").WriteAsync(new AnyValue("", "5", false, 1), cancellationToken: Token));
     }
 
-    private static Task AssertRefusedAsync<T>(Func<ValueTask<T>> read) => Assert.ThrowsAsync<RegisterTypeException>(async () => await read());
+    private static Task AssertRefusedAsync<T>(Func<ValueTask<T>> read) =>
+        Assert.ThrowsAsync<RegisterTypeException>(async () => await read());
 
     /// <summary>Types that merge are read from one replica, which may not have the value yet.</summary>
     private static Task EventuallyRefusedAsync<T>(Func<ValueTask<T>> read) => Eventually.TrueAsync(

@@ -13,14 +13,18 @@ public sealed class RegisterWatchingTests(RegisterCluster cluster)
     [Fact]
     public async Task ListAsync_OfAPrefix_GivesTheFirstThatExistInOrder()
     {
-        await Registers.WriteManyAsync(Enumerable.Range(1, 30).Select(number => KeyValuePair.Create($"list/{number:00}", number)), cancellationToken: Token);
+        await Registers.WriteManyAsync(
+            Enumerable.Range(1, 30).Select(number => KeyValuePair.Create($"list/{number:00}", number)), cancellationToken: Token);
         await Registers.Get<int>("list/02").DeleteAsync(cancellationToken: Token);
         await Registers.Counter("list/00").AddAsync(1, Token);
 
         var listed = await Eventually.GivesAsync(
-            () => Registers.ListAsync("list/", 5, Token), found => found.Select(register => register.Name).SequenceEqual(["list/00", "list/01", "list/03", "list/04", "list/05"]));
+            () => Registers.ListAsync("list/", 5, Token),
+            found => found.Select(register => register.Name).SequenceEqual(["list/00", "list/01", "list/03", "list/04", "list/05"]));
 
-        Assert.Equal([RegisterType.Counter, RegisterType.Value, RegisterType.Value, RegisterType.Value, RegisterType.Value], listed.Select(register => register.Type));
+        Assert.Equal(
+            [RegisterType.Counter, RegisterType.Value, RegisterType.Value, RegisterType.Value, RegisterType.Value],
+            listed.Select(register => register.Type));
         Assert.Empty(await Registers.ListAsync("LIST/", cancellationToken: Token));
     }
 
@@ -57,7 +61,8 @@ public sealed class RegisterWatchingTests(RegisterCluster cluster)
         var written = await Registers.Get<string>("described").WriteAsync("hello", cancellationToken: Token);
 
         var status = await Eventually.GivesAsync(
-            () => Registers.DescribeAsync("described", cancellationToken: Token), found => found is { Agrees: true, Version: var version } && version == written.Version);
+            () => Registers.DescribeAsync("described", cancellationToken: Token),
+            found => found is { Agrees: true, Version: var version } && version == written.Version);
 
         Assert.Equal(["silo-1", "silo-2", "silo-3"], status!.Replicas.Select(replica => replica.Silo));
         Assert.Contains(status.Home, status.Replicas.Select(replica => replica.Silo));
@@ -75,10 +80,14 @@ public sealed class RegisterWatchingTests(RegisterCluster cluster)
     public async Task DescribeAsync_OfAWeakerWriteOverAStrongOne_ShowsBothVersions()
     {
         var strong = await Registers.Get<string>("both").WriteAsync("strong", cancellationToken: Token);
-        await Eventually.GivesAsync(() => Registers.DescribeAsync("both", cancellationToken: Token), found => found is { Agrees: true } && found.Version == strong.Version);
+        await Eventually.GivesAsync(
+            () => Registers.DescribeAsync("both", cancellationToken: Token),
+            found => found is { Agrees: true } && found.Version == strong.Version);
         var weaker = await Registers.Get<string>("both").WriteAsync("weaker", ConsistencyLevel.Eventual, cancellationToken: Token);
 
-        var status = await Eventually.GivesAsync(() => Registers.DescribeAsync("both", cancellationToken: Token), found => found is { Agrees: true } && found.Version == weaker.Version);
+        var status = await Eventually.GivesAsync(
+            () => Registers.DescribeAsync("both", cancellationToken: Token),
+            found => found is { Agrees: true } && found.Version == weaker.Version);
 
         Assert.All(status!.Replicas, replica => Assert.Equal((weaker.Version, strong.Version), (replica.Version, replica.StrongVersion)));
     }
@@ -88,7 +97,8 @@ public sealed class RegisterWatchingTests(RegisterCluster cluster)
     {
         await Registers.Get<string>("gone").WriteAsync("x", cancellationToken: Token);
         var deleted = await Registers.Get<string>("gone").DeleteAsync(cancellationToken: Token);
-        var status = await Eventually.GivesAsync(() => Registers.DescribeAsync("gone", cancellationToken: Token), found => found is { Agrees: true, Exists: false });
+        var status = await Eventually.GivesAsync(
+            () => Registers.DescribeAsync("gone", cancellationToken: Token), found => found is { Agrees: true, Exists: false });
 
         Assert.Equal(deleted.Version, status!.Version);
         Assert.Null(await Registers.DescribeAsync("never heard of", cancellationToken: Token));
@@ -110,10 +120,12 @@ public sealed class RegisterWatchingTests(RegisterCluster cluster)
         var after = await Registers.StatisticsAsync(Token);
 
         // Other tests of this class may count, too.
-        Assert.True(Came(ConsistencyKind.Strong, isRead: false) is { Latency.Count: >= 10 } writes && writes.Latency.Quantile(0.5) > TimeSpan.Zero);
+        Assert.True(
+            Came(ConsistencyKind.Strong, isRead: false) is { Latency.Count: >= 10 } writes && writes.Latency.Quantile(0.5) > TimeSpan.Zero);
         Assert.True(Came(ConsistencyKind.Eventual, isRead: true).Latency.Count >= 10);
         Assert.True(Came(ConsistencyKind.Replicas, isRead: true).Failed >= 1);
 
-        RegisterUse Came(ConsistencyKind level, bool isRead) => before.Of(level, isRead) is { } earlier ? after.Of(level, isRead)!.Since(earlier) : after.Of(level, isRead)!;
+        RegisterUse Came(ConsistencyKind level, bool isRead) =>
+            before.Of(level, isRead) is { } earlier ? after.Of(level, isRead)!.Since(earlier) : after.Of(level, isRead)!;
     }
 }

@@ -19,7 +19,8 @@ public sealed class ReplicatedRegisterTests(RegisterCluster cluster)
 
         await replicated.WriteAsync(2, cancellationToken: Token);
         Assert.Equal(1, (await durable.ReadAsync(cancellationToken: Token)).Value);
-        Assert.Equal(2, (await cluster.Other.Registers.Get<int>("both", RegisterDurability.Replicated).ReadAsync(cancellationToken: Token)).Value);
+        Assert.Equal(
+            2, (await cluster.Other.Registers.Get<int>("both", RegisterDurability.Replicated).ReadAsync(cancellationToken: Token)).Value);
         Assert.Equal((RegisterDurability.Durable, RegisterDurability.Replicated), (durable.Durability, replicated.Durability));
     }
 
@@ -42,11 +43,15 @@ public sealed class ReplicatedRegisterTests(RegisterCluster cluster)
         var session = new RegisterSession();
         var register = Registers.Get<string>("weaker", RegisterDurability.Replicated);
         await register.WriteAsync("mine", ConsistencyLevel.Session(session), cancellationToken: Token);
-        Assert.Equal("mine", (await cluster.Other.Registers.Get<string>("weaker", RegisterDurability.Replicated).ReadAsync(ConsistencyLevel.Session(session), Token)).Value);
+        Assert.Equal("mine", (await cluster.Other.Registers.Get<string>("weaker", RegisterDurability.Replicated)
+            .ReadAsync(ConsistencyLevel.Session(session), Token)).Value);
         await Eventually.TrueAsync(
-            async () => (await cluster.Other.Registers.Get<string>("weaker", RegisterDurability.Replicated).ReadAsync(ConsistencyLevel.Eventual, Token)).Value == "mine", "the write spreads");
+            async () => (await cluster.Other.Registers.Get<string>("weaker", RegisterDurability.Replicated)
+                .ReadAsync(ConsistencyLevel.Eventual, Token)).Value == "mine",
+            "the write spreads");
 
-        await Registers.WriteManyAsync(new Dictionary<string, int> { ["one"] = 1, ["two"] = 2 }, durability: RegisterDurability.Replicated, cancellationToken: Token);
+        await Registers.WriteManyAsync(
+            new Dictionary<string, int> { ["one"] = 1, ["two"] = 2 }, durability: RegisterDurability.Replicated, cancellationToken: Token);
         var read = await Registers.ReadManyAsync<int>(["one", "two"], durability: RegisterDurability.Replicated, cancellationToken: Token);
         Assert.Equal((1, 2), (read["one"].Value, read["two"].Value));
         Assert.False((await Registers.Get<int>("one").ReadAsync(cancellationToken: Token)).Exists);
@@ -56,7 +61,8 @@ public sealed class ReplicatedRegisterTests(RegisterCluster cluster)
     public async Task Session_OfARegisterOfOneDurability_SaysNothingOfTheOther()
     {
         var session = new RegisterSession();
-        await Registers.Get<int>("apart", RegisterDurability.Replicated).WriteAsync(1, ConsistencyLevel.Session(session), cancellationToken: Token);
+        await Registers.Get<int>("apart", RegisterDurability.Replicated)
+            .WriteAsync(1, ConsistencyLevel.Session(session), cancellationToken: Token);
 
         Assert.False((await Registers.Get<int>("apart").ReadAsync(ConsistencyLevel.Session(session), Token)).Exists);
     }
@@ -68,11 +74,16 @@ public sealed class ReplicatedRegisterTests(RegisterCluster cluster)
         Assert.Null(await Registers.DescribeAsync("described", RegisterType.Replicated, Token));
 
         var written = await Registers.Get<int>("described", RegisterDurability.Replicated).WriteAsync(2, cancellationToken: Token);
-        var (durable, replicated) = (await Registers.DescribeAsync("described", cancellationToken: Token), await Registers.DescribeAsync("described", RegisterType.Replicated, Token));
+        var (durable, replicated) = (
+            await Registers.DescribeAsync("described", cancellationToken: Token),
+            await Registers.DescribeAsync("described", RegisterType.Replicated, Token));
         Assert.Equal((64, written.Version), (replicated!.Shard - durable!.Shard, replicated.Version));
-        Assert.Equal([RegisterType.Value, RegisterType.Replicated], (await Registers.ListAsync("described", cancellationToken: Token)).Select(register => register.Type).Order());
+        Assert.Equal(
+            [RegisterType.Value, RegisterType.Replicated],
+            (await Registers.ListAsync("described", cancellationToken: Token)).Select(register => register.Type).Order());
     }
 
     [Fact]
-    public void Get_OfAnUnknownDurability_IsRefused() => Assert.Throws<ArgumentOutOfRangeException>(() => Registers.Get<int>("x", (RegisterDurability)7));
+    public void Get_OfAnUnknownDurability_IsRefused() =>
+        Assert.Throws<ArgumentOutOfRangeException>(() => Registers.Get<int>("x", (RegisterDurability)7));
 }

@@ -15,7 +15,8 @@ public sealed class ReservedNamesTests(RegisterCluster cluster)
 
     private ClusterRegisters Registers => cluster.Client.Registers;
 
-    public static TheoryData<string> Reserved() => [Own, "cluster/saga-index/0/settled", "cluster/transactions/participant/account/1", "$decisions/7", "$fences/lock", "$outbox/7"];
+    public static TheoryData<string> Reserved() =>
+        [Own, "cluster/saga-index/0/settled", "cluster/transactions/participant/account/1", "$decisions/7", "$fences/lock", "$outbox/7"];
 
     [Theory]
     [MemberData(nameof(Reserved))]
@@ -23,13 +24,17 @@ public sealed class ReservedNamesTests(RegisterCluster cluster)
     {
         Action[] calls =
         [
-            () => Registers.Get<string>(name), () => Registers.Get<string>(name, RegisterDurability.Replicated), () => Registers.Counter(name), () => Registers.GrowOnlyCounter(name),
-            () => Registers.Set<string>(name), () => Registers.Map<string>(name), () => Registers.MultiValue<string>(name), () => _ = new FencedRegister<int>(Registers, name),
+            () => Registers.Get<string>(name), () => Registers.Get<string>(name, RegisterDurability.Replicated),
+            () => Registers.Counter(name), () => Registers.GrowOnlyCounter(name),
+            () => Registers.Set<string>(name), () => Registers.Map<string>(name), () => Registers.MultiValue<string>(name),
+            () => _ = new FencedRegister<int>(Registers, name),
         ];
 
-        Assert.All(calls, call => Assert.Contains("belongs to the platform itself", Assert.Throws<ArgumentException>(call).Message, StringComparison.Ordinal));
+        Assert.All(calls, call =>
+            Assert.Contains("belongs to the platform itself", Assert.Throws<ArgumentException>(call).Message, StringComparison.Ordinal));
         await Assert.ThrowsAsync<ArgumentException>(() => Registers.ReadManyAsync<string>([name], cancellationToken: Token));
-        await Assert.ThrowsAsync<ArgumentException>(() => Registers.WriteManyAsync([KeyValuePair.Create(name, "mine")], cancellationToken: Token));
+        await Assert.ThrowsAsync<ArgumentException>(
+            () => Registers.WriteManyAsync([KeyValuePair.Create(name, "mine")], cancellationToken: Token));
         await Assert.ThrowsAsync<ArgumentException>(() => Registers.DescribeAsync(name, cancellationToken: Token));
     }
 
@@ -40,7 +45,9 @@ public sealed class ReservedNamesTests(RegisterCluster cluster)
         await Registers.Map<string>("cluster/map").PutAsync(Own, "a key is no name", Token);
 
         Assert.Equal("mine", (await Registers.Get<string>("cluster/notes").ReadAsync(cancellationToken: Token)).Value);
-        await Eventually.TrueAsync(async () => (await Registers.Map<string>("cluster/map").ReadAsync(Token))[Own].SequenceEqual(["a key is no name"]), "the map has the key");
+        await Eventually.TrueAsync(
+            async () => (await Registers.Map<string>("cluster/map").ReadAsync(Token))[Own].SequenceEqual(["a key is no name"]),
+            "the map has the key");
     }
 
     [Fact]
@@ -50,7 +57,8 @@ public sealed class ReservedNamesTests(RegisterCluster cluster)
         await silo.GetReserved<string>(Own).WriteAsync("a saga", cancellationToken: Token);
         await Registers.Get<string>("cluster/sagas").WriteAsync("mine", cancellationToken: Token);
 
-        var listed = await Eventually.GivesAsync(() => Registers.ListAsync("cluster/sagas", cancellationToken: Token), found => found.Count > 0);
+        var listed = await Eventually.GivesAsync(
+            () => Registers.ListAsync("cluster/sagas", cancellationToken: Token), found => found.Count > 0);
 
         Assert.Equal("a saga", (await silo.GetReserved<string>(Own).ReadAsync(cancellationToken: Token)).Value);
         Assert.Equal("cluster/sagas", Assert.Single(listed).Name);
@@ -66,8 +74,11 @@ public sealed class ReservedNamesTests(RegisterCluster cluster)
 
         Assert.Equal(RegisterReplyKind.NoQuorum, reply.Replies[0].Kind);
         Assert.NotEqual(RegisterReplyKind.NoQuorum, reply.Replies[1].Kind);
-        await Eventually.TrueAsync(async () => (await Registers.Get<AnyValue>("types/of-an-earlier-client").ReadAsync(cancellationToken: Token)).Exists, "the other one is written");
-        Assert.False((await Registers.GetReserved<string>("cluster/sagas/of-an-earlier-client").ReadAsync(cancellationToken: Token)).Exists);
+        await Eventually.TrueAsync(
+            async () => (await Registers.Get<AnyValue>("types/of-an-earlier-client").ReadAsync(cancellationToken: Token)).Exists,
+            "the other one is written");
+        Assert.False(
+            (await Registers.GetReserved<string>("cluster/sagas/of-an-earlier-client").ReadAsync(cancellationToken: Token)).Exists);
 
         RegisterOp Write(string name, long number) => new()
         {

@@ -6,8 +6,10 @@ namespace Cluster.Tests.Registers;
 
 public sealed class SessionTokenTests
 {
-    private static readonly Gen<RegisterVersion> Versions = Gen.Select(Gen.Long[0, 9], Gen.Int[0, 3], Gen.Long[0, 99], Gen.Int[0, 2], Gen.Long)
-        .Select((time, step, physical, logical, actor) => new RegisterVersion(time, actor, step) { Physical = physical, Logical = logical, Actor = actor });
+    private static readonly Gen<RegisterVersion> Versions = Gen
+        .Select(Gen.Long[0, 9], Gen.Int[0, 3], Gen.Long[0, 99], Gen.Int[0, 2], Gen.Long)
+        .Select((time, step, physical, logical, actor) =>
+            new RegisterVersion(time, actor, step) { Physical = physical, Logical = logical, Actor = actor });
 
     [Fact]
     public void Token_AsTextAndBack_IsTheSame() =>
@@ -18,7 +20,8 @@ public sealed class SessionTokenTests
 
             Assert.Equal(token.ToString(), again.ToString());
             Assert.All(seen, entry => Assert.Equal(token.Floor(entry.Item1), again.Floor(entry.Item1)));
-            Assert.All(seen, entry => Assert.True(again.Floor(entry.Item1) >= entry.Item2 && again.Newest >= new RegisterVersion() { Physical = entry.Item2.Physical, Logical = entry.Item2.Logical, Actor = entry.Item2.Actor }));
+            Assert.All(seen, entry => Assert.True(again.Floor(entry.Item1) >= entry.Item2 && again.Newest
+                >= new RegisterVersion() { Physical = entry.Item2.Physical, Logical = entry.Item2.Logical, Actor = entry.Item2.Actor }));
         }, iter: 500);
 
     [Fact]

@@ -10,13 +10,17 @@ using Cluster.Sagas;
 
 namespace Cluster.Tests.Released;
 
-/// <summary>The names of the <c>cluster</c> command: its commands and options, and the fields of what it writes with <c>--json</c>.</summary>
+/// <summary>
+/// The names of the <c>cluster</c> command: its commands and options, and the fields of what it writes with <c>--json</c>.
+/// </summary>
 internal static class CommandNames
 {
     private const string Failure = "any command that fails";
     private static readonly JsonSchemaExporterOptions SchemaOptions = new() { TreatNullObliviousAsNonNullable = true };
 
-    /// <summary>What each command writes with <c>--json</c>. <see cref="AssertDocument"/> holds it against what they write in tests.</summary>
+    /// <summary>
+    /// What each command writes with <c>--json</c>. <see cref="AssertDocument"/> holds it against what they write in tests.
+    /// </summary>
     private static readonly Dictionary<string, Type> Documents = new()
     {
         [Failure] = typeof(ErrorDocument),
@@ -87,7 +91,8 @@ internal static class CommandNames
         for (var i = 0; i < command.Arguments.Count; i++)
         {
             var arity = command.Arguments[i].Arity;
-            yield return ReleasedNames.Line(path, $"argument {i + 1}{(arity.MaximumNumberOfValues > 1 ? " ..." : "")}{(arity.MinimumNumberOfValues > 0 ? "!" : "")}");
+            yield return ReleasedNames.Line(
+                path, $"argument {i + 1}{(arity.MaximumNumberOfValues > 1 ? " ..." : "")}{(arity.MinimumNumberOfValues > 0 ? "!" : "")}");
         }
 
         foreach (var option in command.Options)

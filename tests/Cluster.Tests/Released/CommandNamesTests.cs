@@ -10,7 +10,8 @@ public sealed class CommandNamesTests
 
     [Fact]
     public void CommandsAndOptions_ThatWereReleased_AreThere() => ReleasedNames.Read("command-line.txt")
-        .AssertKept(CommandNames.OfLine(new CommandLine(new Terminal { Output = TextWriter.Null, Error = TextWriter.Null, WorkingDirectory = "/" }).Root));
+        .AssertKept(CommandNames.OfLine(
+            new CommandLine(new Terminal { Output = TextWriter.Null, Error = TextWriter.Null, WorkingDirectory = "/" }).Root));
 
     [Theory]
     [InlineData("lock list: [].holders[].client string", null, "gone or changed")]

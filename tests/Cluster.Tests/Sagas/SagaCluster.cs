@@ -36,5 +36,6 @@ public sealed class SagaCluster : IAsyncLifetime
     public ValueTask DisposeAsync() => Cluster.DisposeAsync();
 
     private static bool IsSettled(IHost silo) =>
-        silo.Services.GetRequiredService<RegisterConfigurations>().Latest is { } map && map.Shards.All(shard => shard is { IsActive: true, Members.Count: 3 });
+        silo.Services.GetRequiredService<RegisterConfigurations>().Latest is { } map
+            && map.Shards.All(shard => shard is { IsActive: true, Members.Count: 3 });
 }

@@ -18,12 +18,16 @@ public sealed class SagaHistoryTests(SagaCluster cluster) : IClassFixture<SagaCl
 
         var history = await saga.GetHistoryAsync(Token);
 
-        Assert.Equal(["one", "three", "two", "pivot", "last"], [history[0].Step, .. history.Skip(1).Take(2).Select(run => run.Step).Order(), .. history.Skip(3).Select(run => run.Step)]);
+        Assert.Equal(
+            ["one", "three", "two", "pivot", "last"],
+            [history[0].Step, .. history.Skip(1).Take(2).Select(run => run.Step).Order(), .. history.Skip(3).Select(run => run.Step)]);
         Assert.All(history, run => Assert.Equal((SagaOperation.Run, SagaStepState.Done, null), (run.Operation, run.State, run.Error)));
         Assert.All(history, run => Assert.True(run.StartedAt <= run.EndedAt));
         var one = history[0];
         Assert.Equal((3, 3), (one.Attempts, one.LastAttempts.Count));
-        Assert.Equal(["InvalidOperationException: not yet, 1", "InvalidOperationException: not yet, 2", null], one.LastAttempts.Select(attempt => attempt.Error));
+        Assert.Equal(
+            ["InvalidOperationException: not yet, 1", "InvalidOperationException: not yet, 2", null],
+            one.LastAttempts.Select(attempt => attempt.Error));
         Assert.Equal($$"""{"script":"{{id}}","notes":[],"filler":"Grüße, <b>世界</b>"}""", one.Input);
         Assert.Equal("""{"notes":["one"]}""", one.Output);
         Assert.All(history.Skip(1).Take(2), run => Assert.Equal("one", Notes(run.Input!)[0]));
@@ -47,7 +51,9 @@ public sealed class SagaHistoryTests(SagaCluster cluster) : IClassFixture<SagaCl
         Assert.Equal(3, Notes(refused.Input!).Count);
         Assert.Equal(2, history.Count(run => run.Step == "two"));
         var undone = history[^1];
-        Assert.Equal(("one", SagaOperation.Compensate, SagaStepState.Compensated, "{}"), (undone.Step, undone.Operation, undone.State, undone.Output));
+        Assert.Equal(
+            ("one", SagaOperation.Compensate, SagaStepState.Compensated, "{}"),
+            (undone.Step, undone.Operation, undone.State, undone.Output));
         Assert.Equal(SagaStepState.Done, history[0].State);
     }
 
@@ -63,12 +69,14 @@ public sealed class SagaHistoryTests(SagaCluster cluster) : IClassFixture<SagaCl
         var run = Assert.Single(await saga.GetHistoryAsync(Token));
         gate.SetResult();
 
-        Assert.Equal((SagaStepState.Running, null, 2, "InvalidOperationException: lost"), (run.State, run.EndedAt, run.Attempts, run.Error));
+        Assert.Equal(
+            (SagaStepState.Running, null, 2, "InvalidOperationException: lost"), (run.State, run.EndedAt, run.Attempts, run.Error));
         Assert.Equal([false, true], run.LastAttempts.Select(attempt => attempt.EndedAt is null));
         await Assert.ThrowsAsync<SagaNotFoundException>(() => cluster.Sagas.Get("nobody").GetHistoryAsync(Token));
     }
 
-    private static List<string?> Notes(string json) => [.. JsonDocument.Parse(json).RootElement.GetProperty("notes").EnumerateArray().Select(note => note.GetString())];
+    private static List<string?> Notes(string json) =>
+        [.. JsonDocument.Parse(json).RootElement.GetProperty("notes").EnumerateArray().Select(note => note.GetString())];
 
     private static (string Id, Script Script) New()
     {

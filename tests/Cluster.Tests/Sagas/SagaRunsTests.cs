@@ -12,7 +12,8 @@ public sealed class SagaRunsTests
 {
     private static readonly DateTimeOffset Now = new(2026, 1, 31, 12, 0, 0, TimeSpan.Zero);
 
-    private static readonly Serializer Serializer = new ServiceCollection().AddSerializer().BuildServiceProvider().GetRequiredService<Serializer>();
+    private static readonly Serializer Serializer = new ServiceCollection().AddSerializer().BuildServiceProvider()
+        .GetRequiredService<Serializer>();
 
     [Theory]
     [InlineData(100, "a state", 10)]
@@ -24,7 +25,8 @@ public sealed class SagaRunsTests
         var record = Full(dataBytes, errorLength);
         for (var step = 0; step < record.Steps.Count; step++)
         {
-            record = End(record, step, SagaStepState.Done, string.Concat(Enumerable.Repeat(text, 100)), new string('e', errorLength)).Fitted();
+            record = End(record, step, SagaStepState.Done, string.Concat(Enumerable.Repeat(text, 100)), new string('e', errorLength))
+                .Fitted();
             record = record.With(step, old => old with { State = SagaStepState.Compensating });
             record = End(record, step, SagaStepState.Compensated, text, new string('e', errorLength)).Fitted();
             Assert.InRange(TypedValue.LengthOf(TypedValue.Write(Serializer, record)), 1, ClusterRegisters.MaxValueBytes);
@@ -84,14 +86,23 @@ public sealed class SagaRunsTests
             Steps =
             [
                 new StepRecord { Name = "flight", State = SagaStepState.Compensated, StartedAt = Now, EndedAt = Now.AddSeconds(1) },
-                new StepRecord { Name = "hotel", State = SagaStepState.Refused, StartedAt = Now.AddSeconds(-1), EndedAt = Now, Error = "Full." },
+                new StepRecord
+                {
+                    Name = "hotel",
+                    State = SagaStepState.Refused,
+                    StartedAt = Now.AddSeconds(-1),
+                    EndedAt = Now,
+                    Error = "Full.",
+                },
                 new StepRecord { Name = "payment" },
             ],
         };
 
         var history = HistoryView.Of(record, "{}", _ => SagaOperation.Run, _ => null);
 
-        Assert.Equal([("hotel", SagaOperation.Run, "Full."), ("flight", SagaOperation.Compensate, null)], history.Select(run => (run.Step, run.Operation, run.Error)));
+        Assert.Equal(
+            [("hotel", SagaOperation.Run, "Full."), ("flight", SagaOperation.Compensate, null)],
+            history.Select(run => (run.Step, run.Operation, run.Error)));
         Assert.All(history, run => Assert.Equal((0, null, null), (run.Attempts, run.Input, run.Output)));
     }
 
@@ -108,7 +119,17 @@ public sealed class SagaRunsTests
         Kind = new string('k', 64),
         Version = 1,
         Incarnation = "123456789abc",
-        Steps = [.. Enumerable.Range(0, SagaBuilder<Play>.MostSteps).Select(number => new StepRecord { Name = $"step-{number}", Stage = number, State = SagaStepState.Running, StartedAt = Now, Error = new string('e', errorLength) })],
+        Steps =
+        [
+            .. Enumerable.Range(0, SagaBuilder<Play>.MostSteps).Select(number => new StepRecord
+            {
+                Name = $"step-{number}",
+                Stage = number,
+                State = SagaStepState.Running,
+                StartedAt = Now,
+                Error = new string('e', errorLength),
+            }),
+        ],
         Data = new byte[dataBytes],
         StartedAt = Now,
         Interventions = [.. Enumerable.Range(0, 20).Select(_ => new SagaIntervention(Now, "retry", "step-1", "ada", new string('r', 20)))],

@@ -18,10 +18,12 @@ public sealed class SagaSearchTests(SagaCluster cluster) : IClassFixture<SagaClu
         Script.Of($"{name}-back").On("one", _ => throw new SagaStepRefusedException("No."));
         await (await StartAsync("scripted", $"{name}-back")).WaitAsync(Token);
         await (await StartAsync("impatient", $"{name}-other")).WaitAsync(Token);
-        Script.Of($"{name}-stuck").On("pivot", _ => throw new SagaStepRefusedException("No money.")).On("undo one", _ => throw new InvalidOperationException("closed"));
+        Script.Of($"{name}-stuck").On("pivot", _ => throw new SagaStepRefusedException("No money."))
+            .On("undo one", _ => throw new InvalidOperationException("closed"));
         var stuck = await StartAsync("scripted", $"{name}-stuck");
         await Eventually.TrueAsync(
-            async () => (await IdsAsync(new SagaFilter { Text = $"{name}-back", State = SagaState.Compensated })).Count == 1, "the index knows how the saga ended");
+            async () => (await IdsAsync(new SagaFilter { Text = $"{name}-back", State = SagaState.Compensated })).Count == 1,
+            "the index knows how the saga ended");
 
         Assert.Equal(8, (await FindAsync(new SagaFilter { Text = name.ToUpperInvariant() })).Total);
         Assert.Equal([$"{name}-other"], await IdsAsync(new SagaFilter { Text = name, Kind = "impatient" }));
@@ -29,7 +31,9 @@ public sealed class SagaSearchTests(SagaCluster cluster) : IClassFixture<SagaClu
         Assert.Empty(await IdsAsync(new SagaFilter { Text = name, From = DateTimeOffset.UtcNow.AddMinutes(1) }));
         Assert.Equal(8, (await IdsAsync(new SagaFilter { Text = name, From = begun.AddSeconds(-1) })).Count);
         Assert.Empty(await IdsAsync(new SagaFilter { Text = name, To = begun.AddSeconds(-1) }));
-        await Eventually.TrueAsync(async () => (await IdsAsync(new SagaFilter { Text = name, NeedsAttention = true })).SequenceEqual([stuck.Id]), "the stuck saga is found by that");
+        await Eventually.TrueAsync(
+            async () => (await IdsAsync(new SagaFilter { Text = name, NeedsAttention = true })).SequenceEqual([stuck.Id]),
+            "the stuck saga is found by that");
         Assert.Equal([stuck.Id], await IdsAsync(new SagaFilter { Text = name, State = SagaState.Compensating }));
         Assert.Empty(await IdsAsync(new SagaFilter { Text = name, State = SagaState.Running }));
 
@@ -39,7 +43,8 @@ public sealed class SagaSearchTests(SagaCluster cluster) : IClassFixture<SagaClu
 
         await stuck.SkipAsync("one", "settled by phone", cancellationToken: Token);
         await stuck.WaitAsync(Token);
-        await Eventually.TrueAsync(async () => (await IdsAsync(new SagaFilter { Text = name, NeedsAttention = true })).Count == 0, "nothing is stuck any more");
+        await Eventually.TrueAsync(
+            async () => (await IdsAsync(new SagaFilter { Text = name, NeedsAttention = true })).Count == 0, "nothing is stuck any more");
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => cluster.Sagas.FindAsync(new SagaFilter(), 0, Token));
     }
 
@@ -47,14 +52,18 @@ public sealed class SagaSearchTests(SagaCluster cluster) : IClassFixture<SagaClu
     public async Task Find_WhenMoreHaveEndedThanAShardLists_SaysSo_AndFindsTheOthersByTheirWholeId()
     {
         var name = Guid.NewGuid().ToString("N")[..8];
-        var ids = Enumerable.Range(0, int.MaxValue).Select(number => $"{name}-{number}").Where(id => SagaShards.Of(id) == 7).Take(SagaIndex.PageEntries + 5).ToList();
+        var ids = Enumerable.Range(0, int.MaxValue).Select(number => $"{name}-{number}").Where(id => SagaShards.Of(id) == 7)
+            .Take(SagaIndex.PageEntries + 5).ToList();
         Assert.Null((await cluster.Sagas.FindAsync(new SagaFilter { Text = name }, 1, Token)).EndedSince);
         foreach (var some in ids.Chunk(20))
             await Task.WhenAll(some.Select(async id => await (await StartAsync("scripted", id)).WaitAsync(Token)));
 
         // A saga is taken off the list of those that run a moment after it has ended.
         SagaList found = null!;
-        await Eventually.TrueAsync(async () => (found = await cluster.Sagas.FindAsync(new SagaFilter { Text = $"{name}-" }, 1000, Token)) is { Total: SagaIndex.PageEntries, EndedSince: not null }, "the shard lists as many as it can");
+        await Eventually.TrueAsync(
+            async () => (found = await cluster.Sagas.FindAsync(
+                new SagaFilter { Text = $"{name}-" }, 1000, Token)) is { Total: SagaIndex.PageEntries, EndedSince: not null },
+            "the shard lists as many as it can");
         var dropped = ids.Except(found.Sagas.Select(saga => saga.Id)).First();
 
         var one = await cluster.Sagas.FindAsync(new SagaFilter { Text = dropped, State = SagaState.Completed }, cancellationToken: Token);

@@ -4,7 +4,10 @@ using Cluster.Sagas;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>The example of a first state, for all kinds of types that a saga's state can have: what it says can be read, and says what is there when nothing is given.</summary>
+/// <summary>
+/// The example of a first state, for all kinds of types that a saga's state can have: what it says can be read, and says what is there when
+/// nothing is given.
+/// </summary>
 public sealed class SagaStateFormTests
 {
     public enum Speed
@@ -15,7 +18,8 @@ public sealed class SagaStateFormTests
 
     [Fact]
     public void Record_WithDefaults_ShowsThem() =>
-        AssertExample<Order>("""{"customer":"","count":3,"note":null,"speed":"Slow","address":{"street":"","city":null},"lines":[""" + """],"prices":{},"at":"0001-01-01T00:00:00"}""");
+        AssertExample<Order>("""{"customer":"","count":3,"note":null,"speed":"Slow","address":{"street":"","city":null},"lines":["""
+            + """],"prices":{},"at":"0001-01-01T00:00:00"}""");
 
     [Fact]
     public void Record_WithAConstructor_HasItsParameters() => AssertExample<Positional>("""{"to":"","days":7,"from":null}""");
@@ -58,7 +62,8 @@ public sealed class SagaStateFormTests
         var properties = JsonDocument.Parse(SagaStateForm.Of(typeof(Order)).Schema!).RootElement.GetProperty("properties");
 
         Assert.Equal("integer", properties.GetProperty("count").GetProperty("type").GetString());
-        Assert.Equal(["Slow", "Fast"], properties.GetProperty("speed").GetProperty("enum").EnumerateArray().Select(value => value.GetString()));
+        Assert.Equal(
+            ["Slow", "Fast"], properties.GetProperty("speed").GetProperty("enum").EnumerateArray().Select(value => value.GetString()));
     }
 
     private static void AssertExample<TState>(string expected)
@@ -131,7 +136,8 @@ public sealed class SagaStateFormTests
 
     public sealed class Strict
     {
-        public Strict(string name, int count) => (Name, Count) = (string.IsNullOrEmpty(name) ? throw new ArgumentException("It is empty.", nameof(name)) : name, count);
+        public Strict(string name, int count) =>
+            (Name, Count) = (string.IsNullOrEmpty(name) ? throw new ArgumentException("It is empty.", nameof(name)) : name, count);
 
         public string Name { get; }
 

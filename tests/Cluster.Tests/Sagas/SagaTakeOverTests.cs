@@ -26,12 +26,14 @@ public sealed class SagaTakeOverTests
         await cluster.StartSiloAsync("silo-2", silo => silo.AddSaga<ScriptedSaga>().AddOutboxHandler<Letter, LetterBox>(), settings);
         await Eventually.TrueAsync(() => IsHeldByTwoAsync(client), "both silos hold the registers");
         await cluster.StopAsync(first);
-        await Eventually.TrueAsync(() => Script.Of(one).Count("two") > 1, "the other silo takes the saga over without anybody asking for it");
+        await Eventually.TrueAsync(
+            () => Script.Of(one).Count("two") > 1, "the other silo takes the saga over without anybody asking for it");
         gate.SetResult();
         Assert.Equal(SagaState.Completed, (await saga.WaitAsync(Token)).State);
         Assert.Equal(1, Script.Of(one).Count("one"));
 
-        await Eventually.TrueAsync(async () => (await forgotten.GetStatusAsync(Token)).Problem is not null, "the saga that nobody knows says so");
+        await Eventually.TrueAsync(
+            async () => (await forgotten.GetStatusAsync(Token)).Problem is not null, "the saga that nobody knows says so");
         Assert.Contains("No saga 'forgotten' is registered", (await forgotten.GetStatusAsync(Token)).Problem, StringComparison.Ordinal);
 
         await forgotten.TerminateAsync("its code is gone", "ada", Token);
@@ -45,7 +47,8 @@ public sealed class SagaTakeOverTests
     {
         try
         {
-            await client.Registers.Get<int>("held").WriteAsync(1, Cluster.Registers.ConsistencyLevel.Replicas(read: 2, write: 2), cancellationToken: Token);
+            await client.Registers.Get<int>("held")
+                .WriteAsync(1, Cluster.Registers.ConsistencyLevel.Replicas(read: 2, write: 2), cancellationToken: Token);
             return true;
         }
         catch (ClusterException)

@@ -130,11 +130,13 @@ public sealed partial class SagaTests(SagaCluster cluster) : IClassFixture<SagaC
     public async Task Compensation_ThatFails_IsShownAndSkippedWithAReason()
     {
         var (id, script) = New();
-        script.On("pivot", _ => throw new SagaStepRefusedException("No money.")).On("undo two", _ => throw new InvalidOperationException("hotel closed"));
+        script.On("pivot", _ => throw new SagaStepRefusedException("No money."))
+            .On("undo two", _ => throw new InvalidOperationException("hotel closed"));
         var saga = await Sagas.StartAsync("scripted", id, new Play { Script = id }, Token);
         await Eventually.TrueAsync(async () => (await saga.GetStatusAsync(Token)).NeedsAttention, "the compensation is stuck");
         var listed = Assert.Single(await Sagas.ListAsync(1000, Token), listed => listed.Id == id);
-        Assert.Contains(listed.Steps, step => step is { Name: "two", IsStuck: true } && step.Error!.Contains("hotel closed", StringComparison.Ordinal));
+        Assert.Contains(
+            listed.Steps, step => step is { Name: "two", IsStuck: true } && step.Error!.Contains("hotel closed", StringComparison.Ordinal));
         Assert.Equal(0, script.Count("undo one"));
 
         await saga.RetryAsync("try once more", by: "ada", cancellationToken: Token);
@@ -144,7 +146,9 @@ public sealed partial class SagaTests(SagaCluster cluster) : IClassFixture<SagaC
 
         Assert.Equal(SagaState.Compensated, end.State);
         Assert.Equal(SagaStepState.CompensationSkipped, end.Steps.Single(step => step.Name == "two").State);
-        Assert.Equal([("retry", null, "ada", "try once more"), ("skip", "two", "ada", "settled by phone")], end.Interventions.Select(done => (done.Action, done.Step, done.By, done.Reason)));
+        Assert.Equal(
+            [("retry", null, "ada", "try once more"), ("skip", "two", "ada", "settled by phone")],
+            end.Interventions.Select(done => (done.Action, done.Step, done.By, done.Reason)));
         Assert.Equal(1, script.Count("undo one"));
     }
 
@@ -210,12 +214,14 @@ public sealed partial class SagaTests(SagaCluster cluster) : IClassFixture<SagaC
         Assert.Equal(SagaState.Completed, end.State);
         Assert.Contains($"\"script\":\"{id}\"", end.Data, StringComparison.Ordinal);
 
-        var unknownField = await Assert.ThrowsAsync<ArgumentException>(() => Sagas.StartFromJsonAsync("scripted", $"{id}-2", """{"skript":"x"}""", Token));
+        var unknownField = await Assert.ThrowsAsync<ArgumentException>(
+            () => Sagas.StartFromJsonAsync("scripted", $"{id}-2", """{"skript":"x"}""", Token));
         Assert.Contains("skript", unknownField.Message, StringComparison.Ordinal);
         var unknownKind = await Assert.ThrowsAsync<ArgumentException>(() => Sagas.StartAsync("nobody", $"{id}-3", new Play(), Token));
         Assert.Contains("'scripted'", unknownKind.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<ArgumentException>(() => Sagas.StartAsync("scripted", "not an id", new Play(), Token));
-        var large = await Assert.ThrowsAsync<ArgumentException>(() => Sagas.StartAsync("scripted", $"{id}-4", new Play { Filler = new string('x', 40_000) }, Token));
+        var large = await Assert.ThrowsAsync<ArgumentException>(
+            () => Sagas.StartAsync("scripted", $"{id}-4", new Play { Filler = new string('x', 40_000) }, Token));
         Assert.Contains("32,768", large.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<SagaNotFoundException>(() => Sagas.Get($"{id}-4").GetStatusAsync(Token));
     }
@@ -255,7 +261,8 @@ public sealed partial class SagaTests(SagaCluster cluster) : IClassFixture<SagaC
 
     private async Task<(int Free, int Reserved)> HoldingAsync(string id, string branch)
     {
-        var holding = (await cluster.Client.Registers.Get<Guarded<Holding>>(ScriptedTransfer.Account(id, branch)).ReadAsync(cancellationToken: Token)).Value!.Value!;
+        var holding = (await cluster.Client.Registers.Get<Guarded<Holding>>(ScriptedTransfer.Account(id, branch))
+            .ReadAsync(cancellationToken: Token)).Value!.Value!;
         return (holding.Free, holding.Reserved);
     }
 }

@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>What the steps of a test's saga do, and what they did. The silos run in the test's process, so it can be told and asked directly.</summary>
+/// <summary>
+/// What the steps of a test's saga do, and what they did. The silos run in the test's process, so it can be told and asked directly.
+/// </summary>
 internal sealed class Script
 {
     private static readonly ConcurrentDictionary<string, Script> All = new(StringComparer.Ordinal);

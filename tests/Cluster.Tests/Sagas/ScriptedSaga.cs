@@ -25,7 +25,8 @@ public sealed class ScriptedSaga : Saga<Play>
         step.Update(play => play with { Notes = [.. play.Notes, step.Name] });
     }
 
-    internal static Task Undo(SagaStep<Play> step, CancellationToken cancellationToken) => Script.Of(step.State.Script).PlayAsync($"undo {step.Name}", cancellationToken);
+    internal static Task Undo(SagaStep<Play> step, CancellationToken cancellationToken) =>
+        Script.Of(step.State.Script).PlayAsync($"undo {step.Name}", cancellationToken);
 
     private static async Task RunAndWrite(SagaStep<Play> step, CancellationToken cancellationToken)
     {

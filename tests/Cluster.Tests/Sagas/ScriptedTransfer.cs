@@ -23,16 +23,20 @@ public sealed class ScriptedTransfer : TryConfirmCancel<Play>
 
     private static async Task ConfirmAsync(SagaStep<Play> step, CancellationToken cancellationToken)
     {
-        await ApplyAsync(step, account => account with { Free = account.Free + (step.Name == "to" ? 1 : 0), Reserved = account.Reserved - 1 });
+        await ApplyAsync(
+            step, account => account with { Free = account.Free + (step.Name == "to" ? 1 : 0), Reserved = account.Reserved - 1 });
         await Script.Of(step.State.Script).PlayAsync($"confirm {step.Name}", cancellationToken);
     }
 
     private static async Task CancelAsync(SagaStep<Play> step, CancellationToken cancellationToken)
     {
-        await ApplyAsync(step, account => account with { Free = account.Free + (step.Name == "from" ? 1 : 0), Reserved = account.Reserved - 1 });
+        await ApplyAsync(
+            step, account => account with { Free = account.Free + (step.Name == "from" ? 1 : 0), Reserved = account.Reserved - 1 });
         await Script.Of(step.State.Script).PlayAsync($"cancel {step.Name}", cancellationToken);
     }
 
     private static Task<LedgerVerdict> ApplyAsync(SagaStep<Play> step, Func<Holding, Holding> change) =>
-        step.ApplyAsync(step.Cluster.Registers.Get<Guarded<Holding>>(Account(step.State.Script, step.Name)), account => change(account ?? new Holding()));
+        step.ApplyAsync(
+            step.Cluster.Registers.Get<Guarded<Holding>>(Account(step.State.Script, step.Name)),
+            account => change(account ?? new Holding()));
 }

@@ -11,11 +11,26 @@ public sealed class StepLedgerTests
     public static TheoryData<SagaOperation[], LedgerVerdict[]> Courses() => new()
     {
         { [SagaOperation.Run, SagaOperation.Run], [LedgerVerdict.Proceed, LedgerVerdict.AlreadyDone] },
-        { [SagaOperation.Run, SagaOperation.Compensate, SagaOperation.Compensate], [LedgerVerdict.Proceed, LedgerVerdict.Proceed, LedgerVerdict.AlreadyDone] },
-        { [SagaOperation.Compensate, SagaOperation.Run, SagaOperation.Compensate], [LedgerVerdict.NothingToUndo, LedgerVerdict.TooLate, LedgerVerdict.AlreadyDone] },
-        { [SagaOperation.Run, SagaOperation.Compensate, SagaOperation.Run], [LedgerVerdict.Proceed, LedgerVerdict.Proceed, LedgerVerdict.TooLate] },
-        { [SagaOperation.Run, SagaOperation.Confirm, SagaOperation.Confirm, SagaOperation.Run], [LedgerVerdict.Proceed, LedgerVerdict.Proceed, LedgerVerdict.AlreadyDone, LedgerVerdict.AlreadyDone] },
-        { [SagaOperation.Run, SagaOperation.Confirm, SagaOperation.Compensate], [LedgerVerdict.Proceed, LedgerVerdict.Proceed, LedgerVerdict.TooLate] },
+        {
+            [SagaOperation.Run, SagaOperation.Compensate, SagaOperation.Compensate],
+            [LedgerVerdict.Proceed, LedgerVerdict.Proceed, LedgerVerdict.AlreadyDone]
+        },
+        {
+            [SagaOperation.Compensate, SagaOperation.Run, SagaOperation.Compensate],
+            [LedgerVerdict.NothingToUndo, LedgerVerdict.TooLate, LedgerVerdict.AlreadyDone]
+        },
+        {
+            [SagaOperation.Run, SagaOperation.Compensate, SagaOperation.Run],
+            [LedgerVerdict.Proceed, LedgerVerdict.Proceed, LedgerVerdict.TooLate]
+        },
+        {
+            [SagaOperation.Run, SagaOperation.Confirm, SagaOperation.Confirm, SagaOperation.Run],
+            [LedgerVerdict.Proceed, LedgerVerdict.Proceed, LedgerVerdict.AlreadyDone, LedgerVerdict.AlreadyDone]
+        },
+        {
+            [SagaOperation.Run, SagaOperation.Confirm, SagaOperation.Compensate],
+            [LedgerVerdict.Proceed, LedgerVerdict.Proceed, LedgerVerdict.TooLate]
+        },
         { [SagaOperation.Confirm], [LedgerVerdict.TooLate] },
     };
 

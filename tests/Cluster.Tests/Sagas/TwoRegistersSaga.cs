@@ -10,14 +10,17 @@ public sealed class TwoRegistersSaga : Saga<Play>
 
     protected override void Define(SagaBuilder<Play> saga) => saga.Step("take", TakeAsync, GiveBackAsync, ScriptedSaga.Quick);
 
-    public static Register<Guarded<int>> Register(ClusterClient cluster, string script, string name) => cluster.Registers.Get<Guarded<int>>($"tests/{script}/{name}");
+    public static Register<Guarded<int>> Register(ClusterClient cluster, string script, string name) =>
+        cluster.Registers.Get<Guarded<int>>($"tests/{script}/{name}");
 
     private static async Task TakeAsync(SagaStep<Play> step, CancellationToken cancellationToken)
     {
         foreach (var name in (string[])["first", "second"])
         {
             await step.ApplyAsync(
-                Register(step.Cluster, step.State.Script, name), left => left > 0 ? left - 1 : throw new SagaStepRefusedException($"The {name} is empty."), cancellationToken);
+                Register(step.Cluster, step.State.Script, name),
+                left => left > 0 ? left - 1 : throw new SagaStepRefusedException($"The {name} is empty."),
+                cancellationToken);
         }
     }
 

@@ -25,7 +25,8 @@ public sealed class AccessRulesTests
     public void Refusal_NamesTheMissingRule_AndWhatTheProgramHas()
     {
         Assert.Equal(
-            "The program 'billing' may not change the register 'orders/total'. This takes the role developer or the rule registers:orders/total, and Cluster:Access:billing of the silos has only viewer, jobs.",
+            "The program 'billing' may not change the register 'orders/total'. This takes the role developer or the rule "
+                + "registers:orders/total, and Cluster:Access:billing of the silos has only viewer, jobs.",
             Rules("viewer, jobs").Refuse("billing", ChangeRegister, "orders/total"));
         Assert.Equal(
             "The program 'shop' may not start a drill. This takes the role operator, and Cluster:Access:shop of the silos is not set.",
@@ -39,8 +40,12 @@ public sealed class AccessRulesTests
     [InlineData("registers:*/total")]
     [InlineData("jobs:billing/*")]
     public void Rule_ThatCannotBeRead_IsNamedWithItsKey(string rules) =>
-        Assert.StartsWith($"Cluster:Access:billing is '{rules}'. Write viewer, operator, developer or locks,", Assert.Throws<ClusterException>(() => Rules(rules)).Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"Cluster:Access:billing is '{rules}'. Write viewer, operator, developer or locks,",
+            Assert.Throws<ClusterException>(() => Rules(rules)).Message,
+            StringComparison.Ordinal);
 
     private static AccessRules Rules(string rules) =>
-        AccessRules.From(new ConfigurationBuilder().AddInMemoryCollection(new Dictionary<string, string?> { ["Cluster:Access:billing"] = rules }).Build())!;
+        AccessRules.From(new ConfigurationBuilder()
+            .AddInMemoryCollection(new Dictionary<string, string?> { ["Cluster:Access:billing"] = rules }).Build())!;
 }

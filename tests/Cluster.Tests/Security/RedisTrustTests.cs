@@ -35,7 +35,8 @@ public sealed class RedisTrustTests : IDisposable
             _redis = Process.Start(new ProcessStartInfo("redis-server",
             [
                 "--port", "0", "--tls-port", $"{port}", "--bind", "127.0.0.1", "--dir", _folder.Path, "--save", "",
-                "--tls-cert-file", _certificates.File("localhost"), "--tls-key-file", _certificates.File("localhost"), "--tls-ca-cert-file", _certificates.Issuer,
+                "--tls-cert-file", _certificates.File("localhost"), "--tls-key-file", _certificates.File("localhost"), "--tls-ca-cert-file",
+                _certificates.Issuer,
             ])
             {
                 RedirectStandardOutput = true,

@@ -38,7 +38,9 @@ internal sealed class TestCertificates : IDisposable
         ["Cluster:Tls:TrustedIssuers"] = issuers,
     };
 
-    /// <summary>Puts an intermediate issuer between the root and a certificate, with the key in a file of its own, as many companies do.</summary>
+    /// <summary>
+    /// Puts an intermediate issuer between the root and a certificate, with the key in a file of its own, as many companies do.
+    /// </summary>
     public Dictionary<string, string?> IssueThroughAnIntermediate(string name)
     {
         Issue(name);

@@ -49,9 +49,11 @@ public sealed class TicketTests : IAsyncDisposable
         AssertRefused("not signed with its certificate's key for this cluster", $"{good[0]}.{others[1]}.{good[2]}");
         AssertRefused("its issuer is not in Cluster:Tls:TrustedIssuers", Ticket.Sign(Open(_others.Issue("billing")), "production", End));
         AssertRefused("It cannot be read.", "billing");
-        Assert.Contains("did not say who it is", Assert.Throws<TicketMissingException>(() => silo.Identify(null)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "did not say who it is", Assert.Throws<TicketMissingException>(() => silo.Identify(null)).Message, StringComparison.Ordinal);
 
-        void AssertRefused(string reason, string ticket) => Assert.Contains(reason, Assert.Throws<AccessDeniedException>(() => silo.Identify(ticket)).Message, StringComparison.Ordinal);
+        void AssertRefused(string reason, string ticket) =>
+            Assert.Contains(reason, Assert.Throws<AccessDeniedException>(() => silo.Identify(ticket)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -88,15 +90,18 @@ public sealed class TicketTests : IAsyncDisposable
         await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Sagas.Get("1").TerminateAsync("why", cancellationToken: Cancelled));
 
         await using var held = await billing.Locks.AcquireAsync("billing/1", Cancelled);
-        var refused = await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Locks.BreakAsync("billing/1", "mine", cancellationToken: Cancelled));
+        var refused = await Assert.ThrowsAsync<AccessDeniedException>(
+            () => billing.Locks.BreakAsync("billing/1", "mine", cancellationToken: Cancelled));
         Assert.Contains("This takes the role operator or the rule locks:billing/1", refused.Message, StringComparison.Ordinal);
-        Assert.Equal("ada, for grace", (await ada.Locks.BreakAsync("billing/1", "it hangs", by: "grace", cancellationToken: Cancelled))?.By);
+        Assert.Equal(
+            "ada, for grace", (await ada.Locks.BreakAsync("billing/1", "it hangs", by: "grace", cancellationToken: Cancelled))?.By);
     }
 
     [Fact]
     public async Task Silo_WithRulesButWithoutTls_DoesNotStartAndNamesTheKey()
     {
-        var failure = await Assert.ThrowsAsync<ClusterException>(() => _cluster.StartSiloAsync("one", settings: new() { ["Cluster:Access:billing"] = "jobs" }));
+        var failure = await Assert.ThrowsAsync<ClusterException>(
+            () => _cluster.StartSiloAsync("one", settings: new() { ["Cluster:Access:billing"] = "jobs" }));
 
         Assert.Contains("set Cluster:Tls, too", failure.Message, StringComparison.Ordinal);
     }
@@ -106,7 +111,8 @@ public sealed class TicketTests : IAsyncDisposable
     private static TlsCredentials Credentials(Dictionary<string, string?> settings, bool isSilo) =>
         new(TlsSettings.From(Configuration(settings))!, isSilo, TimeProvider.System, NullLogger<TlsCredentials>.Instance);
 
-    private static IConfiguration Configuration(Dictionary<string, string?> settings) => new ConfigurationBuilder().AddInMemoryCollection(settings).Build();
+    private static IConfiguration Configuration(Dictionary<string, string?> settings) =>
+        new ConfigurationBuilder().AddInMemoryCollection(settings).Build();
 
     private AccessFilter Filter() => new(
         AccessRules.From(Configuration(new() { ["Cluster:Access:billing"] = "jobs" }))!,

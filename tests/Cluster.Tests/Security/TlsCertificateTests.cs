@@ -122,14 +122,18 @@ public sealed class TlsCertificateTests : IDisposable
         var encryption = new PbeParameters(
             PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1000);
         settings["Cluster:Tls:KeyFile"] = Written("silo.key", key.ExportEncryptedPkcs8PrivateKeyPem("secret", encryption));
-        Assert.Contains("Cluster:Tls:Password is not set", Assert.Throws<ClusterException>(() => Open(settings).Current).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "Cluster:Tls:Password is not set",
+            Assert.Throws<ClusterException>(() => Open(settings).Current).Message,
+            StringComparison.Ordinal);
 
         settings["Cluster:Tls:Password"] = "secret";
 
         Assert.True(Open(settings).Current.Own.HasPrivateKey);
     }
 
-    private static IConfiguration Configuration(Dictionary<string, string?> settings) => new ConfigurationBuilder().AddInMemoryCollection(settings).Build();
+    private static IConfiguration Configuration(Dictionary<string, string?> settings) =>
+        new ConfigurationBuilder().AddInMemoryCollection(settings).Build();
 
     private TlsCredentials Open(Dictionary<string, string?> settings) =>
         new(TlsSettings.From(Configuration(settings))!, isSilo: true, _time, NullLogger<TlsCredentials>.Instance);

@@ -34,7 +34,9 @@ public sealed class TlsClusterTests : IAsyncDisposable
     [InlineData(true)]
     public async Task SilosAndClient_WithCertificates_AreACluster(bool isThroughAnIntermediate)
     {
-        Func<string, Dictionary<string, string?>> issue = isThroughAnIntermediate ? _certificates.IssueThroughAnIntermediate : name => _certificates.Issue(name);
+        Func<string, Dictionary<string, string?>> issue = isThroughAnIntermediate
+            ? _certificates.IssueThroughAnIntermediate
+            : name => _certificates.Issue(name);
         var silo = issue("silo");
         await _cluster.StartSiloAsync("one", settings: silo);
         await _cluster.StartSiloAsync("two", settings: silo);
@@ -53,7 +55,10 @@ public sealed class TlsClusterTests : IAsyncDisposable
         using var certificate = Certificate(shown, "silo");
 
         Assert.False(await IsAcceptedAsync(silo.SiloPort, certificate));
-        await Eventually.TrueAsync(() => _log.Lines.Any(line => line.StartsWith("Turned a connection", StringComparison.Ordinal) && line.Contains(reason, StringComparison.Ordinal)), reason);
+        await Eventually.TrueAsync(
+            () => _log.Lines.Any(line =>
+                line.StartsWith("Turned a connection", StringComparison.Ordinal) && line.Contains(reason, StringComparison.Ordinal)),
+            reason);
     }
 
     [Theory]
@@ -66,7 +71,10 @@ public sealed class TlsClusterTests : IAsyncDisposable
         using var certificate = Certificate(shown, "billing");
 
         Assert.False(await IsAcceptedAsync(silo.GatewayPort, certificate));
-        await Eventually.TrueAsync(() => _log.Lines.Any(line => line.StartsWith("Turned a connection", StringComparison.Ordinal) && line.Contains(reason, StringComparison.Ordinal)), reason);
+        await Eventually.TrueAsync(
+            () => _log.Lines.Any(line =>
+                line.StartsWith("Turned a connection", StringComparison.Ordinal) && line.Contains(reason, StringComparison.Ordinal)),
+            reason);
     }
 
     [Fact]
@@ -115,7 +123,8 @@ public sealed class TlsClusterTests : IAsyncDisposable
     [Fact]
     public async Task Silo_WithAClientsCertificate_DoesNotStartAndNamesTheKey()
     {
-        var failure = await Assert.ThrowsAsync<ClusterException>(() => _cluster.StartSiloAsync("one", settings: _certificates.Issue("billing")));
+        var failure = await Assert.ThrowsAsync<ClusterException>(
+            () => _cluster.StartSiloAsync("one", settings: _certificates.Issue("billing")));
 
         Assert.StartsWith("Cluster:Tls:CertificateFile: ", failure.Message, StringComparison.Ordinal);
         Assert.Contains("a silo needs a certificate for the DNS name 'silo'", failure.Message, StringComparison.Ordinal);
@@ -132,7 +141,8 @@ public sealed class TlsClusterTests : IAsyncDisposable
 
         // First both issuers are trusted, then the certificate is changed, and last the old issuer is forgotten.
         File.AppendAllText(_certificates.Issuer, File.ReadAllText(_others.Issuer));
-        await WorkAsync(await _cluster.StartClientAsync(settings: TestCertificates.Settings(_others.File("billing"), _certificates.Issuer)));
+        await WorkAsync(
+            await _cluster.StartClientAsync(settings: TestCertificates.Settings(_others.File("billing"), _certificates.Issuer)));
         File.Copy(_others.File("silo"), _certificates.File("silo"), overwrite: true);
         await WorkAsync(await _cluster.StartClientAsync(settings: TestCertificates.Settings(_others.File("billing"), _others.Issuer)));
         File.Copy(_others.Issuer, _certificates.Issuer, overwrite: true);
@@ -190,7 +200,9 @@ public sealed class TlsClusterTests : IAsyncDisposable
         }
     }
 
-    /// <summary>Connects as a program would that has this certificate, and waits for the silo's first bytes or the end of the connection.</summary>
+    /// <summary>
+    /// Connects as a program would that has this certificate, and waits for the silo's first bytes or the end of the connection.
+    /// </summary>
     private async Task<bool> IsAcceptedAsync(int port, X509Certificate2? certificate)
     {
         using var client = new TcpClient();
@@ -203,8 +215,15 @@ public sealed class TlsClusterTests : IAsyncDisposable
                 new SslClientAuthenticationOptions
                 {
                     TargetHost = "silo",
-                    CertificateChainPolicy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, CustomTrustStore = { issuer }, RevocationMode = X509RevocationMode.NoCheck },
-                    ClientCertificateContext = certificate is null ? null : SslStreamCertificateContext.Create(certificate, null, offline: true),
+                    CertificateChainPolicy = new X509ChainPolicy
+                    {
+                        TrustMode = X509ChainTrustMode.CustomRootTrust,
+                        CustomTrustStore = { issuer },
+                        RevocationMode = X509RevocationMode.NoCheck,
+                    },
+                    ClientCertificateContext = certificate is null
+                        ? null
+                        : SslStreamCertificateContext.Create(certificate, null, offline: true),
                 },
                 Cancelled);
             return await tls.ReadAsync(new byte[1], Cancelled) > 0;
@@ -217,7 +236,8 @@ public sealed class TlsClusterTests : IAsyncDisposable
 
     private async Task<EndpointOptions> StartSiloAsync()
     {
-        var host = await _cluster.StartSiloAsync("one", silo => silo.Services.AddSingleton<ILoggerProvider>(_log), _certificates.Issue("silo"));
+        var host = await _cluster.StartSiloAsync(
+            "one", silo => silo.Services.AddSingleton<ILoggerProvider>(_log), _certificates.Issue("silo"));
         return host.Services.GetRequiredService<IOptions<EndpointOptions>>().Value;
     }
 

@@ -44,7 +44,8 @@ public sealed class TlsLinkTests : IAsyncDisposable
         var answers = Array.ConvertAll(messages, message => link!.AskAsync((byte)LinkKind.LockRequests, message, Patience));
         sent.Set();
 
-        Assert.All(await Task.WhenAll(answers).OnPoolAsync(), (answer, index) => Assert.True(messages[index].AsSpan().SequenceEqual(answer)));
+        Assert.All(
+            await Task.WhenAll(answers).OnPoolAsync(), (answer, index) => Assert.True(messages[index].AsSpan().SequenceEqual(answer)));
         Assert.True(Assert.Single(silo.Open).IsFromProgram);
     }
 
@@ -103,7 +104,10 @@ public sealed class TlsLinkTests : IAsyncDisposable
     {
         var time = TimeProvider.System;
         var tls = TlsSettings.From(new ConfigurationBuilder().AddInMemoryCollection(settings).Build()) is { } found
-            ? new TlsConnections(new TlsCredentials(found, isSilo: false, time, NullLogger<TlsCredentials>.Instance), time, NullLogger<TlsConnections>.Instance)
+            ? new TlsConnections(
+                new TlsCredentials(found, isSilo: false, time, NullLogger<TlsCredentials>.Instance),
+                time,
+                NullLogger<TlsConnections>.Instance)
             : null;
         var links = new Links(_serializer, time, NullLogger<Links>.Instance, tls);
         _owned.Add(links);

@@ -37,7 +37,9 @@ public sealed class TlsRefusalTests
         Task ConnectAsync(ConnectionDelegate server)
         {
             var (there, back) = (new Pipe(), new Pipe());
-            return Task.WhenAll(RunAsync(Middleware(client.Open), new Ends(back.Reader, there.Writer)), RunAsync(server, new Ends(there.Reader, back.Writer)));
+            return Task.WhenAll(
+                RunAsync(Middleware(client.Open), new Ends(back.Reader, there.Writer)),
+                RunAsync(server, new Ends(there.Reader, back.Writer)));
         }
     }
 
@@ -63,13 +65,18 @@ public sealed class TlsRefusalTests
 
     private static async Task RunAsync(ConnectionDelegate side, Ends ends)
     {
-        await using var connection = new DefaultConnectionContext { Transport = ends, RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 1) };
+        await using var connection =
+            new DefaultConnectionContext { Transport = ends, RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 1) };
         await side(connection);
         await ends.Output.CompleteAsync();
     }
 
     private static TlsConnections Tls(Dictionary<string, string?> settings, bool isSilo, TimeProvider? time = null) => new(
-        new TlsCredentials(TlsSettings.From(new ConfigurationBuilder().AddInMemoryCollection(settings).Build())!, isSilo, TimeProvider.System, NullLogger<TlsCredentials>.Instance),
+        new TlsCredentials(
+            TlsSettings.From(new ConfigurationBuilder().AddInMemoryCollection(settings).Build())!,
+            isSilo,
+            TimeProvider.System,
+            NullLogger<TlsCredentials>.Instance),
         time ?? TimeProvider.System,
         NullLogger<TlsConnections>.Instance);
 

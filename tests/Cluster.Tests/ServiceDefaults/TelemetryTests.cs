@@ -30,9 +30,13 @@ public sealed class TelemetryTests
             }
         });
 
-        Assert.Contains(received, sent => sent.StartsWith("/v1/logs", StringComparison.Ordinal) && sent.Contains("a line of the test", StringComparison.Ordinal));
-        Assert.Contains(received, sent => sent.StartsWith("/v1/traces", StringComparison.Ordinal) && sent.Contains("a span of the test", StringComparison.Ordinal));
-        Assert.Contains(received, sent => sent.StartsWith("/v1/metrics", StringComparison.Ordinal) && sent.Contains("a.counter.of.the.test", StringComparison.Ordinal));
+        Assert.Contains(
+            received,
+            sent => sent.StartsWith("/v1/logs", StringComparison.Ordinal) && sent.Contains("a line of the test", StringComparison.Ordinal));
+        Assert.Contains(received, sent =>
+            sent.StartsWith("/v1/traces", StringComparison.Ordinal) && sent.Contains("a span of the test", StringComparison.Ordinal));
+        Assert.Contains(received, sent =>
+            sent.StartsWith("/v1/metrics", StringComparison.Ordinal) && sent.Contains("a.counter.of.the.test", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -45,7 +49,8 @@ public sealed class TelemetryTests
             {
             }
 
-            using (Start("Microsoft.Orleans.Application", "IReplicaHost/ConvergeAsync", "rpc.method", "Cluster.Silo.Registers.Messages.IReplicaHost/ConvergeAsync"))
+            using (Start("Microsoft.Orleans.Application", "IReplicaHost/ConvergeAsync", "rpc.method",
+                "Cluster.Silo.Registers.Messages.IReplicaHost/ConvergeAsync"))
             using (Start("Microsoft.Orleans.Storage", "write storage of a job"))
             using (Start("Cluster.Sagas", "saga.run flight"))
             using (Start("Cluster.Registers", "register write", "cluster.register.name", "trips/flight"))
@@ -56,8 +61,12 @@ public sealed class TelemetryTests
         });
 
         var traces = string.Concat(received.Where(sent => sent.StartsWith("/v1/traces", StringComparison.Ordinal)));
-        Assert.All(["IAccountGrain/WithdrawAsync", "write storage of an account", "saga.run flight", "register write"], name => Assert.Contains(name, traces, StringComparison.Ordinal));
-        Assert.All(["IReplicaHost", "write storage of a job", "register promise", "IMembershipService"], name => Assert.DoesNotContain(name, traces, StringComparison.Ordinal));
+        Assert.All(
+            ["IAccountGrain/WithdrawAsync", "write storage of an account", "saga.run flight", "register write"],
+            name => Assert.Contains(name, traces, StringComparison.Ordinal));
+        Assert.All(
+            ["IReplicaHost", "write storage of a job", "register promise", "IMembershipService"],
+            name => Assert.DoesNotContain(name, traces, StringComparison.Ordinal));
     }
 
     private static Activity Start(string source, string name, string? tag = null, string? value = null)
@@ -67,7 +76,9 @@ public sealed class TelemetryTests
         return tag is null ? activity : activity.SetTag(tag, value);
     }
 
-    /// <summary>Runs an application with the service defaults, and returns what it has sent to its collector: the path and the body of each request.</summary>
+    /// <summary>
+    /// Runs an application with the service defaults, and returns what it has sent to its collector: the path and the body of each request.
+    /// </summary>
     private static async Task<IReadOnlyCollection<string>> CollectAsync(Action<WebApplication> run)
     {
         var received = new ConcurrentBag<string>();

@@ -58,7 +58,8 @@ public sealed class ClusterSqlTests(SqlCluster cluster)
     {
         var text = "x' OR 1 = 1 --";
         var ids = new[] { 3, 5 };
-        var answer = await Sql.QueryAsync<(string, bool, long)>($"SELECT {text}, {text} = 'x', (SELECT count(*) FROM range(10) WHERE range IN {ids})", Token);
+        var answer = await Sql.QueryAsync<(string, bool, long)>(
+            $"SELECT {text}, {text} = 'x', (SELECT count(*) FROM range(10) WHERE range IN {ids})", Token);
 
         Assert.Equal([(text, false, 2L)], answer);
     }
@@ -66,7 +67,8 @@ public sealed class ClusterSqlTests(SqlCluster cluster)
     [Fact]
     public async Task Parameters_GivenByName_AreValues_AndTheTableTellsWhoRanIt()
     {
-        var query = SqlQuery.FromText("SELECT $name AS name, len($ids) AS ids", new Dictionary<string, object?> { ["name"] = "x'; --", ["ids"] = new[] { 3, 5 } });
+        var query = SqlQuery.FromText(
+            "SELECT $name AS name, len($ids) AS ids", new Dictionary<string, object?> { ["name"] = "x'; --", ["ids"] = new[] { 3, 5 } });
         var table = await Sql.QueryAsync(query, Token);
 
         Assert.Equal(["x'; --", 2L], Assert.Single(table.Rows));
@@ -138,7 +140,8 @@ public sealed class ClusterSqlTests(SqlCluster cluster)
     [LongFact]
     public async Task Result_LargerThanAMessage_ComesInPieces()
     {
-        var table = await Sql.QueryAsync(SqlQuery.FromText("SELECT range, repeat(chr(65 + (range % 26)::INT), 1000) FROM range(120000)"), Token);
+        var table = await Sql.QueryAsync(
+            SqlQuery.FromText("SELECT range, repeat(chr(65 + (range % 26)::INT), 1000) FROM range(120000)"), Token);
 
         Assert.Equal(120_000, table.Rows.Count);
         Assert.All([0, 60_001, 119_999], row => Assert.Equal([(long)row, new string((char)(65 + (row % 26)), 1000)], table.Rows[row]));
@@ -148,7 +151,10 @@ public sealed class ClusterSqlTests(SqlCluster cluster)
     public async Task Arrow_HasTheRowsByColumns()
     {
         var least = 3;
-        var query = SqlQuery.FromText("SELECT range AS id, if(range % 2 = 0, 'é' || range, NULL) AS name, sum(range) OVER (ORDER BY range) AS total FROM range(10000) WHERE range >= $least", new Dictionary<string, object?> { ["least"] = least });
+        var query = SqlQuery.FromText(
+            "SELECT range AS id, if(range % 2 = 0, 'é' || range, NULL) AS name, sum(range) OVER (ORDER BY range) AS total FROM "
+                + "range(10000) WHERE range >= $least",
+            new Dictionary<string, object?> { ["least"] = least });
         query.MaxRows = 5000;
         var table = await Sql.QueryArrowAsync(query, Token);
 
@@ -163,7 +169,10 @@ public sealed class ClusterSqlTests(SqlCluster cluster)
         Assert.Equal(Enumerable.Range(least, 5000).Select(id => (long?)id), ids);
         Assert.Equal(Enumerable.Range(least, 5000).Select(id => id % 2 == 0 ? $"é{id}" : null), names);
         Assert.True(table.IsCut);
-        Assert.Contains("LINE 1", (await Assert.ThrowsAsync<SqlFailedException>(() => Sql.QueryArrowAsync($"SELECT missing FROM range(3)", Token))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "LINE 1",
+            (await Assert.ThrowsAsync<SqlFailedException>(() => Sql.QueryArrowAsync($"SELECT missing FROM range(3)", Token))).Message,
+            StringComparison.Ordinal);
     }
 
     private async Task<(int? Line, int? Column)> PlaceAsync(string query)

@@ -19,5 +19,7 @@ internal static class QueryFiles
     /// <summary>The flights as plain C# reads them.</summary>
     public static IReadOnlyList<Flight> Flights { get; } =
         [.. File.ReadLines(Csv).Skip(1).Select(line => line.Split(',')).Select(cells => new Flight(
-            int.Parse(cells[0], CultureInfo.InvariantCulture), int.Parse(cells[1], CultureInfo.InvariantCulture), double.Parse(cells[2], CultureInfo.InvariantCulture)))];
+            int.Parse(cells[0], CultureInfo.InvariantCulture),
+            int.Parse(cells[1], CultureInfo.InvariantCulture),
+            double.Parse(cells[2], CultureInfo.InvariantCulture)))];
 }

@@ -105,7 +105,9 @@ public sealed class QueryWorkersTests : IDisposable
 
     [Fact]
     public async Task List_MayHoldNull() =>
-        Assert.Equal([new List<object?> { 1, null }, new List<object?> { new List<object?> { "a", null }, null }], Assert.Single((await TableAsync("SELECT [1, NULL], [['a', NULL], NULL]")).Rows));
+        Assert.Equal(
+            [new List<object?> { 1, null }, new List<object?> { new List<object?> { "a", null }, null }],
+            Assert.Single((await TableAsync("SELECT [1, NULL], [['a', NULL], NULL]")).Rows));
 
     [Fact]
     public async Task Query_ThatNeedsMoreThanItMay_FailsAlone()
@@ -134,7 +136,10 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Other systems do not tell whether a file has certainly not changed.");
         using var workers = Workers(new ClusterSqlOptions { Queries = 1 });
         var file = new FileInfo(In("large.csv"));
-        await File.WriteAllLinesAsync(file.FullName, Enumerable.Range(0, 500_000).Select(i => $"{i % 10},text {i % 10},{(i % 5 == 0 ? "-" : "")}0.0").Prepend("n,text,zero"), Token);
+        await File.WriteAllLinesAsync(
+            file.FullName,
+            Enumerable.Range(0, 500_000).Select(i => $"{i % 10},text {i % 10},{(i % 5 == 0 ? "-" : "")}0.0").Prepend("n,text,zero"),
+            Token);
         await SqlCluster.UntilAsync(async () => (await PlanAsync()).Contains("PARQUET", StringComparison.Ordinal), Token);
         Assert.Equal(2_250_000, await SumAsync("SELECT sum(n)::BIGINT FROM 'large.csv'"));
         Assert.Equal(100_000, await SumAsync("SELECT count(*) FROM 'large.csv' WHERE signbit(zero)"));
@@ -154,7 +159,8 @@ public sealed class QueryWorkersTests : IDisposable
         await SqlCluster.UntilAsync(async () => (await PlanAsync()).Contains("PARQUET", StringComparison.Ordinal), Token);
         Assert.Equal(2_250_007, await SumAsync("SELECT sum(large.n)::BIGINT FROM 'large.csv' WHERE filename = 'large.csv'"));
 
-        async Task<string> PlanAsync() => (string)SqlTable.Read((await AskAsync(workers, "EXPLAIN SELECT sum(n) FROM 'large.csv'")).Table!).Rows[0][1]!;
+        async Task<string> PlanAsync() =>
+            (string)SqlTable.Read((await AskAsync(workers, "EXPLAIN SELECT sum(n) FROM 'large.csv'")).Table!).Rows[0][1]!;
         async Task<long> SumAsync(string query) => (long)SqlTable.Read((await AskAsync(workers, query)).Table!).Rows[0][0]!;
     }
 
@@ -167,8 +173,12 @@ public sealed class QueryWorkersTests : IDisposable
     [InlineData("SELECT state, median(latitude) FROM 'airports.csv' GROUP BY state", "each part gives the values")]
     public async Task Rows_OfParquetFiles_AreNotExchangedByDefault(string query, string how)
     {
-        var frame = await _workers.AskAsync(new SqlQuestion(query, new byte[4], QueryFiles.Folder, int.MaxValue), request => request with { AnalyseFrom = 0 }, Token);
-        var split = SplitQuery.Create(QueryAnalysis.Read(frame.Content), new Sharing(Silos: 2, int.MaxValue, FewRows: 100_000, ExchangesAll: false), out var obstacle);
+        var frame = await _workers.AskAsync(
+            new SqlQuestion(query, new byte[4], QueryFiles.Folder, int.MaxValue), request => request with { AnalyseFrom = 0 }, Token);
+        var split = SplitQuery.Create(
+            QueryAnalysis.Read(frame.Content),
+            new Sharing(Silos: 2, int.MaxValue, FewRows: 100_000, ExchangesAll: false),
+            out var obstacle);
 
         Assert.Contains(how, split?.How ?? obstacle, StringComparison.Ordinal);
     }
@@ -192,7 +202,8 @@ public sealed class QueryWorkersTests : IDisposable
     [Fact]
     public async Task Worker_WhosePartStoresTooMuch_NamesTheLimit()
     {
-        using var worker = await StartWorkerAsync(Request("SELECT hash(range) FROM range(100000000000)") with { StoreAs = ["hash"], StoreBytes = 1 << 20 });
+        using var worker = await StartWorkerAsync(
+            Request("SELECT hash(range) FROM range(100000000000)") with { StoreAs = ["hash"], StoreBytes = 1 << 20 });
 
         var answer = await WorkerFrame.ReadAsync(worker.StandardOutput.BaseStream, Token);
         worker.StandardInput.Close();
@@ -225,7 +236,8 @@ public sealed class QueryWorkersTests : IDisposable
     [InlineData(false, 0)]
     public async Task Worker_IsThereBeforeTheFirstQuery_AndStays_OnlyWhenAskedFor(bool keepWorker, int expected)
     {
-        var (options, time) = (Options.Create(new ClusterSqlOptions { Worker = QueryFiles.Worker, KeepWorker = keepWorker }), new FakeTimeProvider());
+        var (options, time) =
+            (Options.Create(new ClusterSqlOptions { Worker = QueryFiles.Worker, KeepWorker = keepWorker }), new FakeTimeProvider());
         using var workers = new QueryWorkers(options, time);
         using var first = new FirstWorker(workers, options, NullLogger<FirstWorker>.Instance);
         await first.StartAsync(Token);
@@ -254,7 +266,11 @@ public sealed class QueryWorkersTests : IDisposable
 
     private async Task<Process> StartWorkerAsync(WorkerRequest request)
     {
-        var worker = Process.Start(new ProcessStartInfo("dotnet", [QueryFiles.Worker, In("spill")]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        var worker = Process.Start(new ProcessStartInfo("dotnet", [QueryFiles.Worker, In("spill")])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        })!;
         await new WorkerFrame(WorkerFrameKind.Request, request.ToBytes()).WriteAsync(worker.StandardInput.BaseStream, Token);
         return worker;
     }
@@ -272,7 +288,8 @@ public sealed class QueryWorkersTests : IDisposable
         return SqlTable.Read(answer.Table!);
     }
 
-    private async Task<string> ErrorAsync(string query) => (await AskAsync(_workers, query)).Error ?? throw new InvalidOperationException($"{query} was answered.");
+    private async Task<string> ErrorAsync(string query) =>
+        (await AskAsync(_workers, query)).Error ?? throw new InvalidOperationException($"{query} was answered.");
 
     private Task<SqlAnswer> AskAsync(QueryWorkers workers, string query) =>
         workers.RunAsync(new SqlQuestion(query, new byte[4], _folder.Path, int.MaxValue), Token);

@@ -29,7 +29,9 @@ public sealed class RowMapperTests
 
     [Fact]
     public void Dictionary_TakesAllColumns() =>
-        Assert.Equal(new Dictionary<string, object?> { ["a"] = 1, ["b"] = null }, Assert.Single(RowMapper<Dictionary<string, object?>>.Map(Table(["a", "b"], [1, null]))));
+        Assert.Equal(
+            new Dictionary<string, object?> { ["a"] = 1, ["b"] = null },
+            Assert.Single(RowMapper<Dictionary<string, object?>>.Map(Table(["a", "b"], [1, null]))));
 
     [Fact]
     public void Mismatch_NamesColumnAndRemedy()
@@ -48,16 +50,20 @@ public sealed class RowMapperTests
     {
         object?[] values =
         [
-            null, true, false, (sbyte)-1, (byte)1, (short)-2, (ushort)2, -3, 3u, -4L, 4UL, BigInteger.Pow(10, 30), 1.5f, 2.5, 3.25m, "text \U0001F600",
-            new byte[] { 1, 2 }, new DateTime(2020, 1, 2, 3, 4, 5), new DateTimeOffset(2020, 1, 2, 3, 4, 5, TimeSpan.FromHours(2)), new DateOnly(2020, 1, 2),
-            new TimeOnly(3, 4), TimeSpan.FromDays(2), Guid.NewGuid(), new List<object?> { 1, null }, new Dictionary<string, object?> { ["a"] = 1 },
+            null, true, false, (sbyte)-1, (byte)1, (short)-2, (ushort)2, -3, 3u, -4L, 4UL, BigInteger.Pow(10, 30), 1.5f, 2.5, 3.25m,
+            "text \U0001F600",
+            new byte[] { 1, 2 }, new DateTime(2020, 1, 2, 3, 4, 5), new DateTimeOffset(2020, 1, 2, 3, 4, 5, TimeSpan.FromHours(2)),
+            new DateOnly(2020, 1, 2),
+            new TimeOnly(3, 4), TimeSpan.FromDays(2), Guid.NewGuid(), new List<object?> { 1, null },
+            new Dictionary<string, object?> { ["a"] = 1 },
         ];
 
         Assert.Equal(values, Assert.Single(Table([.. values.Select((_, i) => $"c{i}")], values).Rows));
     }
 
     private static void Fails<T>(string[] columns, object?[] row, string expected) =>
-        Assert.Contains(expected, Assert.Throws<SqlFailedException>(() => RowMapper<T>.Map(Table(columns, row))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            expected, Assert.Throws<SqlFailedException>(() => RowMapper<T>.Map(Table(columns, row))).Message, StringComparison.Ordinal);
 
     private static SqlTable Table(string[] columns, object?[] row)
     {

@@ -58,9 +58,11 @@ public sealed class SavedCsvTests(SplittingCluster cluster) : IDisposable
     [Fact]
     public async Task Texts_ThatOnlyLookLikeNumbers_StayAsTheyAre()
     {
-        File.WriteAllText(_folder.File("hosts.csv"), "address,load,id,note\n192.168.100.200,1.125,9007199254740993,\"a \"\"b\"\"\nc\"\n192.168.100.201,NA,1,x\n");
+        File.WriteAllText(_folder.File("hosts.csv"),
+            "address,load,id,note\n192.168.100.200,1.125,9007199254740993,\"a \"\"b\"\"\nc\"\n192.168.100.201,NA,1,x\n");
 
-        Assert.Equal(["192.168.100.200", 1.125, 9007199254740993L, "a \"b\"\nc"], (await AskAsync("FROM 'hosts.csv' ORDER BY address")).Rows[0]);
+        Assert.Equal(
+            ["192.168.100.200", 1.125, 9007199254740993L, "a \"b\"\nc"], (await AskAsync("FROM 'hosts.csv' ORDER BY address")).Rows[0]);
     }
 
     [Theory]

@@ -25,8 +25,11 @@ public sealed class SiloDeathTests
 
     /// <summary>One silo dies while both read their parts; then, with others, one that keeps rows which the next step reads.</summary>
     [LongTheory]
-    [InlineData(true, "SELECT count(*), sum(delay * (range % 7)) FROM 'flights-200k.parquet', range(350)", "SELECT count(*) * 350, sum(delay) * 1050 FROM 'flights-200k.parquet'")]
-    [InlineData(false, "SELECT sum(m), sum(n) FROM (SELECT distance, mad(delay) AS m, count(*) AS n FROM 'flights.csv', range(2000) GROUP BY distance)",
+    [InlineData(true, "SELECT count(*), sum(delay * (range % 7)) FROM 'flights-200k.parquet', range(350)",
+        "SELECT count(*) * 350, sum(delay) * 1050 FROM 'flights-200k.parquet'")]
+    [InlineData(
+        false,
+        "SELECT sum(m), sum(n) FROM (SELECT distance, mad(delay) AS m, count(*) AS n FROM 'flights.csv', range(2000) GROUP BY distance)",
         "SELECT sum(m), sum(n) * 2000 FROM (SELECT distance, mad(delay) AS m, count(*) AS n FROM 'flights.csv' GROUP BY distance)")]
     public async Task SplitQuery_OfWhichASiloDies_GivesItsAnswer(bool isTheOneAsked, string text, string whole)
     {
@@ -35,7 +38,9 @@ public sealed class SiloDeathTests
         var running = AskAsync(cluster, text);
         await SqlCluster.UntilAsync(() => cluster.Silos.Silos.All(silo => SqlCluster.Workers(silo) > 0), Token);
         var asked = await AskedAsync(cluster);
-        await SqlCluster.UntilAsync(() => isTheOneAsked || cluster.Silos.Silos.All(silo => silo.ServiceProvider.GetRequiredService<RowsFetcher>().Files > 0), Token);
+        await SqlCluster.UntilAsync(
+            () => isTheOneAsked || cluster.Silos.Silos.All(silo => silo.ServiceProvider.GetRequiredService<RowsFetcher>().Files > 0),
+            Token);
         await cluster.Silos.KillSiloAsync(cluster.Silos.Silos.Single(silo => silo.SiloAddress.Equals(asked) == isTheOneAsked), Token);
 
         var table = await running;

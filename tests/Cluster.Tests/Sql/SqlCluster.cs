@@ -34,9 +34,11 @@ public class SqlCluster : IAsyncLifetime
             builder.ConfigureSilo((_, silo) => silo.Configure<ClusterMembershipOptions>(membership =>
             {
                 // A killed silo is declared dead after 3 s, and not after half a minute.
-                (membership.ProbeTimeout, membership.MinProbeTimeout, membership.MaxProbeTimeout) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
+                (membership.ProbeTimeout, membership.MinProbeTimeout, membership.MaxProbeTimeout) =
+                    (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
             }));
-            builder.ConfigureClient(client => client.Services.Configure<ClientMessagingOptions>(messaging => messaging.ResponseTimeout = TimeSpan.FromSeconds(2)));
+            builder.ConfigureClient(client =>
+                client.Services.Configure<ClientMessagingOptions>(messaging => messaging.ResponseTimeout = TimeSpan.FromSeconds(2)));
         }
 
         Silos = builder.Build();
@@ -60,7 +62,8 @@ public class SqlCluster : IAsyncLifetime
     internal static int Workers(InProcessSiloHandle silo) => silo.ServiceProvider.GetRequiredService<QueryWorkers>().Running;
 
     /// <summary>Waits until a condition holds, and fails if it does not within minutes.</summary>
-    internal static Task UntilAsync(Func<bool> condition, CancellationToken cancellationToken) => UntilAsync(() => Task.FromResult(condition()), cancellationToken);
+    internal static Task UntilAsync(Func<bool> condition, CancellationToken cancellationToken) =>
+        UntilAsync(() => Task.FromResult(condition()), cancellationToken);
 
     /// <summary>The same for a condition that has to be asked for.</summary>
     internal static Task UntilAsync(Func<Task<bool>> condition, CancellationToken cancellationToken) =>

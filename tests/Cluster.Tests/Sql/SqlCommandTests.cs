@@ -22,7 +22,8 @@ public sealed class SqlCommandTests(SqlCluster cluster) : IAsyncLifetime
     {
         var run = await RunAsync("sql", "SELECT range AS id, 'x' AS name FROM range(5)", "--limit", "2");
 
-        Assert.Equal(["id name", "0 x", "1 x"], run.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => string.Join(' ', line.Split(' ', StringSplitOptions.RemoveEmptyEntries))));
+        Assert.Equal(["id name", "0 x", "1 x"], run.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(line => string.Join(' ', line.Split(' ', StringSplitOptions.RemoveEmptyEntries))));
         Assert.StartsWith("Showing only the first 2 rows. Use --limit ROWS for more", run.Error, StringComparison.Ordinal);
     }
 
@@ -47,7 +48,8 @@ public sealed class SqlCommandTests(SqlCluster cluster) : IAsyncLifetime
         Assert.Contains("One silo ran the query: all run on the same machine.", run.Error, StringComparison.Ordinal);
         Assert.Equal(
             ["a b was divided.", "  silo-1   0.1 s  a b", "  silo-10  1.2 s  c"],
-            PlanText.Lines(new SqlPlan("a\nb was divided.", [new("silo-1", "a\tb", TimeSpan.FromSeconds(0.1)), new("silo-10", "c", TimeSpan.FromSeconds(1.2))])));
+            PlanText.Lines(new SqlPlan(
+                "a\nb was divided.", [new("silo-1", "a\tb", TimeSpan.FromSeconds(0.1)), new("silo-10", "c", TimeSpan.FromSeconds(1.2))])));
     }
 
     [Fact]
@@ -93,5 +95,9 @@ public sealed class SqlCommandTests(SqlCluster cluster) : IAsyncLifetime
     public async Task WrongUsage_IsRefused(params string[] args) => Assert.Equal(ExitCode.Usage, (await RunAsync(args)).ExitCode);
 
     private Task<CliRun> RunAsync(params string[] args) =>
-        CliRun.RunAsync(_appHost.Folder, args, (_, _, _) => Task.FromResult(new ClusterConnection(cluster.Client)), cancellationToken: TestContext.Current.CancellationToken);
+        CliRun.RunAsync(
+            _appHost.Folder,
+            args,
+            (_, _, _) => Task.FromResult(new ClusterConnection(cluster.Client)),
+            cancellationToken: TestContext.Current.CancellationToken);
 }

@@ -83,7 +83,8 @@ public sealed class SqlSessionTests(SqlCluster cluster) : IAsyncLifetime
         Assert.Contains("42", output.ToString(), StringComparison.Ordinal);
     }
 
-    private Task<CliRun> RunAsync(string input) => CliRun.RunAsync(_appHost.Folder, ["sql", "--csv"], ConnectAsync, cancellationToken: Token, input: input);
+    private Task<CliRun> RunAsync(string input) =>
+        CliRun.RunAsync(_appHost.Folder, ["sql", "--csv"], ConnectAsync, cancellationToken: Token, input: input);
 
     private (Task<int> Running, StringWriter Output, LineWriter Error) Start(TypedConsole console)
     {
@@ -106,5 +107,6 @@ public sealed class SqlSessionTests(SqlCluster cluster) : IAsyncLifetime
         return (Task.Run(() => commandLine.RunAsync(["sql"], Token), Token), output, error);
     }
 
-    private Task<ClusterConnection> ConnectAsync(ClusterLocation location, TextWriter? log, CancellationToken cancellationToken) => Task.FromResult(new ClusterConnection(cluster.Client));
+    private Task<ClusterConnection> ConnectAsync(ClusterLocation location, TextWriter? log, CancellationToken cancellationToken) =>
+        Task.FromResult(new ClusterConnection(cluster.Client));
 }

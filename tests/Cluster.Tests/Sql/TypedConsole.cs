@@ -33,10 +33,12 @@ internal sealed class TypedConsole : IConsole
         }
     }
 
-    public void Press(ConsoleKey key, char letter = '\0', bool control = false) => _keys.Add(new ConsoleKeyInfo(letter, key, shift: false, alt: false, control));
+    public void Press(ConsoleKey key, char letter = '\0', bool control = false) =>
+        _keys.Add(new ConsoleKeyInfo(letter, key, shift: false, alt: false, control));
 
     /// <summary>Ctrl+C while no prompt reads the keys.</summary>
-    public void Interrupt() => CancelKeyPress!(this, (ConsoleCancelEventArgs)RuntimeHelpers.GetUninitializedObject(typeof(ConsoleCancelEventArgs)));
+    public void Interrupt() =>
+        CancelKeyPress!(this, (ConsoleCancelEventArgs)RuntimeHelpers.GetUninitializedObject(typeof(ConsoleCancelEventArgs)));
 
     public ConsoleKeyInfo ReadKey(bool intercept) => _keys.Take(TestContext.Current.CancellationToken);
 

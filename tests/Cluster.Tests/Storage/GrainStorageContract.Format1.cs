@@ -62,7 +62,8 @@ public abstract partial class GrainStorageContract
     [Theory]
     [InlineData("test", "07", "test", "7")]
     [InlineData("cart", "alice", "customer", "alice")]
-    public async Task Grains_ThatSharedARowOfFormat1_EachStartFromItAndPartWithTheirFirstWrite(string type, string key, string otherType, string otherKey)
+    public async Task Grains_ThatSharedARowOfFormat1_EachStartFromItAndPartWithTheirFirstWrite(
+        string type, string key, string otherType, string otherKey)
     {
         var (today, earlier) = (await OpenAsync(), await StartFormat1Async());
         var (one, other, stateName) = (GrainId.Create(type, key), GrainId.Create(otherType, otherKey), $"{Guid.NewGuid()}");

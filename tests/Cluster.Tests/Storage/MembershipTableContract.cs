@@ -10,7 +10,9 @@ public abstract class MembershipTableContract
 {
     private int _nextPort = 20000;
 
-    /// <summary>A table over the same data as every other that this method gave out for the cluster, as another process would see it.</summary>
+    /// <summary>
+    /// A table over the same data as every other that this method gave out for the cluster, as another process would see it.
+    /// </summary>
     protected abstract Task<IMembershipTable> OpenAsync(string clusterId = "one");
 
     [Fact]
@@ -171,7 +173,8 @@ public abstract class MembershipTableContract
         Assert.Equal(entry.IAmAliveTime, after.Entry.IAmAliveTime);
         Assert.Equal(SiloStatus.Joining, after.Entry.Status);
         Assert.Equal(version, after.Version);
-        Assert.True(await table.UpdateRow(after.Entry, etag, version.Next()), "a heartbeat must not spoil the tag of one who read before it");
+        Assert.True(
+            await table.UpdateRow(after.Entry, etag, version.Next()), "a heartbeat must not spoil the tag of one who read before it");
     }
 
     [Fact]

@@ -4,7 +4,8 @@ using Orleans.Storage;
 
 namespace Cluster.Tests.Storage;
 
-public sealed class PostgresGrainStorageTests(PostgresGrainStorageTests.Fixture fixture) : GrainStorageContract, IClassFixture<PostgresGrainStorageTests.Fixture>
+public sealed class PostgresGrainStorageTests(PostgresGrainStorageTests.Fixture fixture)
+    : GrainStorageContract, IClassFixture<PostgresGrainStorageTests.Fixture>
 {
     private protected override StorageSilo Silo => fixture.Silo!;
 

@@ -7,7 +7,8 @@ using Orleans.Storage;
 
 namespace Cluster.Tests.Storage;
 
-public sealed class SqliteGrainStorageTests(SqliteGrainStorageTests.Fixture fixture) : GrainStorageContract, IClassFixture<SqliteGrainStorageTests.Fixture>
+public sealed class SqliteGrainStorageTests(SqliteGrainStorageTests.Fixture fixture)
+    : GrainStorageContract, IClassFixture<SqliteGrainStorageTests.Fixture>
 {
     private protected override StorageSilo Silo => fixture.Silo;
 
@@ -23,7 +24,8 @@ public sealed class SqliteGrainStorageTests(SqliteGrainStorageTests.Fixture fixt
 
     protected override Task<IGrainStorage> OpenAsync() => Task.FromResult(fixture.Silo.Storage);
 
-    private protected override GrainDatabase NewDatabase() => new SqliteGrainDatabase("Default", $"Data Source={fixture.Folder.File($"{Guid.NewGuid():N}.db")}");
+    private protected override GrainDatabase NewDatabase() =>
+        new SqliteGrainDatabase("Default", $"Data Source={fixture.Folder.File($"{Guid.NewGuid():N}.db")}");
 
     public sealed class Fixture : IAsyncLifetime
     {
@@ -31,7 +33,8 @@ public sealed class SqliteGrainStorageTests(SqliteGrainStorageTests.Fixture fixt
 
         internal StorageSilo Silo { get; private set; } = null!;
 
-        public async ValueTask InitializeAsync() => Silo = await StorageSilo.StartAsync("Sqlite", $"Data Source={Folder.File("grains.db")}");
+        public async ValueTask InitializeAsync() =>
+            Silo = await StorageSilo.StartAsync("Sqlite", $"Data Source={Folder.File("grains.db")}");
 
         public async ValueTask DisposeAsync()
         {

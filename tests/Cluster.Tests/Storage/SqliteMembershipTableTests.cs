@@ -34,7 +34,8 @@ public sealed class SqliteMembershipTableTests : MembershipTableContract, IDispo
     protected override async Task<IMembershipTable> OpenAsync(string clusterId = "one")
     {
         var database = new SqliteClusterDatabase($"Data Source={_folder.File("nested/cluster.db")}");
-        var table = new SqliteMembershipTable(database, Options.Create(new ClusterOptions { ClusterId = clusterId, ServiceId = "service" }), _time);
+        var table = new SqliteMembershipTable(
+            database, Options.Create(new ClusterOptions { ClusterId = clusterId, ServiceId = "service" }), _time);
         await table.InitializeMembershipTable(tryInitTableVersion: true);
         return table;
     }

@@ -74,7 +74,8 @@ public sealed class SqliteReminderTableTests : IDisposable
             foreach (var reminder in (await table.ReadRows(begin, end)).Reminders)
             {
                 var hash = reminder.GrainId.GetUniformHashCode();
-                Assert.True(begin < end ? hash > begin && hash <= end : hash > begin || hash <= end, $"{hash:x} is not in ({begin:x}, {end:x}]");
+                Assert.True(
+                    begin < end ? hash > begin && hash <= end : hash > begin || hash <= end, $"{hash:x} is not in ({begin:x}, {end:x}]");
                 shares.Add(reminder.GrainId.ToString());
             }
         }

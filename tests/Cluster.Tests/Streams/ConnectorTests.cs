@@ -19,7 +19,8 @@ public sealed class ConnectorTests(RegisterCluster cluster, PostgresForStreams d
         var shop = database.Configuration.GetConnectionString("shop")!;
         await using var connection = new NpgsqlConnection(shop);
         await connection.OpenAsync(Ended);
-        await ExecuteAsync(connection, "CREATE TABLE words (key text PRIMARY KEY, value bigint); CREATE TABLE visits (id serial, key text, value bigint)");
+        await ExecuteAsync(
+            connection, "CREATE TABLE words (key text PRIMARY KEY, value bigint); CREATE TABLE visits (id serial, key text, value bigint)");
         using var folder = new TemporaryFolder();
         await File.WriteAllTextAsync(folder.File("a.txt"), "one\ntwo\none\n", Ended);
 
@@ -30,8 +31,12 @@ public sealed class ConnectorTests(RegisterCluster cluster, PostgresForStreams d
         await ExecuteAsync(connection, "INSERT INTO visits (key, value) VALUES ('a', 1), ('b', 2)");
         await File.AppendAllTextAsync(folder.File("a.txt"), "one\n", Ended);
 
-        await Eventually.GivesAsync(async () => (string?)await ExecuteAsync(connection, "SELECT string_agg(key || value, ' ' ORDER BY key) FROM words"), found => found == "one3 two1");
-        await Eventually.GivesAsync(async () => (await cluster.Client.Registers.Get<long>("visits/b").ReadAsync(cancellationToken: Ended)).Value, value => value == 2);
+        await Eventually.GivesAsync(
+            async () => (string?)await ExecuteAsync(connection, "SELECT string_agg(key || value, ' ' ORDER BY key) FROM words"),
+            found => found == "one3 two1");
+        await Eventually.GivesAsync(
+            async () => (await cluster.Client.Registers.Get<long>("visits/b").ReadAsync(cancellationToken: Ended)).Value,
+            value => value == 2);
         await Task.WhenAll(words.StopAsync(Ended), visits.StopAsync(Ended));
     }
 
@@ -57,7 +62,8 @@ public sealed class ConnectorTests(RegisterCluster cluster, PostgresForStreams d
         await Eventually.TrueAsync(() => File.ReadAllLines(copy).Order().SequenceEqual(["four", "one", "three", "two"]), "all are copied");
         await stream.StopAsync(Ended);
 
-        Task<StreamJob> StartAsync() => cluster.Client.Streams.From(new TextFiles(log)).To(new TextOutput(copy)).StartAsync("rotated", Ended);
+        Task<StreamJob> StartAsync() =>
+            cluster.Client.Streams.From(new TextFiles(log)).To(new TextOutput(copy)).StartAsync("rotated", Ended);
     }
 
     internal static async Task<object?> ExecuteAsync(NpgsqlConnection connection, string sql)

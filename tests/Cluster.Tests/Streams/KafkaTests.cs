@@ -41,13 +41,15 @@ public sealed class KafkaTests(StreamSilos cluster)
         Assert.Distinct(written.Select(message => Convert.ToHexString(message.Headers.GetLastBytes("cluster-id"))));
 
         static StreamOutputs Outputs(EventStream<string> shops) =>
-            shops.ToView("from_kafka").And(shops.Select(shop => new Takings(shop, 1)).To(new KafkaOutput<Takings>("kafka", "shops", Key: "shop")));
+            shops.ToView("from_kafka")
+                .And(shops.Select(shop => new Takings(shop, 1)).To(new KafkaOutput<Takings>("kafka", "shops", Key: "shop")));
     }
 
     [Fact]
     public async Task Start_WithoutTheConnectionString_NamesTheKey()
     {
-        var refusal = await Assert.ThrowsAsync<ArgumentException>(() => cluster.Streams.From(new KafkaTopic<string>("missing", "sales")).ToView("never").StartAsync("never", Ended));
+        var refusal = await Assert.ThrowsAsync<ArgumentException>(
+            () => cluster.Streams.From(new KafkaTopic<string>("missing", "sales")).ToView("never").StartAsync("never", Ended));
 
         Assert.Contains("ConnectionStrings:missing", refusal.Message, StringComparison.Ordinal);
     }

@@ -22,7 +22,9 @@ public sealed class NexmarkTests(DataCluster cluster)
 
         Assert.NotEmpty(expected);
         Assert.Equal(expected, Sorted(PipelineTest.Run(all => query.Stream(Nexmark.Timed(all)), events, seeds: 6)));
-        Assert.Equal(expected, Sorted(await query.Batch(cluster.Data.ReadJson<Nexmark.Event>(file)).ToListAsync(TestContext.Current.CancellationToken)));
+        Assert.Equal(
+            expected,
+            Sorted(await query.Batch(cluster.Data.ReadJson<Nexmark.Event>(file)).ToListAsync(TestContext.Current.CancellationToken)));
     }
 
     private static List<Nexmark.Row> Sorted(IEnumerable<Nexmark.Row> rows) => [.. rows.OrderBy(row => (row.A, row.B, row.C))];

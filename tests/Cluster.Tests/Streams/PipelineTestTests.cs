@@ -13,7 +13,12 @@ public sealed class PipelineTestTests
     public void Run_WithWindows_YieldsThemInTheOrderOfTimeAndKeys() => Assert.Equal(
         [new PageClicks("/", Noon, 2), new PageClicks("/help", Noon, 1), new PageClicks("/", Noon.AddMinutes(1), 1)],
         PipelineTest.Run(
-            PerMinute, [new Click("/", Noon), new Click("/help", Noon.AddSeconds(1)), new Click("/", Noon.AddSeconds(59)), new Click("/", Noon.AddSeconds(60))], Seeds));
+            PerMinute,
+            [
+                new Click("/", Noon), new Click("/help", Noon.AddSeconds(1)), new Click("/", Noon.AddSeconds(59)),
+                new Click("/", Noon.AddSeconds(60)),
+            ],
+            Seeds));
 
     [Fact]
     public void Run_WithoutWindows_YieldsTheLastResultOfEachGroup() => Assert.Equal(
@@ -24,7 +29,8 @@ public sealed class PipelineTestTests
     public void Run_WithAnEventAfterItsWindow_YieldsItAsLate() => Assert.Equal(
         [new Click("/late", Noon)],
         PipelineTest.Run(
-            (EventStream<Click> clicks) => clicks.WithTime(click => click.Time, TimeSpan.FromMinutes(1)).TumblingWindow(TimeSpan.FromMinutes(1)).Late(),
+            (EventStream<Click> clicks) =>
+                clicks.WithTime(click => click.Time, TimeSpan.FromMinutes(1)).TumblingWindow(TimeSpan.FromMinutes(1)).Late(),
             [new("/", Noon), new("/in time", Noon.AddMinutes(-1)), new("/", Noon.AddMinutes(2)), new("/late", Noon)],
             Seeds));
 
@@ -44,7 +50,8 @@ public sealed class PipelineTestTests
     public void Run_WithAFunctionThatDependsOnMoreThanTheEvent_SaysSo()
     {
         var failure = Assert.Throws<InvalidOperationException>(() =>
-            PipelineTest.Run((EventStream<int> numbers) => numbers.Select(number => number + Interlocked.Increment(ref _calls)), [1, 2, 3], Seeds));
+            PipelineTest.Run(
+                (EventStream<int> numbers) => numbers.Select(number => number + Interlocked.Increment(ref _calls)), [1, 2, 3], Seeds));
 
         Assert.Contains("depends on more than its arguments", failure.Message, StringComparison.Ordinal);
     }
@@ -53,7 +60,11 @@ public sealed class PipelineTestTests
     public void Run_WithAFunctionThatThrows_YieldsItsMessage()
     {
         var failure = Assert.Throws<InvalidOperationException>(() =>
-            PipelineTest.Run((EventStream<int> numbers) => numbers.Select(number => number > 2 ? throw new InvalidOperationException("too much") : number), [1, 2, 3], Seeds));
+            PipelineTest.Run(
+                (EventStream<int> numbers) =>
+                    numbers.Select(number => number > 2 ? throw new InvalidOperationException("too much") : number),
+                [1, 2, 3],
+                Seeds));
 
         Assert.Equal("too much", failure.Message);
     }
@@ -61,7 +72,9 @@ public sealed class PipelineTestTests
     [Fact]
     public void Window_WithoutTime_NamesTheRemedy() => Assert.Contains(
         "WithTime",
-        Assert.Throws<InvalidOperationException>(() => PipelineTest.Run((EventStream<Click> clicks) => clicks.TumblingWindow(TimeSpan.FromMinutes(1)).Distinct(), [], Seeds)).Message,
+        Assert.Throws<InvalidOperationException>(
+            () => PipelineTest.Run((EventStream<Click> clicks) => clicks.TumblingWindow(TimeSpan.FromMinutes(1)).Distinct(), [], Seeds))
+            .Message,
         StringComparison.Ordinal);
 
     private static EventStream<PageClicks> PerMinute(EventStream<Click> clicks) => clicks

@@ -15,7 +15,8 @@ public sealed class PostgresTests(PostgresForStreams server) : PostgresTestBase(
     [Fact]
     public async Task Rows_OfTransactionsThatCommitLate_AreNotPassedOver()
     {
-        await ExecuteAsync("CREATE TABLE \"Orders\" (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, \"ProductId\" int, city text, at timestamptz)");
+        await ExecuteAsync(
+            "CREATE TABLE \"Orders\" (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, \"ProductId\" int, city text, at timestamptz)");
         await using var run = Orders();
         Assert.Empty(await run.ReadAsync());
 
@@ -28,7 +29,8 @@ public sealed class PostgresTests(PostgresForStreams server) : PostgresTestBase(
         // Those who write all the time hold nobody up.
         await ExecuteAsync("BEGIN; INSERT INTO \"Orders\" (\"ProductId\") VALUES (3); PREPARE TRANSACTION 'third'");
         await transaction.CommitAsync(TestContext.Current.CancellationToken);
-        Assert.Equal([new Order(1, "Köln", new DateTime(2024, 1, 2, 3, 4, 5, DateTimeKind.Utc)), new Order(2, null, null)], await run.ReadAsync());
+        Assert.Equal(
+            [new Order(1, "Köln", new DateTime(2024, 1, 2, 3, 4, 5, DateTimeKind.Utc)), new Order(2, null, null)], await run.ReadAsync());
 
         await ExecuteAsync("INSERT INTO \"Orders\" (\"ProductId\") VALUES (4)");
         Assert.Empty(await run.ReadAsync());
@@ -41,7 +43,8 @@ public sealed class PostgresTests(PostgresForStreams server) : PostgresTestBase(
     [Fact]
     public async Task Epochs_PublishedAgain_StandOnce()
     {
-        await ExecuteAsync("CREATE TABLE \"odd \"\"name\" (city varchar(5), product_id int, \"select\" numeric(6,2), at timestamptz, kind text)");
+        await ExecuteAsync(
+            "CREATE TABLE \"odd \"\"name\" (city varchar(5), product_id int, \"select\" numeric(6,2), at timestamptz, kind text)");
         var sink = Sink<Sale>("odd \"name");
         var at = new DateTime(2024, 1, 2, 3, 4, 5, DateTimeKind.Utc);
         Assert.Equal(0, await sink.LastPublishedAsync());
@@ -54,7 +57,9 @@ public sealed class PostgresTests(PostgresForStreams server) : PostgresTestBase(
         await Task.WhenAll(new[] { sink, next }.Select(one => one.PublishAsync(2, [new("Ulm", 2, 1, at, DayOfWeek.Friday)])));
         Assert.Equal(
             ["');--||3.00|2024-01-02 03:04:05|Monday", "Köln|1|2.50|2024-01-02 03:04:05|Friday", "Ulm|2|1.00|2024-01-02 03:04:05|Friday"],
-            await QueryAsync("SELECT concat_ws('|', city, coalesce(product_id::text, ''), \"select\", at AT TIME ZONE 'UTC', kind) FROM \"odd \"\"name\" ORDER BY 1"));
+            await QueryAsync(
+                "SELECT concat_ws('|', city, coalesce(product_id::text, ''), \"select\", at AT TIME ZONE 'UTC', kind) FROM \"odd "
+                + "\"\"name\" ORDER BY 1"));
 
         var error = await Assert.ThrowsAsync<BadResultsException>(() => next.PublishAsync(3, [new("Hamburg", 2, 1, at, DayOfWeek.Friday)]));
         Assert.Equal("The table odd \"name does not take the row: value too long for type character varying(5).", error.Message);
@@ -66,7 +71,9 @@ public sealed class PostgresTests(PostgresForStreams server) : PostgresTestBase(
     {
         await ExecuteAsync("CREATE TABLE counts (page text, clicks bigint)");
         var sink = Sink<Count>("counts", "Page");
-        Assert.Contains("Create a unique index on (Page).", (await Assert.ThrowsAsync<ResultException>(() => sink.PublishAsync(1, [new("a", 1)]))).Message);
+        Assert.Contains(
+            "Create a unique index on (Page).",
+            (await Assert.ThrowsAsync<ResultException>(() => sink.PublishAsync(1, [new("a", 1)]))).Message);
 
         await ExecuteAsync("CREATE UNIQUE INDEX ON counts (page)");
         await sink.PublishAsync(1, [new("a", 1), new("b", 1), new("a", 2)]);
@@ -78,7 +85,8 @@ public sealed class PostgresTests(PostgresForStreams server) : PostgresTestBase(
     public async Task WrongTables_AreNamedWithTheRemedy()
     {
         Assert.Equal(
-            "The database postgres has no table visits. Create it, for example so: CREATE TABLE visits (page text NOT NULL, clicks bigint NOT NULL);",
+            "The database postgres has no table visits. Create it, for example so: "
+                + "CREATE TABLE visits (page text NOT NULL, clicks bigint NOT NULL);",
             (await Assert.ThrowsAsync<ResultException>(() => Sink<Count>("visits").LastPublishedAsync())).Message);
         Assert.Equal(
             "The silos have no connection string named 'stock'. Set ConnectionStrings:stock on each of them.",
@@ -86,9 +94,13 @@ public sealed class PostgresTests(PostgresForStreams server) : PostgresTestBase(
                 new PostgresSink<Count>(new("stock", "visits"), new StreamOutput("orders", 0), Configuration)).Message);
 
         await ExecuteAsync("CREATE TABLE \"Purchases\" (id serial, name text)");
-        Assert.Contains("has no column for ProductId. It has id, name.", (await Assert.ThrowsAsync<ClusterException>(() => Orders("Purchases").ReadAsync())).Message);
+        Assert.Contains(
+            "has no column for ProductId. It has id, name.",
+            (await Assert.ThrowsAsync<ClusterException>(() => Orders("Purchases").ReadAsync())).Message);
         await ExecuteAsync("ALTER SEQUENCE \"Purchases_id_seq\" CACHE 20");
-        Assert.Contains("ALTER SEQUENCE \"Purchases_id_seq\" CACHE 1", (await Assert.ThrowsAsync<ClusterException>(() => Orders("Purchases").ReadAsync())).Message);
+        Assert.Contains(
+            "ALTER SEQUENCE \"Purchases_id_seq\" CACHE 1",
+            (await Assert.ThrowsAsync<ClusterException>(() => Orders("Purchases").ReadAsync())).Message);
     }
 
     private SourceRun<Order> Orders(string table = "Orders") => new(() =>

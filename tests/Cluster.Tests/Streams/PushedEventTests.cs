@@ -14,7 +14,8 @@ public sealed class PushedEventTests(StreamSilos cluster)
     [Fact]
     public async Task Events_AreOnTwoSilos_UntilTheirEpochIsCommitted()
     {
-        await Eventually.TrueAsync(() => cluster.Silos.All(silo => silo.Services.GetRequiredService<EventHosts>().All.Count == 2), "the silos know each other");
+        await Eventually.TrueAsync(
+            () => cluster.Silos.All(silo => silo.Services.GetRequiredService<EventHosts>().All.Count == 2), "the silos know each other");
         var outputs = cluster.Streams.From(new PushedEvents<int>()).ToView("kept");
         var stream = await outputs.StartAsync("kept", Ended);
         await stream.StopAsync(Ended);
@@ -27,7 +28,9 @@ public sealed class PushedEventTests(StreamSilos cluster)
         await stream.StopAsync(Ended);
         await cluster.ShowsAsync("kept", 1, 2, 2);
 
-        int Copies() => cluster.Silos.Count(silo => silo.Services.GetRequiredService<EventKeeper>().Logs().Exists(log => log.StartsWith("kept/", StringComparison.Ordinal)));
+        int Copies() =>
+            cluster.Silos.Count(silo =>
+                silo.Services.GetRequiredService<EventKeeper>().Logs().Exists(log => log.StartsWith("kept/", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -53,6 +56,7 @@ public sealed class PushedEventTests(StreamSilos cluster)
         }
 
         await using var again = new EventJournal(folder.Path, NullLogger.Instance);
-        Assert.Equal(["clicks/a 2 2", "clicks/b 7 7"], again.Kept.All.Select(pushed => $"{pushed.Log} {pushed.Number} {pushed.Content[0]}").Order());
+        Assert.Equal(
+            ["clicks/a 2 2", "clicks/b 7 7"], again.Kept.All.Select(pushed => $"{pushed.Log} {pushed.Number} {pushed.Content[0]}").Order());
     }
 }

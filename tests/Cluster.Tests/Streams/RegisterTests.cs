@@ -72,7 +72,8 @@ public sealed class RegisterTests(RegisterCluster cluster)
     {
         var limit = cluster.Client.Registers.Get<int>("limits/a");
         await limit.WriteAsync(1, cancellationToken: TestContext.Current.CancellationToken);
-        await using var run = new SourceRun<ChangedRegister<int>>(() => new RegisterSource<int>(new RegisterChanges<int>([limit.Name]), cluster.Client));
+        await using var run = new SourceRun<ChangedRegister<int>>(
+            () => new RegisterSource<int>(new RegisterChanges<int>([limit.Name]), cluster.Client));
         Assert.Equal([new(limit.Name, 1, true)], await Eventually.GivesAsync(run.ReadAsync, events => events.Count > 0));
 
         await run.RestartAsync();

@@ -20,14 +20,16 @@ public sealed class StreamSilos : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         var settings = new Dictionary<string, string?> { ["Cluster:Sql:Worker"] = QueryFiles.Worker };
-        Silos = await Task.WhenAll(Enumerable.Range(1, 2).Select(number => _cluster.StartSiloAsync($"silo-{number}", silo => silo.AddKafkaStreams(), settings)));
+        Silos = await Task.WhenAll(
+            Enumerable.Range(1, 2).Select(number => _cluster.StartSiloAsync($"silo-{number}", silo => silo.AddKafkaStreams(), settings)));
         Client = await _cluster.StartClientAsync();
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     /// <summary>Waits until a view has these rows and no others.</summary>
-    public Task ShowsAsync<T>(string view, params T[] rows) => Eventually.GivesAsync(async () => TextOf(await Streams.ReadViewAsync<T>(view)), found => found == TextOf(rows));
+    public Task ShowsAsync<T>(string view, params T[] rows) =>
+        Eventually.GivesAsync(async () => TextOf(await Streams.ReadViewAsync<T>(view)), found => found == TextOf(rows));
 
     private static string TextOf<T>(IEnumerable<T> rows) => string.Join("; ", rows.Select(row => $"{row}").Order(StringComparer.Ordinal));
 }

@@ -2,7 +2,9 @@ using Cluster.Streams;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>A stream that another pipeline takes over. Lambdas that are written twice are different methods, as those of two builds are.</summary>
+/// <summary>
+/// A stream that another pipeline takes over. Lambdas that are written twice are different methods, as those of two builds are.
+/// </summary>
 [Collection(nameof(StreamSilos))]
 public sealed class UpgradeTests(StreamSilos cluster)
 {
@@ -16,14 +18,18 @@ public sealed class UpgradeTests(StreamSilos cluster)
         using var folder = new TemporaryFolder();
         var (copy, notes) = (new TextOutput(folder.File("copy.txt")), folder.File("notes.txt"));
         await File.WriteAllTextAsync(notes, "note\n", Ended);
-        var stream = await Purchases.GroupBy(sale => sale.Shop).Select(g => new Takings(g.Key, g.Sum(sale => sale.Price))).ToView("upgraded")
+        var stream = await Purchases.GroupBy(sale => sale.Shop)
+            .Select(g => new Takings(g.Key, g.Sum(sale => sale.Price)))
+            .ToView("upgraded")
             .And(Purchases.Select(sale => sale.Shop).To(copy)).StartAsync("upgraded", Ended);
         await stream.PushAsync([new Purchase("a", 1)], null, Ended);
         await cluster.ShowsAsync("upgraded", new Takings("a", 1));
 
-        var next = cluster.Streams.From(new TextFiles(notes)).CountByKey().Select(count => count.Key).To(new TextOutput(folder.File("new.txt")))
+        var next = cluster.Streams.From(new TextFiles(notes)).CountByKey().Select(count => count.Key)
+            .To(new TextOutput(folder.File("new.txt")))
             .And(Purchases.Select(sale => sale.Shop).To(new TextFileOutput(copy.Path)))
-            .And(Purchases.Where(p => p.Price > 0).GroupBy(p => p.Shop).Select(shop => new Takings(shop.Key.ToUpperInvariant(), shop.Sum(p => p.Price))).ToView("upgraded"));
+            .And(Purchases.Where(p => p.Price > 0).GroupBy(p => p.Shop)
+                .Select(shop => new Takings(shop.Key.ToUpperInvariant(), shop.Sum(p => p.Price))).ToView("upgraded"));
         var plan = await next.PlanUpgradeAsync("upgraded", Ended);
         Assert.Equal(["source PushedEvents events", $"sink TextOutput {copy.Path}", "view upgraded"], plan.Kept);
         Assert.Equal(["GroupBy of string"], plan.Changed);
@@ -35,13 +41,16 @@ public sealed class UpgradeTests(StreamSilos cluster)
         await stream.StopAsync(Ended);
 
         await cluster.ShowsAsync("upgraded", new Takings("A", 3));
-        Assert.Equal(("a\na\na\n", "note\n"), (await File.ReadAllTextAsync(copy.Path, Ended), await File.ReadAllTextAsync(folder.File("new.txt"), Ended)));
+        Assert.Equal(
+            ("a\na\na\n", "note\n"),
+            (await File.ReadAllTextAsync(copy.Path, Ended), await File.ReadAllTextAsync(folder.File("new.txt"), Ended)));
     }
 
     [Fact]
     public async Task NewBuild_WithAnotherKeyAggregateOrWindow_DropsStateOnlyWhenTold()
     {
-        var stream = await Purchases.GroupBy(sale => sale.Shop).Select(g => new Takings(g.Key, g.Sum(sale => sale.Price))).ToView("dropped").StartAsync("dropped", Ended);
+        var stream = await Purchases.GroupBy(sale => sale.Shop).Select(g => new Takings(g.Key, g.Sum(sale => sale.Price))).ToView("dropped")
+            .StartAsync("dropped", Ended);
         await stream.PushAsync([new Purchase("a", 1)], null, Ended);
         await cluster.ShowsAsync("dropped", new Takings("a", 1));
         EventStream<Takings>[] others =
@@ -49,7 +58,8 @@ public sealed class UpgradeTests(StreamSilos cluster)
             Purchases.GroupBy(sale => sale.Shop).Select(g => new Takings(g.Key, g.Sum(sale => sale.Price * 2))),
             Purchases.GroupBy(sale => sale.Shop).Select(g => new Takings(g.Key, g.Max(sale => sale.Price))),
             Purchases.GroupBy(sale => sale.Shop.Trim()).Select(g => new Takings(g.Key, g.Sum(sale => sale.Price))),
-            Purchases.WithTime(sale => sale.Time).TumblingWindow(TimeSpan.FromDays(1)).GroupBy(sale => sale.Shop).Select(g => new Takings(g.Key, g.Sum(sale => sale.Price))),
+            Purchases.WithTime(sale => sale.Time).TumblingWindow(TimeSpan.FromDays(1)).GroupBy(sale => sale.Shop)
+                .Select(g => new Takings(g.Key, g.Sum(sale => sale.Price))),
         ];
 
         foreach (var other in others)

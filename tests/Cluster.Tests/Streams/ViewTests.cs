@@ -16,7 +16,8 @@ public sealed class ViewTests(StreamSilos cluster)
         using var folder = new TemporaryFolder();
         var owners = folder.File("owners.csv");
         await File.WriteAllTextAsync(owners, "shop,country\nBrno,CZ\nCork,IE\n", Ended);
-        var stream = await Purchases.GroupBy(sale => sale.Shop).Select(g => new Takings(g.Key, g.Sum(sale => sale.Price))).ToView("takings").StartAsync("joined", Ended);
+        var stream = await Purchases.GroupBy(sale => sale.Shop).Select(g => new Takings(g.Key, g.Sum(sale => sale.Price))).ToView("takings")
+            .StartAsync("joined", Ended);
         Assert.Empty(await QueryAsync());
 
         await stream.PushAsync([new Purchase("Brno", 1234567890123456.01m), new("Cork", 2), new("Brno", 0.1m)], null, Ended);
@@ -32,15 +33,18 @@ public sealed class ViewTests(StreamSilos cluster)
         await Assert.ThrowsAsync<StreamNotFoundException>(() => cluster.Streams.ReadViewAsync<Takings>("takings", Ended));
 
         Task<IReadOnlyList<(string, decimal)>> QueryAsync() =>
-            cluster.Client.Sql.QueryAsync<(string, decimal)>($"WITH owners AS (FROM read_csv({owners})) SELECT country, total FROM Takings JOIN owners USING (shop) ORDER BY 1", Ended);
+            cluster.Client.Sql.QueryAsync<(string, decimal)>(
+                $"WITH owners AS (FROM read_csv({owners})) SELECT country, total FROM Takings JOIN owners USING (shop) ORDER BY 1", Ended);
     }
 
     [Fact]
     public async Task View_OfWindows_DropsRowsThatAreOlderThanItKeeps()
     {
         var day = new DateTime(2026, 3, 1, 0, 0, 0, DateTimeKind.Utc);
-        var days = Purchases.WithTime(sale => sale.Time).TumblingWindow(TimeSpan.FromDays(1)).GroupBy(sale => sale.Shop).Select(g => new Purchase(g.Key, g.Count(), g.Start));
-        var stream = await days.ToView("week", keep: TimeSpan.FromDays(7)).And(days.Select(sale => sale.Shop).ToView("ever", latest: true)).StartAsync("windows", Ended);
+        var days = Purchases.WithTime(sale => sale.Time).TumblingWindow(TimeSpan.FromDays(1)).GroupBy(sale => sale.Shop)
+            .Select(g => new Purchase(g.Key, g.Count(), g.Start));
+        var stream = await days.ToView("week", keep: TimeSpan.FromDays(7)).And(days.Select(sale => sale.Shop).ToView("ever", latest: true))
+            .StartAsync("windows", Ended);
 
         await stream.PushAsync([new Purchase("a", 1, day), new("a", 1, day.AddDays(9)), new("b", 1, day.AddDays(10))], null, Ended);
 
@@ -57,15 +61,25 @@ public sealed class ViewTests(StreamSilos cluster)
         var stream = await outputs.StartAsync("checked", Ended);
         await stream.StopAsync(Ended);
 
-        foreach (var wrong in new object?[] { new { shop = "a" }, new { shop = "a", price = "much" }, new Purchase(null!, 1), null, new Purchase(new string('x', 1 << 20), 1) })
+        foreach (var wrong in new object?[]
         {
-            var refusal = await Assert.ThrowsAsync<ArgumentException>(() => stream.PushAsync([new Purchase("refused", 1), wrong], null, Ended));
+            new { shop = "a" }, new { shop = "a", price = "much" }, new Purchase(null!, 1), null, new Purchase(new string('x', 1 << 20), 1),
+        })
+        {
+            var refusal = await Assert.ThrowsAsync<ArgumentException>(
+                () => stream.PushAsync([new Purchase("refused", 1), wrong], null, Ended));
             Assert.StartsWith("Event 2 does not fit", refusal.Message, StringComparison.Ordinal);
         }
 
-        Assert.EndsWith(": events.", (await Assert.ThrowsAsync<ArgumentException>(() => stream.PushAsync([1], "other", Ended))).Message, StringComparison.Ordinal);
+        Assert.EndsWith(
+            ": events.",
+            (await Assert.ThrowsAsync<ArgumentException>(() => stream.PushAsync([1], "other", Ended))).Message,
+            StringComparison.Ordinal);
         await Assert.ThrowsAsync<StreamNotFoundException>(() => cluster.Streams.Get("none").PushAsync([1], null, Ended));
-        Assert.Contains("belongs to the stream checked", (await Assert.ThrowsAsync<ArgumentException>(() => outputs.StartAsync("second", Ended))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "belongs to the stream checked",
+            (await Assert.ThrowsAsync<ArgumentException>(() => outputs.StartAsync("second", Ended))).Message,
+            StringComparison.Ordinal);
 
         await stream.PushAsync([new { shop = "taken", price = 1 }], null, Ended);
         await outputs.StartAsync("checked", Ended);
@@ -76,10 +90,13 @@ public sealed class ViewTests(StreamSilos cluster)
     [Fact]
     public async Task Count_OfMoreKeysThanAMessageTakes_HasEachOnce()
     {
-        var stream = await cluster.Streams.From(new NumberSequence(600_000)).Select(number => number % 200_000).CountByKey().ToView("many").StartAsync("many", Ended);
+        var stream = await cluster.Streams.From(new NumberSequence(600_000)).Select(number => number % 200_000).CountByKey().ToView("many")
+            .StartAsync("many", Ended);
         await Eventually.GivesAsync(() => stream.GetStatusAsync(Ended), status => status.Events == 600_000);
         await stream.StopAsync(Ended);
 
-        Assert.Equal([(3L, 200_000L)], await cluster.Client.Sql.QueryAsync<(long, long)>($"SELECT value, count(DISTINCT key) FROM many GROUP BY value", Ended));
+        Assert.Equal(
+            [(3L, 200_000L)],
+            await cluster.Client.Sql.QueryAsync<(long, long)>($"SELECT value, count(DISTINCT key) FROM many GROUP BY value", Ended));
     }
 }

@@ -23,7 +23,8 @@ public sealed class ArrayMapTests
 
             Assert.Equal(model.ToList(), map.ToList());
             Assert.Equal(entriesBefore, before.ToList());
-            Assert.All(Enumerable.Range(0, 8), sought => Assert.Equal((model.ContainsKey(sought), model.GetValueOrDefault(sought)), (map.ContainsKey(sought), map.GetValueOrDefault(sought))));
+            Assert.All(Enumerable.Range(0, 8), sought => Assert.Equal(
+                (model.ContainsKey(sought), model.GetValueOrDefault(sought)), (map.ContainsKey(sought), map.GetValueOrDefault(sought))));
         }
     }
 

@@ -31,7 +31,8 @@ public sealed class BatchLoansTests
     [Fact]
     public void BorrowedItem_ThatGrowsTooLarge_MakesTheBatchBeginAgain()
     {
-        var (loans, values) = (new BatchLoans(_policy, new HashSet<DeclaredItem> { X }, DeclaredRules.Standard), new Dictionary<DeclaredItem, byte[]?>());
+        var (loans, values) =
+            (new BatchLoans(_policy, new HashSet<DeclaredItem> { X }, DeclaredRules.Standard), new Dictionary<DeclaredItem, byte[]?>());
         Assert.True(loans.TryFill(BorrowedItemsCodec.Encode(new() { [X] = [1] }), values));
 
         Assert.False(loans.TrySettle(Home, values, new() { [X] = [1, 2, 3] }));
@@ -65,7 +66,11 @@ public sealed class BatchLoansTests
                 if (to == Y.Participant || (to == X.Participant && now < TimeSpan.FromMilliseconds(100)))
                     continue;
                 if (request is OperationRequest read)
-                    sequencer.Receive(new OperationReply(read.Transaction, to, new SessionId(1, 1), read.Number, to == X.Participant ? Loan.Mark : home.GetValueOrDefault(read.Item)), now);
+                    sequencer.Receive(
+                        new OperationReply(read.Transaction, to, new SessionId(1, 1), read.Number, to == X.Participant
+                            ? Loan.Mark
+                            : home.GetValueOrDefault(read.Item)),
+                        now);
                 if (request is not PrepareRequest { Values: { } values } prepare)
                     continue;
                 if (to == X.Participant)

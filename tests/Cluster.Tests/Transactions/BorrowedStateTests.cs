@@ -84,7 +84,8 @@ public sealed class BorrowedStateTests(RegisterCluster cluster)
     }
 
     private async Task<bool> IsLentAsync(IAccountGrain account) =>
-        (await cluster.Silos[0].Services.GetRequiredService<ParticipantStore>().ReadAsync(account.GetGrainId().ToString())).Value is { } record
+        (await cluster.Silos[0].Services.GetRequiredService<ParticipantStore>().ReadAsync(account.GetGrainId().ToString()))
+            .Value is { } record
         && ParticipantRecordCodec.Decode(record).HasLoans;
 
     private IAccountGrain Account(string name) => cluster.Client.Grains.GetGrain<IAccountGrain>(name);

@@ -13,7 +13,8 @@ public sealed class DeclaredBatchTests
     [Fact]
     public void Batch_RunsInOrder_AndWritesEachItemOnce()
     {
-        var (writes, results) = Run(Opened(), DeclaredAcknowledgement.None, Request(1, [X], state => state.Write(X, [1])), Request(2, [X], state => state.Write(X, [.. state.Read(X)!, 2])));
+        var (writes, results) = Run(Opened(), DeclaredAcknowledgement.None, Request(1, [X], state => state.Write(X, [1])), Request(
+            2, [X], state => state.Write(X, [.. state.Read(X)!, 2])));
 
         Assert.Equal([1, 2], writes[X]);
         Assert.Equal([1, 2], results.Select(result => result.Number));
@@ -24,7 +25,8 @@ public sealed class DeclaredBatchTests
     {
         var (writes, _) = Run(Opened(), DeclaredAcknowledgement.None, Request(1, [X], state => state.Write(X, [1])));
 
-        var (again, results) = Run(writes[Home], new DeclaredAcknowledgement(1, [1]), Request(1, [X], _ => throw new InvalidOperationException("It ran twice.")));
+        var (again, results) = Run(
+            writes[Home], new DeclaredAcknowledgement(1, [1]), Request(1, [X], _ => throw new InvalidOperationException("It ran twice.")));
 
         Assert.False(again.ContainsKey(X));
         Assert.Equal(DeclaredResultKind.Returned, Assert.Single(results).Kind);
@@ -37,7 +39,8 @@ public sealed class DeclaredBatchTests
         (writes, _) = Run(writes[Home], new DeclaredAcknowledgement(2, [2]), Request(2, [Y], state => state.Write(Y, [2])));
 
         // With what the caller knew when it sent the first copy.
-        var (again, results) = Run(writes[Home], new DeclaredAcknowledgement(1, [1]), Request(1, [X], _ => throw new InvalidOperationException("It ran twice.")));
+        var (again, results) = Run(
+            writes[Home], new DeclaredAcknowledgement(1, [1]), Request(1, [X], _ => throw new InvalidOperationException("It ran twice.")));
 
         Assert.False(again.ContainsKey(X));
         Assert.Empty(results);
@@ -77,7 +80,10 @@ public sealed class DeclaredBatchTests
         var (writes, results) = Run(Opened(), DeclaredAcknowledgement.None, Request(1, [X], state => state.Write(Y, [1])));
 
         Assert.False(writes.ContainsKey(Y));
-        Assert.Contains("p2/y, which it has not declared", System.Text.Encoding.UTF8.GetString(Assert.Single(results).Value!), StringComparison.Ordinal);
+        Assert.Contains(
+            "p2/y, which it has not declared",
+            System.Text.Encoding.UTF8.GetString(Assert.Single(results).Value!),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -116,16 +122,24 @@ public sealed class DeclaredBatchTests
     private static byte[]? Opened() => Run(null, TimeSpan.Zero, DeclaredAcknowledgement.None, new DeclaredRequest(0, 9, null)).Writes[Home];
 
     private static (IReadOnlyDictionary<DeclaredItem, byte[]?> Writes, IReadOnlyList<DeclaredResult> Results) Run(
-        byte[]? results, DeclaredAcknowledgement acknowledged, params DeclaredRequest[] requests) => Run(results, TimeSpan.Zero, acknowledged, requests);
+        byte[]? results, DeclaredAcknowledgement acknowledged, params DeclaredRequest[] requests) =>
+            Run(results, TimeSpan.Zero, acknowledged, requests);
 
     private static (IReadOnlyDictionary<DeclaredItem, byte[]?> Writes, IReadOnlyList<DeclaredResult> Results) Run(
-        byte[]? results, TimeSpan now, DeclaredAcknowledgement acknowledged, params DeclaredRequest[] requests) => new DeclaredBatch("home", requests, Settings).Run(
-            new Dictionary<DeclaredItem, byte[]?> { [X] = null, [Y] = null, [Home] = results }, new Dictionary<long, DeclaredAcknowledgement> { [1] = acknowledged }, now);
+        byte[]? results, TimeSpan now, DeclaredAcknowledgement acknowledged, params DeclaredRequest[] requests) =>
+            new DeclaredBatch("home", requests, Settings).Run(
+                new Dictionary<DeclaredItem, byte[]?> { [X] = null, [Y] = null, [Home] = results },
+                new Dictionary<long, DeclaredAcknowledgement> { [1] = acknowledged },
+                now);
 
-    private static DeclaredRequest Request(long number, DeclaredItem[] items, Action<DeclaredItems> run, int result = 1) => new(1, number, new Procedure(items, run, result));
+    private static DeclaredRequest Request(long number, DeclaredItem[] items, Action<DeclaredItems> run, int result = 1) =>
+        new(1, number, new Procedure(items, run, result));
 
     private static IEnumerable<T[]> Permutations<T>(T[] all) =>
-        all.Length < 2 ? [all] : all.SelectMany((first, index) => Permutations([.. all[..index], .. all[(index + 1)..]]).Select(rest => (T[])[first, .. rest]));
+        all.Length < 2
+            ? [all]
+            : all.SelectMany(
+                (first, index) => Permutations([.. all[..index], .. all[(index + 1)..]]).Select(rest => (T[])[first, .. rest]));
 
     private sealed class Procedure(DeclaredItem[] items, Action<DeclaredItems> run, int result) : DeclaredTransaction
     {

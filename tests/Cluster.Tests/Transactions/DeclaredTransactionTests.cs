@@ -39,8 +39,10 @@ public sealed class DeclaredTransactionTests(RegisterCluster cluster)
         await OpenAsync("thrown/a", 10);
 
         // In one batch with others, as far as may be.
-        var others = Enumerable.Range(0, 5).Select(_ => Transactions.RunDeclaredAsync(Transfer("thrown/a", "thrown/c", 1), Patient, Token)).ToArray();
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => Transactions.RunDeclaredAsync(Transfer("thrown/a", "thrown/b", 500), Patient, Token));
+        var others = Enumerable.Range(0, 5).Select(_ => Transactions.RunDeclaredAsync(Transfer("thrown/a", "thrown/c", 1), Patient, Token))
+            .ToArray();
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => Transactions.RunDeclaredAsync(Transfer("thrown/a", "thrown/b", 500), Patient, Token));
         await Task.WhenAll(others);
 
         Assert.StartsWith("The account would stand at -4", failure.Message, StringComparison.Ordinal);
@@ -52,7 +54,8 @@ public sealed class DeclaredTransactionTests(RegisterCluster cluster)
     {
         await OpenAsync("misread", 100);
 
-        await Assert.ThrowsAsync<RegisterTypeException>(() => Transactions.RunDeclaredAsync(new DeclaredMisreading(Account("misread")), Patient, Token));
+        await Assert.ThrowsAsync<RegisterTypeException>(
+            () => Transactions.RunDeclaredAsync(new DeclaredMisreading(Account("misread")), Patient, Token));
     }
 
     [Fact]
@@ -63,7 +66,8 @@ public sealed class DeclaredTransactionTests(RegisterCluster cluster)
         await HoldAsync([6, 4], "in/a", "in/b");
 
         var refused = await Assert.ThrowsAsync<InvalidOperationException>(
-            () => Transactions.RunAsync(_ => cluster.Client.Grains.GetGrain<ITransferGrain>(1).TransferDeclaredAsync("in/a", "in/b", 1), Patient, Token));
+            () => Transactions.RunAsync(
+                _ => cluster.Client.Grains.GetGrain<ITransferGrain>(1).TransferDeclaredAsync("in/a", "in/b", 1), Patient, Token));
 
         Assert.Contains("can't be part of another", refused.Message, StringComparison.Ordinal);
         await HoldAsync([6, 4], "in/a", "in/b");
@@ -72,12 +76,19 @@ public sealed class DeclaredTransactionTests(RegisterCluster cluster)
     [Fact]
     public void Answers_ToAParticipantThatAskedAboutADeclaredTransaction_AreNotItsSequencers()
     {
-        // A participant in doubt on the sequencer's own silo once never heard what it had asked, and all that came after it waited for ever.
+        // A participant in doubt on the sequencer's own silo once never heard what it had asked, and all that came after it waited for
+        // ever.
         var silo = cluster.Silos[0].Services;
         var services = silo.GetRequiredService<SequencerServices>();
         using var sequencer = new SequencerHost("declaredsequencer/asked", services);
         services.Add(sequencer);
-        var toSequencer = new ParticipantAnswer { Participant = "a", Transaction = new TransactionId(1, sequencer.Id, 1, 1), Session = new SessionId(1, 1), Vote = Vote.Yes };
+        var toSequencer = new ParticipantAnswer
+        {
+            Participant = "a",
+            Transaction = new TransactionId(1, sequencer.Id, 1, 1),
+            Session = new SessionId(1, 1),
+            Vote = Vote.Yes,
+        };
         var toParticipant = toSequencer with { Vote = null, Standing = Standing.Committed, Asker = "b" };
 
         var left = silo.GetRequiredService<TransactionRunner>().Messenger.HeardBySequencer!([toSequencer, toParticipant]);
@@ -96,8 +107,10 @@ public sealed class DeclaredTransactionTests(RegisterCluster cluster)
             () => Transactions.RunDeclaredAsync(Transfer("odd/a", "odd/b", 1) with { Oddity = "no such state" }, Patient, Token));
         var undeclared = await Assert.ThrowsAsync<InvalidOperationException>(
             () => Transactions.RunDeclaredAsync(Transfer("odd/a", "odd/b", 1) with { Oddity = "undeclared" }, Patient, Token));
-        var stateless = await Assert.ThrowsAsync<InvalidOperationException>(() => Transactions.RunDeclaredAsync(new Stateless(cluster.Client.Grains.GetGrain<ITransferGrain>(2)), Patient, Token));
-        var local = await Assert.ThrowsAsync<ArgumentException>(() => Transactions.RunDeclaredAsync(new Unserializable(Account("odd/a")), Patient, Token));
+        var stateless = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => Transactions.RunDeclaredAsync(new Stateless(cluster.Client.Grains.GetGrain<ITransferGrain>(2)), Patient, Token));
+        var local = await Assert.ThrowsAsync<ArgumentException>(
+            () => Transactions.RunDeclaredAsync(new Unserializable(Account("odd/a")), Patient, Token));
         var empty = await Assert.ThrowsAsync<ArgumentException>(() => Transactions.RunDeclaredAsync(new Empty(), Patient, Token));
 
         Assert.Contains("has no state 'blance': it has 'balance', 'entries'", unknown.Message, StringComparison.Ordinal);
@@ -168,7 +181,9 @@ public sealed class DeclaredTransactionTests(RegisterCluster cluster)
     private Task OpenAsync(string account, long amount) => Transactions.RunAsync(_ => Account(account).AddAsync(amount), Patient, Token);
 
     private async Task HoldAsync(long[] balances, params string[] accounts) =>
-        Assert.Equal(balances, await Transactions.ReadAsync(_ => Task.WhenAll(accounts.Select(account => Account(account).BalanceAsync())), Patient, Token));
+        Assert.Equal(
+            balances,
+            await Transactions.ReadAsync(_ => Task.WhenAll(accounts.Select(account => Account(account).BalanceAsync())), Patient, Token));
 
     private DeclaredTransfer Transfer(string from, string to, long amount) => new(Account(from), Account(to), amount);
 

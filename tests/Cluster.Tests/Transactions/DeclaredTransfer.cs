@@ -4,7 +4,8 @@ namespace Cluster.Tests.Transactions;
 
 /// <summary>Moves an amount between two accounts and tells what is left.</summary>
 [GenerateSerializer, Immutable]
-internal sealed record DeclaredTransfer([property: Id(0)] IAccountGrain From, [property: Id(1)] IAccountGrain To, [property: Id(2)] long Amount) : IDeclaredTransaction<long>
+internal sealed record DeclaredTransfer(
+    [property: Id(0)] IAccountGrain From, [property: Id(1)] IAccountGrain To, [property: Id(2)] long Amount) : IDeclaredTransaction<long>
 {
     /// <summary>What it does beside: for tests of what it must not.</summary>
     [Id(3)]

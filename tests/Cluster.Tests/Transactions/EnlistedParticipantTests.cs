@@ -18,7 +18,9 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
     [Fact]
     public async Task Enlist_AllVoteYes_CommitsAllOfThem_AndForgetsTheDecision()
     {
-        var (first, second) = (new RecordingParticipant("first", () => TransactionVote.Yes), new RecordingParticipant("second", () => TransactionVote.Yes) { FailingCommits = 1 });
+        var (first, second) = (
+            new RecordingParticipant("first", () => TransactionVote.Yes),
+            new RecordingParticipant("second", () => TransactionVote.Yes) { FailingCommits = 1 });
         await RunAsync("all", first, second);
 
         await Eventually.TrueAsync(() => second.Told.Contains("commit"), "the commit that failed is told again");
@@ -26,7 +28,8 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
         Assert.Equal(["prepare", "commit"], second.Told);
         Assert.Equal(1, await BalanceAsync("all"));
         var (decisions, transaction) = (new RegisterDecisions(cluster.Client.Registers), RegisterPromise.TryParse(first.Transaction!)!);
-        await Eventually.TrueAsync(async () => (await decisions.ReadAsync(transaction, Token)) is { IsKnown: true, IsKept: null }, "the decision is forgotten");
+        await Eventually.TrueAsync(
+            async () => (await decisions.ReadAsync(transaction, Token)) is { IsKnown: true, IsKept: null }, "the decision is forgotten");
     }
 
     [Fact]
@@ -48,12 +51,15 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
     [Fact]
     public async Task Enlist_OneVotesNo_AbortsAllOfThem()
     {
-        var (yes, no) = (new RecordingParticipant("yes", () => TransactionVote.Yes), new RecordingParticipant("no", () => TransactionVote.No));
+        var (yes, no) =
+            (new RecordingParticipant("yes", () => TransactionVote.Yes), new RecordingParticipant("no", () => TransactionVote.No));
 
         // On a busy machine the time may be over in the middle of an attempt, which is another cause.
         var failure = default(TransactionAbortedException);
-        for (var timeout = TimeSpan.FromMilliseconds(300); failure?.Cause is null or TransactionAbortCause.Deadline && timeout < TimeSpan.FromMinutes(1); timeout *= 3)
-            failure = await Assert.ThrowsAsync<TransactionAbortedException>(() => RunAsync("no", new TransactionOptions { Timeout = timeout }, yes, no));
+        for (var timeout = TimeSpan.FromMilliseconds(300); failure?.Cause is null or TransactionAbortCause.Deadline
+            && timeout < TimeSpan.FromMinutes(1); timeout *= 3)
+            failure = await Assert.ThrowsAsync<TransactionAbortedException>(
+                () => RunAsync("no", new TransactionOptions { Timeout = timeout }, yes, no));
 
         Assert.Equal(TransactionAbortCause.Refused, failure!.Cause);
         await Eventually.TrueAsync(() => yes.Told.Contains("abort"), "it is told");
@@ -76,7 +82,9 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
     [Fact]
     public async Task Enlist_ReadOnly_IsToldNothingMore()
     {
-        var (reader, writer) = (new RecordingParticipant("reader", () => TransactionVote.ReadOnly), new RecordingParticipant("writer", () => TransactionVote.Yes));
+        var (reader, writer) = (
+            new RecordingParticipant("reader", () => TransactionVote.ReadOnly),
+            new RecordingParticipant("writer", () => TransactionVote.Yes));
         await RunAsync("reader", reader, writer);
 
         await Eventually.TrueAsync(() => writer.Told.Contains("commit"), "the other is told");
@@ -120,22 +128,24 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
     public async Task Enlist_TwoOfOneName_IsRefused()
     {
         var failure = await Assert.ThrowsAsync<ArgumentException>(
-            () => RunAsync("same", new RecordingParticipant("same", () => TransactionVote.Yes), new RecordingParticipant("same", () => TransactionVote.Yes)));
+            () => RunAsync("same", new RecordingParticipant("same", () => TransactionVote.Yes), new RecordingParticipant(
+                "same", () => TransactionVote.Yes)));
 
         Assert.Contains("'same'", failure.Message, StringComparison.Ordinal);
     }
 
     private Task RunAsync(string account, params ITransactionParticipant[] participants) => RunAsync(account, Patient, participants);
 
-    private Task RunAsync(string account, TransactionOptions options, params ITransactionParticipant[] participants) => Transactions.RunAsync(
-        async transaction =>
-        {
-            foreach (var participant in participants)
-                transaction.Enlist(participant);
-            await cluster.Client.Grains.GetGrain<IAccountGrain>($"enlisted/{account}").AddAsync(1);
-        },
-        options,
-        Token);
+    private Task RunAsync(string account, TransactionOptions options, params ITransactionParticipant[] participants) =>
+        Transactions.RunAsync(
+            async transaction =>
+            {
+                foreach (var participant in participants)
+                    transaction.Enlist(participant);
+                await cluster.Client.Grains.GetGrain<IAccountGrain>($"enlisted/{account}").AddAsync(1);
+            },
+            options,
+            Token);
 
     private Task<long> BalanceAsync(string account) =>
         Transactions.ReadAsync(_ => cluster.Client.Grains.GetGrain<IAccountGrain>($"enlisted/{account}").BalanceAsync(), Patient, Token);

@@ -182,7 +182,8 @@ public sealed class FailedCallTests(RegisterCluster cluster)
         Assert.Equal("given up", given.Message);
     }
 
-    private Task<TransactionAbortedException> AbortedAsync(Func<ClusterTransaction, Task> code) => Assert.ThrowsAsync<TransactionAbortedException>(() => RunAsync(code));
+    private Task<TransactionAbortedException> AbortedAsync(Func<ClusterTransaction, Task> code) =>
+        Assert.ThrowsAsync<TransactionAbortedException>(() => RunAsync(code));
 
     private Task RunAsync(Func<ClusterTransaction, Task> code) => Transactions.RunAsync(code, Patient, Token);
 

@@ -12,9 +12,13 @@ public sealed class InDoubtTests : IParticipantWatch
     private readonly List<TransactionEventKind> _seen = [];
     private readonly TransactionParticipant _participant;
 
-    public InDoubtTests() => _participant = new TransactionParticipant("a", ParticipantRecord.Empty.TakeOver(1), new ParticipantSettings(), TimeSpan.Zero, watch: this);
+    public InDoubtTests() =>
+        _participant = new TransactionParticipant(
+            "a", ParticipantRecord.Empty.TakeOver(1), new ParticipantSettings(), TimeSpan.Zero, watch: this);
 
-    void IParticipantWatch.Saw(TransactionId transaction, TransactionEventKind kind, string? item, IReadOnlyList<TransactionId>? waitsFor, AbortCause? cause) => _seen.Add(kind);
+    void IParticipantWatch.Saw(
+        TransactionId transaction, TransactionEventKind kind, string? item, IReadOnlyList<TransactionId>? waitsFor, AbortCause? cause) =>
+        _seen.Add(kind);
 
     [Fact]
     public void Hasten_OfAPromise_AsksTheOthers_AndTheirAnswerDecides()
@@ -30,7 +34,8 @@ public sealed class InDoubtTests : IParticipantWatch
 
         Assert.Equal("b", asked.Participant);
         Assert.Equal((0, 0), (_participant.OpenPromises, _participant.PromisesInDoubt));
-        Assert.Equal([TransactionEventKind.Begun, TransactionEventKind.Prepared, TransactionEventKind.InDoubt, TransactionEventKind.Aborted], _seen);
+        Assert.Equal(
+            [TransactionEventKind.Begun, TransactionEventKind.Prepared, TransactionEventKind.InDoubt, TransactionEventKind.Aborted], _seen);
     }
 
     [Fact]
@@ -93,7 +98,8 @@ public sealed class InDoubtTests : IParticipantWatch
         _participant.Receive(this, new OperationRequest(Id, null, 1, "x", Access.Write, [1]), TimeSpan.Zero);
         var session = Assert.IsType<OperationReply>(Assert.Single(_participant.TakeEffects().OfType<ReplyEffect>()).Reply).Session!.Value;
         var other = new SessionId(1, 7);
-        _participant.Receive(this, new PrepareRequest(Id, session, 1, DecisionRule.ByVotes, [new("a", session), new("b", other)]), TimeSpan.Zero);
+        _participant.Receive(
+            this, new PrepareRequest(Id, session, 1, DecisionRule.ByVotes, [new("a", session), new("b", other)]), TimeSpan.Zero);
         return (other, Assert.Single(_participant.TakeEffects().OfType<SyncEffect>()));
     }
 }

@@ -38,7 +38,8 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
         await transferring.WaitAsync(LockCluster.Patience, Token);
 
         Assert.Matches("transaction .* waits for ledger, held by transfer 42 ", refused.Message);
-        Assert.Matches("transaction .* of transfer 42 .* waits for item 'balance' of account/deadlock/owner, held by transaction ", refused.Message);
+        Assert.Matches(
+            "transaction .* of transfer 42 .* waits for item 'balance' of account/deadlock/owner, held by transaction ", refused.Message);
         Assert.Equal(isRefused ? 10 : 11, await BalanceAsync("owner"));
 
         async Task OwnerAsync()
@@ -158,7 +159,8 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
 
     private static IAccountGrain Account(ClusterClient client, string name) => client.Grains.GetGrain<IAccountGrain>($"deadlock/{name}");
 
-    private Task<long> BalanceAsync(string name) => cluster.Client.Transactions.RunAsync(_ => Account(cluster.Client, name).BalanceAsync(), Patient, Token);
+    private Task<long> BalanceAsync(string name) =>
+        cluster.Client.Transactions.RunAsync(_ => Account(cluster.Client, name).BalanceAsync(), Patient, Token);
 
     /// <summary>Sees what the code of a transaction is told, in any attempt.</summary>
     private sealed class Told

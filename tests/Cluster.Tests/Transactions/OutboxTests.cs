@@ -6,7 +6,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>Messages that leave with the commit of a transaction, over three silos. After a stall of two seconds all three hand a message over, so it may come more than once.</summary>
+/// <summary>
+/// Messages that leave with the commit of a transaction, over three silos. After a stall of two seconds all three hand a message over, so
+/// it may come more than once.
+/// </summary>
 public sealed class OutboxTests(SagaCluster cluster) : IClassFixture<SagaCluster>
 {
     private static readonly TransactionOptions Patient = new() { Timeout = TimeSpan.FromMinutes(1) };
@@ -133,7 +136,8 @@ public sealed class OutboxTests(SagaCluster cluster) : IClassFixture<SagaCluster
     public void OutboxRegisters_AreNotForUsers() => Assert.Throws<ArgumentException>(() => cluster.Client.Registers.Get<int>("$outbox/1"));
 
     private Task NothingIsLeftAsync() =>
-        Eventually.TrueAsync(() => cluster.Silos.All(silo => silo.Services.GetRequiredService<OutboxDelivery>().IsIdle), "no silo has a message left");
+        Eventually.TrueAsync(
+            () => cluster.Silos.All(silo => silo.Services.GetRequiredService<OutboxDelivery>().IsIdle), "no silo has a message left");
 
     private async Task SendAsync(string script, string key)
     {

@@ -78,7 +78,8 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
         }
 
         await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => TransferAsync()));
-        var seen = await Transactions.ReadAsync(async tx => ((await tx.ReadAsync(a, Token)).Value, (await tx.ReadAsync(b, Token)).Value), Patient, Token);
+        var seen = await Transactions.ReadAsync(
+            async tx => ((await tx.ReadAsync(a, Token)).Value, (await tx.ReadAsync(b, Token)).Value), Patient, Token);
         Assert.Equal((0, 20), seen);
     }
 
@@ -174,7 +175,10 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
 
         // As if a newer holder had committed: this one does not know yet.
         var registers = cluster.Client.Registers;
-        await registers.SendAsync(registers.WriteOp("$fences/guarded", RegisterDurability.Durable, registers.Bytes(held.FencingToken + 1), null, null), null, Token);
+        await registers.SendAsync(
+            registers.WriteOp("$fences/guarded", RegisterDurability.Durable, registers.Bytes(held.FencingToken + 1), null, null),
+            null,
+            Token);
         var refused = await Assert.ThrowsAsync<StaleTokenException>(() => WriteUnderAsync(held, register, 2));
         Assert.Equal((held.FencingToken, held.FencingToken + 1), (refused.Token, refused.Newest));
         Assert.Equal(1, (await register.ReadAsync(cancellationToken: Token)).Value);
@@ -201,7 +205,8 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
                 tx.Write(register, ++attempts);
                 var hasty = new RecordingParticipant("hasty", () => TransactionVote.Yes);
                 if (attempts == 1)
-                    hasty.BeforeItVotes = async () => Assert.Equal(TransactionDecision.Aborted, await cluster.Other.Transactions.ResolveAsync(hasty.Transaction!, Token));
+                    hasty.BeforeItVotes = async () =>
+                        Assert.Equal(TransactionDecision.Aborted, await cluster.Other.Transactions.ResolveAsync(hasty.Transaction!, Token));
                 tx.Enlist(hasty);
                 return Task.CompletedTask;
             },

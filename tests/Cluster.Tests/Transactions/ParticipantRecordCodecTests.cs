@@ -15,10 +15,15 @@ public sealed class ParticipantRecordCodecTests
     private static readonly ParticipantRecord Full = new()
     {
         Stamp = new RecordStamp(3, 99, 12),
-        Items = default(ArrayMap<string, CommittedItem>).With("x", new CommittedItem([1, 2], new SessionId(2, 7))).With("empty", new CommittedItem([], Session)).With("none", new CommittedItem(null, Session)),
+        Items = default(ArrayMap<string, CommittedItem>).With("x", new CommittedItem([1, 2], new SessionId(2, 7)))
+            .With("empty", new CommittedItem([], Session)).With("none", new CommittedItem(null, Session)),
         Prepared = default(ArrayMap<SessionId, PreparedTransaction>).With(
-            Session, new PreparedTransaction(Transaction, Session, DecisionRule.ByRegister, Writers, default(ArrayMap<string, byte[]?>).With("x", [9]).With("y", null), IsWhole: false, After: [new SessionId(3, 39)])),
-        Committed = default(ArrayMap<SessionId, CommittedTransaction>).With(new SessionId(3, 40), new CommittedTransaction(Transaction, new SessionId(3, 40), Writers, IsKnown: true)),
+            Session,
+            new PreparedTransaction(
+                Transaction, Session, DecisionRule.ByRegister, Writers, default(ArrayMap<string, byte[]?>).With("x", [9]).With("y", null),
+                IsWhole: false, After: [new SessionId(3, 39)])),
+        Committed = default(ArrayMap<SessionId, CommittedTransaction>).With(
+            new SessionId(3, 40), new CommittedTransaction(Transaction, new SessionId(3, 40), Writers, IsKnown: true)),
         ForgottenThrough = new SessionId(2, 1),
     };
 
@@ -32,7 +37,9 @@ public sealed class ParticipantRecordCodecTests
         Assert.All(Full.Items, item => Assert.Equal(item.Value.Version, decoded.Items[item.Key].Version));
         Assert.All(Full.Items, item => Assert.Equal(item.Value.Value, decoded.Items[item.Key].Value));
         var (expected, promise) = (Full.Prepared[Session], decoded.Prepared[Session]);
-        Assert.Equal((expected.Transaction, expected.Session, expected.Rule, expected.IsWhole), (promise.Transaction, promise.Session, promise.Rule, promise.IsWhole));
+        Assert.Equal(
+            (expected.Transaction, expected.Session, expected.Rule, expected.IsWhole),
+            (promise.Transaction, promise.Session, promise.Rule, promise.IsWhole));
         Assert.Equal(expected.Writers, promise.Writers);
         Assert.Equal(expected.After, promise.After);
         Assert.Equal(expected.Writes, promise.Writes);

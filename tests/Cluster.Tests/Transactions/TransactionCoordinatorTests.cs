@@ -30,7 +30,8 @@ public sealed class TransactionCoordinatorTests
         _coordinator.Join("a", new SessionId(2, 1), 1, writes: true);
 
         Assert.Equal(TransactionOutcome.Aborted, _coordinator.Outcome);
-        Assert.Equal([typeof(AbandonRequest), typeof(AbortRequest)], Sent().Select(send => send.Request.GetType()).OrderBy(type => type.Name));
+        Assert.Equal(
+            [typeof(AbandonRequest), typeof(AbortRequest)], Sent().Select(send => send.Request.GetType()).OrderBy(type => type.Name));
     }
 
     [Fact]

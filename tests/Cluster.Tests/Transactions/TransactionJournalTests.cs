@@ -62,7 +62,10 @@ public sealed class TransactionJournalTests
     public void Cause_IsTheCoordinatorsWord()
     {
         _journal.Saw(Id(1), "a", TransactionEventKind.Aborted, cause: AbortCause.SessionLost);
-        _journal.Add(new AttemptReport(Id(1), ["a"], [new TransactionEvent { At = _time.GetUtcNow(), Kind = TransactionEventKind.Aborted, Cause = TransactionAbortCause.Wounded }]));
+        _journal.Add(new AttemptReport(
+            Id(1),
+            ["a"],
+            [new TransactionEvent { At = _time.GetUtcNow(), Kind = TransactionEventKind.Aborted, Cause = TransactionAbortCause.Wounded }]));
 
         Assert.Equal(TransactionAbortCause.Wounded, Assert.Single(_journal.Describe([Id(1).Name])).Cause);
     }

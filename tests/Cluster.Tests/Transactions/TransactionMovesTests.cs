@@ -56,6 +56,9 @@ public sealed class TransactionMovesTests
         await Task.WhenAll(callers);
 
         Assert.Equal(
-            100 * Accounts, (await transactions.ReadAsync(_ => Task.WhenAll(Enumerable.Range(0, Accounts).Select(number => Account(number).BalanceAsync())), Patient, Token)).Sum());
+            100 * Accounts,
+            (await transactions.ReadAsync(
+                _ => Task.WhenAll(Enumerable.Range(0, Accounts).Select(number => Account(number).BalanceAsync())), Patient, Token))
+                .Sum());
     }
 }

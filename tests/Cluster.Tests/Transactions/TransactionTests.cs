@@ -111,7 +111,8 @@ public sealed class TransactionTests(RegisterCluster cluster)
                 var count = 0;
                 for (; !Volatile.Read(ref stop); count++)
                 {
-                    var balances = await Transactions.ReadAsync(_ => Task.WhenAll(names.Select(name => Account(name).BalanceAsync())), Patient, Token);
+                    var balances = await Transactions.ReadAsync(
+                        _ => Task.WhenAll(names.Select(name => Account(name).BalanceAsync())), Patient, Token);
                     Assert.Equal(5000, balances.Sum());
                 }
 
@@ -138,7 +139,9 @@ public sealed class TransactionTests(RegisterCluster cluster)
         Volatile.Write(ref stop, true);
 
         Assert.True(await audits > 0);
-        Assert.Equal(5000, (await Transactions.ReadAsync(_ => Task.WhenAll(names.Select(name => Account(name).BalanceAsync())), Patient, Token)).Sum());
+        Assert.Equal(
+            5000,
+            (await Transactions.ReadAsync(_ => Task.WhenAll(names.Select(name => Account(name).BalanceAsync())), Patient, Token)).Sum());
     }
 
     [Fact]
@@ -167,7 +170,9 @@ public sealed class TransactionTests(RegisterCluster cluster)
         await locked.Task;
         var failure = await Assert.ThrowsAsync<TransactionAbortedException>(
             () => cluster.Other.Transactions.RunAsync(
-                async _ => await cluster.Other.Grains.GetGrain<IAccountGrain>("late").AddAsync(1), new TransactionOptions { Timeout = TimeSpan.FromMilliseconds(300) }, Token));
+                async _ => await cluster.Other.Grains.GetGrain<IAccountGrain>("late").AddAsync(1),
+                new TransactionOptions { Timeout = TimeSpan.FromMilliseconds(300) },
+                Token));
         goOn.SetResult();
         await holder;
 
@@ -195,7 +200,8 @@ public sealed class TransactionTests(RegisterCluster cluster)
     [Fact]
     public async Task RunAsync_GrainReturnsWhileItsCallIsUnderWay_SaysSo()
     {
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => RunAsync(() => Account("unfinished/a").BeginAndReturnAsync("unfinished/b")));
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => RunAsync(() => Account("unfinished/a").BeginAndReturnAsync("unfinished/b")));
 
         Assert.Contains("Await every call", failure.Message, StringComparison.Ordinal);
         Assert.Equal((0, 0), await ReadAsync("unfinished/a", "unfinished/b"));

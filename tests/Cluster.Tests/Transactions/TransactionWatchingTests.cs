@@ -30,14 +30,17 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
             Token);
         TransactionStatus? status = null;
         await Eventually.TrueAsync(
-            async () => (status = await Transactions.DescribeAsync(name, Token)) is { } seen && seen.Events.Count(one => one.Kind == TransactionEventKind.Committed) == 3,
+            async () => (status = await Transactions.DescribeAsync(name, Token)) is { } seen
+                && seen.Events.Count(one => one.Kind == TransactionEventKind.Committed) == 3,
             "both participants and the coordinator tell of the commit");
 
         Assert.Equal((TransactionState.Committed, true, 2), (status!.State, status.IsDecided, status.Participants.Count));
         Assert.Equal(2, status.Events.Count(one => one.Kind == TransactionEventKind.Prepared));
-        Assert.All(status.Events.Where(one => one.Participant is not null), one => Assert.StartsWith("silo-", one.Silo, StringComparison.Ordinal));
+        Assert.All(
+            status.Events.Where(one => one.Participant is not null), one => Assert.StartsWith("silo-", one.Silo, StringComparison.Ordinal));
         Assert.Contains(status.Events, one => one is { Kind: TransactionEventKind.Asked, Participant: null });
-        await Eventually.TrueAsync(async () => (await Transactions.StatisticsAsync(Token)).Committed > before.Committed, "the commit is counted");
+        await Eventually.TrueAsync(
+            async () => (await Transactions.StatisticsAsync(Token)).Committed > before.Committed, "the commit is counted");
         Assert.True((await Transactions.StatisticsAsync(Token)).Latency.Quantile(.5) > TimeSpan.Zero);
         Assert.Equal(TransactionState.Committed, (await Transactions.FinishAsync(name, cancellationToken: Token))!.State);
     }
@@ -59,7 +62,8 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
         var waiting = Transactions.RunAsync(_ => Account("waits").AddAsync(1), Patient, Token);
         IReadOnlyList<TransactionStatus> active = [];
         await Eventually.TrueAsync(
-            async () => (active = await Transactions.ListAsync(TransactionState.Active, cancellationToken: Token)).Any(status => status.Events.Any(one => one.WaitsFor.Contains(holder))),
+            async () => (active = await Transactions.ListAsync(TransactionState.Active, cancellationToken: Token))
+                .Any(status => status.Events.Any(one => one.WaitsFor.Contains(holder))),
             "one is seen to wait for the other");
         var statistics = await Transactions.StatisticsAsync(Token);
         letGo.SetResult();
@@ -82,7 +86,8 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
             Patient,
             Token));
         TransactionStatus? status = null;
-        await Eventually.TrueAsync(async () => (status = await Transactions.DescribeAsync(name, Token)) is { Cause: not null }, "the client has told of it");
+        await Eventually.TrueAsync(
+            async () => (status = await Transactions.DescribeAsync(name, Token)) is { Cause: not null }, "the client has told of it");
 
         Assert.Equal((TransactionState.Aborted, TransactionAbortCause.Requested), (status!.State, status.Cause!.Value));
     }
@@ -105,10 +110,13 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
             Token);
         TransactionStatus? status = null;
         await Eventually.TrueAsync(
-            async () => (status = (await Transactions.ListAsync(TransactionState.Committed, cancellationToken: Token)).FirstOrDefault(one => one.Name == name)) is { Participants.Count: > 1 },
+            async () => (status = (await Transactions.ListAsync(TransactionState.Committed, cancellationToken: Token))
+                .FirstOrDefault(one => one.Name == name)) is { Participants.Count: > 1 },
             "the client has told of it");
 
-        Assert.Equal(["a file", "lock seen", "register seen/read", "register seen/written"], status!.Participants.Where(one => !one.Contains("account", StringComparison.OrdinalIgnoreCase)));
+        Assert.Equal(
+            ["a file", "lock seen", "register seen/read", "register seen/written"],
+            status!.Participants.Where(one => !one.Contains("account", StringComparison.OrdinalIgnoreCase)));
         Assert.Equal(5, status.Participants.Count);
     }
 
@@ -156,17 +164,24 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
             },
             Patient,
             Token);
-        await Eventually.TrueAsync(async () => (await Transactions.DescribeAsync(name, Token))?.Participants.Count == 4, "the client has told of it");
+        await Eventually.TrueAsync(
+            async () => (await Transactions.DescribeAsync(name, Token))?.Participants.Count == 4, "the client has told of it");
 
         foreach (var search in new[] { "seen/ONE", "seen/two", "seen/three", name })
         {
-            var found = await Transactions.FindAsync(new TransactionFilter { Text = search, Kind = TransactionParticipantKind.Register, State = TransactionState.Committed }, cancellationToken: Token);
+            var found = await Transactions.FindAsync(
+                new TransactionFilter { Text = search, Kind = TransactionParticipantKind.Register, State = TransactionState.Committed },
+                cancellationToken: Token);
             Assert.Contains(found.Transactions, status => status.Name == name);
         }
 
-        Assert.Equal(0, (await Transactions.FindAsync(new TransactionFilter { Text = name, Kind = TransactionParticipantKind.Lock }, cancellationToken: Token)).Total);
-        Assert.Equal(0, (await Transactions.FindAsync(new TransactionFilter { Text = name, From = DateTimeOffset.UtcNow.AddMinutes(1) }, cancellationToken: Token)).Total);
-        Assert.Equal((1, 1), await Transactions.FindAsync(new TransactionFilter { Text = name }, 1, Token) is var cut ? (cut.Total, cut.Transactions.Count) : default);
+        Assert.Equal(0, (await Transactions.FindAsync(
+            new TransactionFilter { Text = name, Kind = TransactionParticipantKind.Lock }, cancellationToken: Token)).Total);
+        Assert.Equal(0, (await Transactions.FindAsync(
+            new TransactionFilter { Text = name, From = DateTimeOffset.UtcNow.AddMinutes(1) }, cancellationToken: Token)).Total);
+        Assert.Equal((1, 1), await Transactions.FindAsync(new TransactionFilter { Text = name }, 1, Token) is var cut
+            ? (cut.Total, cut.Transactions.Count)
+            : default);
     }
 
     [Fact]

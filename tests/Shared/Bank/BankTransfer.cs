@@ -4,7 +4,8 @@ namespace Cluster.Bank;
 
 /// <summary>Moves an amount between two accounts; throws when one would be negative.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Bank.BankTransfer")]
-internal sealed record BankTransfer([property: Id(0)] IBankAccount From, [property: Id(1)] IBankAccount To, [property: Id(2)] long Amount) : IDeclaredTransaction<long>
+internal sealed record BankTransfer([property: Id(0)] IBankAccount From, [property: Id(1)] IBankAccount To, [property: Id(2)] long Amount)
+    : IDeclaredTransaction<long>
 {
     private DeclaredState<long> Source => DeclaredState.Of<long>(From, "balance");
 

@@ -13,11 +13,15 @@ internal static class JobEndpoints
     {
         var jobs = api.MapGroup("/jobs").WithTags("Jobs").ProducesProblem(StatusCodes.Status503ServiceUnavailable);
 
-        jobs.MapGet("/", ListAsync).WithName("ListJobs").WithSummary("The jobs that the cluster remembers, newest first, without their partitions")
+        jobs.MapGet("/", ListAsync)
+            .WithName("ListJobs")
+            .WithSummary("The jobs that the cluster remembers, newest first, without their partitions")
             .ProducesProblem(StatusCodes.Status400BadRequest);
         jobs.MapPost("/wordcount", StartWordCountAsync).WithName("StartWordCount").WithSummary("Start a word count")
             .ProducesProblem(StatusCodes.Status400BadRequest);
-        jobs.MapPost("/mapreduce", StartMapReduceAsync).WithName("StartMapReduce").WithSummary("Start a job with your own mapper and reducer")
+        jobs.MapPost("/mapreduce", StartMapReduceAsync)
+            .WithName("StartMapReduce")
+            .WithSummary("Start a job with your own mapper and reducer")
             .ProducesProblem(StatusCodes.Status400BadRequest);
 
         var job = jobs.MapGroup("/{id}").ProducesProblem(StatusCodes.Status404NotFound);
@@ -26,7 +30,9 @@ internal static class JobEndpoints
             .Produces<JobStatus>(StatusCodes.Status200OK, NdJson<JobStatus>.ContentType);
         job.MapGet("/result", GetResultAsync).WithName("GetResult").WithSummary("The result of a job that succeeded")
             .ProducesProblem(StatusCodes.Status409Conflict);
-        job.MapPost("/rerun", RerunAsync).WithName("RerunJob").WithSummary("Run a job again with the same arguments, as a new job; a result file is replaced")
+        job.MapPost("/rerun", RerunAsync)
+            .WithName("RerunJob")
+            .WithSummary("Run a job again with the same arguments, as a new job; a result file is replaced")
             .ProducesProblem(StatusCodes.Status409Conflict);
         job.MapPost("/cancel", CancelAsync).WithName("CancelJob").WithSummary("Ask a job to stop; nothing happens to one that has ended");
     }
@@ -80,7 +86,8 @@ internal static class JobEndpoints
             : await AcceptAsync(options, cluster, watch, cancellationToken);
     }
 
-    private static async Task<Accepted<JobAccepted>> AcceptAsync(JobOptions options, ClusterConnection cluster, JobWatch watch, CancellationToken cancellationToken)
+    private static async Task<Accepted<JobAccepted>> AcceptAsync(
+        JobOptions options, ClusterConnection cluster, JobWatch watch, CancellationToken cancellationToken)
     {
         var job = await cluster.Client.Data.StartAsync(options, cancellationToken);
         watch.Refresh();
@@ -102,7 +109,8 @@ internal static class JobEndpoints
         return status switch
         {
             { Result: { } result } => TypedResults.Ok(result),
-            { IsFinal: false } => Conflict($"Job {id} is still {status.State.ToString().ToLowerInvariant()}. Follow it at {Urls.Api}/jobs/{id}/watch."),
+            { IsFinal: false } =>
+                Conflict($"Job {id} is still {status.State.ToString().ToLowerInvariant()}. Follow it at {Urls.Api}/jobs/{id}/watch."),
             { State: JobState.Cancelled } => Conflict($"Job {id} was cancelled and has no result."),
             _ => Conflict($"Job {id} failed and has no result: {status.Error}"),
         };

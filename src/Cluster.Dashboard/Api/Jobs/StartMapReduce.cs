@@ -3,7 +3,9 @@ namespace Cluster.Dashboard.Api;
 /// <summary>A job with a mapper and a reducer of your own to start.</summary>
 internal sealed record StartMapReduce
 {
-    /// <summary>Files, folders (read recursively) and globs (*, ?, **), as absolute paths that mean the same on every silo. At least one must match.</summary>
+    /// <summary>
+    /// Files, folders (read recursively) and globs (*, ?, **), as absolute paths that mean the same on every silo. At least one must match.
+    /// </summary>
     public required IReadOnlyList<string> Paths { get; init; }
 
     /// <summary>The full name of a public class that derives from Cluster.Data.Mapper.</summary>
@@ -12,7 +14,9 @@ internal sealed record StartMapReduce
     /// <summary>The full name of a public class that derives from Cluster.Data.Reducer.</summary>
     public required string Reducer { get; init; }
 
-    /// <summary>The assembly file that holds both, inside the folder that the silos allow; none when the silos' own assemblies hold them.</summary>
+    /// <summary>
+    /// The assembly file that holds both, inside the folder that the silos allow; none when the silos' own assemblies hold them.
+    /// </summary>
     public string? Assembly { get; init; }
 
     /// <summary>Settings handed to the mapper and the reducer before their first call.</summary>

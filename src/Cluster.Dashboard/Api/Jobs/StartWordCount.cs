@@ -3,7 +3,9 @@ namespace Cluster.Dashboard.Api;
 /// <summary>A word count to start.</summary>
 internal sealed record StartWordCount
 {
-    /// <summary>Files, folders (read recursively) and globs (*, ?, **), as absolute paths that mean the same on every silo. At least one must match.</summary>
+    /// <summary>
+    /// Files, folders (read recursively) and globs (*, ?, **), as absolute paths that mean the same on every silo. At least one must match.
+    /// </summary>
     public required IReadOnlyList<string> Paths { get; init; }
 
     /// <summary>What counts as a word: Ascii (the default), Unicode, Space or Text.</summary>

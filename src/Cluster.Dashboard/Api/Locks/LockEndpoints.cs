@@ -21,10 +21,13 @@ internal static class LockEndpoints
 
         locks.MapGet("/", ListAsync).WithName("ListLocks").WithSummary("The locks and semaphores in use, in order of names")
             .ProducesProblem(StatusCodes.Status400BadRequest);
-        locks.MapGet("/breaks", BreaksAsync).WithName("ListBrokenLocks").WithSummary("The locks that were forced open, oldest first: who did it, when and why");
+        locks.MapGet("/breaks", BreaksAsync).WithName("ListBrokenLocks")
+            .WithSummary("The locks that were forced open, oldest first: who did it, when and why");
         locks.MapGet("/{name}", GetAsync).WithName("GetLock").WithSummary("A lock in use with its holders and its queue")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status404NotFound);
-        locks.MapPost("/{name}/break", BreakAsync).WithName("BreakLock").WithSummary("Force a lock open, after this was written to the audit trail")
+        locks.MapPost("/{name}/break", BreakAsync)
+            .WithName("BreakLock")
+            .WithSummary("Force a lock open, after this was written to the audit trail")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
 
         var held = locks.MapGroup("/{name}")
@@ -97,12 +100,16 @@ internal static class LockEndpoints
         var locks = (search, semaphore, contended) == default
             ? await cluster.Client.Locks.ListAsync(prefix, limit, cancellationToken)
             : (await cluster.Client.Locks.FindAsync(
-                new LockFilter { Prefix = prefix, Text = search, IsSemaphore = semaphore, IsWaitedFor = contended }, limit, cancellationToken)).Locks;
+                new LockFilter { Prefix = prefix, Text = search, IsSemaphore = semaphore, IsWaitedFor = contended },
+                limit,
+                cancellationToken))
+                    .Locks;
         return TypedResults.Ok<IReadOnlyList<LockInUse>>([.. locks.Select(LockInUse.From)]);
     }
 
     private static async Task<Ok<IReadOnlyList<BrokenLock>>> BreaksAsync(ClusterConnection cluster, CancellationToken cancellationToken) =>
-        TypedResults.Ok<IReadOnlyList<BrokenLock>>([.. (await cluster.Client.Locks.BreaksAsync(cancellationToken)).Select(BrokenLock.From)]);
+        TypedResults.Ok<IReadOnlyList<BrokenLock>>(
+            [.. (await cluster.Client.Locks.BreaksAsync(cancellationToken)).Select(BrokenLock.From)]);
 
     private static async Task<Results<Ok<LockInUse>, ProblemHttpResult>> GetAsync(
         [Description(NameIs)] string name,

@@ -8,12 +8,16 @@ namespace Cluster.Dashboard.Api;
 /// <param name="IsSemaphore">A lock and a semaphore of the same name have nothing to do with each other.</param>
 /// <param name="Holders">Who holds it: one exclusive holder, or readers, or holders of permits.</param>
 /// <param name="Waiters">Who waits, first come first.</param>
-internal sealed record LockInUse(string Name, bool IsSemaphore, IReadOnlyList<LockInUse.Holder> Holders, IReadOnlyList<LockInUse.Waiter> Waiters)
+internal sealed record LockInUse(
+    string Name, bool IsSemaphore, IReadOnlyList<LockInUse.Holder> Holders, IReadOnlyList<LockInUse.Waiter> Waiters)
 {
     public static LockInUse From(LockStatus status) => new(
         status.Name,
         status.IsSemaphore,
-        [.. status.Holders.Select(h => new Holder(h.Client, h.Mode, h.Permits, Token(h.FencingToken), h.HeldFor.TotalSeconds, h.LeaseLeft.TotalSeconds, h.Owner))],
+        [
+            .. status.Holders.Select(h =>
+                new Holder(h.Client, h.Mode, h.Permits, Token(h.FencingToken), h.HeldFor.TotalSeconds, h.LeaseLeft.TotalSeconds, h.Owner)),
+        ],
         [.. status.Waiters.Select(w => new Waiter(w.Client, w.Mode, w.Permits, w.Position, w.WaitingFor.TotalSeconds, w.Owner))]);
 
     /// <summary>In a string: a number of more than 53 bits would be rounded by most readers of JSON.</summary>
@@ -27,7 +31,8 @@ internal sealed record LockInUse(string Name, bool IsSemaphore, IReadOnlyList<Lo
     /// <param name="HeldSeconds">For how long it has held.</param>
     /// <param name="LeaseSecondsLeft">After how long without a sign of life from the client the lock is taken away.</param>
     /// <param name="Owner">The name of the owner that took it, or null when there was none.</param>
-    internal sealed record Holder(string Client, LockMode Mode, int Permits, string FencingToken, double HeldSeconds, double LeaseSecondsLeft, string? Owner);
+    internal sealed record Holder(
+        string Client, LockMode Mode, int Permits, string FencingToken, double HeldSeconds, double LeaseSecondsLeft, string? Owner);
 
     /// <summary>Somebody who waits for a lock.</summary>
     /// <param name="Client">The client process: machine and process number.</param>

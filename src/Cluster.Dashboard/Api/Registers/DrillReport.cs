@@ -26,8 +26,12 @@ internal sealed record DrillReport(
     IReadOnlyList<DrillReport.Sample> Samples)
 {
     public static DrillReport From(PartitionDrill drill) => new(
-        drill.StartedAt, drill.Silos, drill.CutOff, drill.Phase, drill.Elapsed.TotalSeconds, drill.CutAt?.TotalSeconds, drill.HealedAt?.TotalSeconds, drill.AgreedAt?.TotalSeconds, drill.Problem,
-        [.. drill.Samples.Select(sample => new Sample(sample.At.TotalSeconds, sample.Silo, sample.Level, sample.IsRead, sample.Outcome, sample.Took.TotalSeconds, sample.Value))]);
+        drill.StartedAt, drill.Silos, drill.CutOff, drill.Phase, drill.Elapsed.TotalSeconds, drill.CutAt?.TotalSeconds,
+        drill.HealedAt?.TotalSeconds, drill.AgreedAt?.TotalSeconds, drill.Problem,
+        [
+            .. drill.Samples.Select(sample => new Sample(
+                sample.At.TotalSeconds, sample.Silo, sample.Level, sample.IsRead, sample.Outcome, sample.Took.TotalSeconds, sample.Value)),
+        ]);
 
     /// <summary>One operation of the drill.</summary>
     /// <param name="AtSeconds">When it began.</param>
@@ -37,5 +41,6 @@ internal sealed record DrillReport(
     /// <param name="Outcome">What became of it.</param>
     /// <param name="TookSeconds">How long that took.</param>
     /// <param name="Value">What was read or written.</param>
-    internal sealed record Sample(double AtSeconds, string Silo, ConsistencyKind Level, bool IsRead, PartitionOutcome Outcome, double TookSeconds, string? Value);
+    internal sealed record Sample(
+        double AtSeconds, string Silo, ConsistencyKind Level, bool IsRead, PartitionOutcome Outcome, double TookSeconds, string? Value);
 }

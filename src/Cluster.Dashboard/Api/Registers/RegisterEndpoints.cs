@@ -9,7 +9,10 @@ using Microsoft.Extensions.Primitives;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>Registers over HTTP: values of all types are shown, texts are written; what is wrong with a request is said by <see cref="ProblemHandler"/>.</summary>
+/// <summary>
+/// Registers over HTTP: values of all types are shown, texts are written; what is wrong with a request is said by
+/// <see cref="ProblemHandler"/>.
+/// </summary>
 internal static partial class RegisterEndpoints
 {
     public const string SessionHeader = "Register-Session";
@@ -20,35 +23,45 @@ internal static partial class RegisterEndpoints
     private const string NameIs = "The register, percent-encoded: a slash in a name is %2F.";
 
     private const string LevelIs =
-        "What the operation promises: strong (the default), bounded:SECONDS, session, eventual, weak or replicas:READ,WRITE. The header Register-Level says the same.";
+        "What the operation promises: strong (the default), bounded:SECONDS, session, eventual, weak or replicas:READ,WRITE. "
+        + "The header Register-Level says the same.";
 
     public static void MapRegisters(this IEndpointRouteBuilder api)
     {
         var registers = api.MapGroup("/registers").WithTags("Registers")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
 
-        registers.MapGet("/", ListAsync).WithName("ListRegisters").WithSummary("The registers that exist, in order of names, with their replicas");
+        registers.MapGet("/", ListAsync).WithName("ListRegisters")
+            .WithSummary("The registers that exist, in order of names, with their replicas");
         registers.MapGet("/{name}", ReadAsync).WithName("ReadRegister").WithSummary("What a register holds; its version is the ETag")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         registers.MapPut("/{name}", WriteAsync).WithName("WriteRegister")
-            .WithSummary("Write a register; with If-Match only over that version, with If-None-Match: * only if it is absent (compare-and-set)")
+            .WithSummary(
+                "Write a register; with If-Match only over that version, with If-None-Match: * only if it is absent (compare-and-set)")
             .ProducesProblem(StatusCodes.Status412PreconditionFailed).ProducesProblem(StatusCodes.Status504GatewayTimeout);
         registers.MapDelete("/{name}", DeleteAsync).WithName("DeleteRegister")
             .WithSummary("Make a register absent; with If-Match only at that version (compare-and-delete). The deletion has a version, too")
             .ProducesProblem(StatusCodes.Status412PreconditionFailed).ProducesProblem(StatusCodes.Status504GatewayTimeout);
         registers.MapGet("/{name}/watch", Watch).WithName("WatchRegister")
-            .WithSummary("What a register holds and then each newer value, as server-sent events; Last-Event-ID goes on behind that version")
+            .WithSummary(
+                "What a register holds and then each newer value, as server-sent events; Last-Event-ID goes on behind that version")
             .Produces<RegisterRead>(StatusCodes.Status200OK, "text/event-stream");
-        registers.MapGet("/{name}/replicas", ReplicasAsync).WithName("DescribeRegister").WithSummary("Where a register's replicas are and how they stand")
+        registers.MapGet("/{name}/replicas", ReplicasAsync)
+            .WithName("DescribeRegister")
+            .WithSummary("Where a register's replicas are and how they stand")
             .ProducesProblem(StatusCodes.Status404NotFound);
 
         MapDiscovery(api, registers);
         api.MapGet("/register-statistics", StatisticsAsync).WithTags("Registers").WithName("GetRegisterStatistics")
-            .WithSummary("What each level has cost and how stale it was, since the silos started").ProducesProblem(StatusCodes.Status503ServiceUnavailable);
+            .WithSummary("What each level has cost and how stale it was, since the silos started")
+            .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
         api.MapPost("/register-drill", StartDrillAsync).WithTags("Registers").WithName("StartRegisterDrill")
             .WithSummary("Cut silos off from the others for registers, for a while, and see what becomes of operations on both sides")
-            .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
-        api.MapGet("/register-drill", GetDrillAsync).WithTags("Registers").WithName("GetRegisterDrill").WithSummary("The last drill, as far as it has come")
+            .ProducesProblem(StatusCodes.Status400BadRequest)
+            .ProducesProblem(StatusCodes.Status409Conflict)
+            .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
+        api.MapGet("/register-drill", GetDrillAsync).WithTags("Registers").WithName("GetRegisterDrill")
+            .WithSummary("The last drill, as far as it has come")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
     }
 
@@ -68,7 +81,8 @@ internal static partial class RegisterEndpoints
     }
 
     private static async Task<Results<Ok<RegisterRead>, StatusCodeHttpResult, ProblemHttpResult>> ReadAsync(
-        [Description(NameIs)] string name, HttpContext context, ClusterConnection cluster, [Description(LevelIs)] string? level = null, CancellationToken cancellationToken = default)
+        [Description(NameIs)] string name, HttpContext context, ClusterConnection cluster, [Description(LevelIs)] string? level = null,
+        CancellationToken cancellationToken = default)
     {
         name = NameOf(context, name);
         var operation = Operation(context, level);
@@ -88,7 +102,8 @@ internal static partial class RegisterEndpoints
     }
 
     private static async Task<Results<Ok<RegisterWritten>, ProblemHttpResult>> WriteAsync(
-        [Description(NameIs)] string name, WriteRegister request, HttpContext context, ClusterConnection cluster, [Description(LevelIs)] string? level = null, CancellationToken cancellationToken = default)
+        [Description(NameIs)] string name, WriteRegister request, HttpContext context, ClusterConnection cluster,
+        [Description(LevelIs)] string? level = null, CancellationToken cancellationToken = default)
     {
         name = NameOf(context, name);
         var operation = Operation(context, level);
@@ -105,7 +120,8 @@ internal static partial class RegisterEndpoints
     }
 
     private static async Task<Results<Ok<RegisterWritten>, ProblemHttpResult>> DeleteAsync(
-        [Description(NameIs)] string name, HttpContext context, ClusterConnection cluster, [Description(LevelIs)] string? level = null, CancellationToken cancellationToken = default)
+        [Description(NameIs)] string name, HttpContext context, ClusterConnection cluster, [Description(LevelIs)] string? level = null,
+        CancellationToken cancellationToken = default)
     {
         name = NameOf(context, name);
         var operation = Operation(context, level);
@@ -148,8 +164,11 @@ internal static partial class RegisterEndpoints
         [Description("Begin with what is newer than this version; the header Last-Event-ID says the same.")] string? after = null,
         CancellationToken cancellationToken = default)
     {
-        var known = (after ?? context.Request.Headers["Last-Event-ID"].ToString()) is { Length: > 0 } version ? Version(version) : (RegisterVersion?)null;
-        return TypedResults.ServerSentEvents(WatchAsync(cluster.Client.Registers.Get<AnyValue>(NameOf(context, name)), known, cancellationToken));
+        var known = (after ?? context.Request.Headers["Last-Event-ID"].ToString()) is { Length: > 0 } version
+            ? Version(version)
+            : (RegisterVersion?)null;
+        return TypedResults.ServerSentEvents(
+            WatchAsync(cluster.Client.Registers.Get<AnyValue>(NameOf(context, name)), known, cancellationToken));
     }
 
     private static async IAsyncEnumerable<SseItem<RegisterRead>> WatchAsync(
@@ -158,7 +177,10 @@ internal static partial class RegisterEndpoints
         await using var values = register.WatchAsync(after, cancellationToken).GetAsyncEnumerator(cancellationToken);
         while (await NextAsync(values, cancellationToken))
         {
-            yield return new SseItem<RegisterRead>(RegisterRead.From(register.Name, values.Current)) { EventId = values.Current.Version.ToString() };
+            yield return new SseItem<RegisterRead>(RegisterRead.From(register.Name, values.Current))
+            {
+                EventId = values.Current.Version.ToString(),
+            };
         }
     }
 
@@ -220,19 +242,25 @@ internal static partial class RegisterEndpoints
         }
         catch (FormatException e)
         {
-            throw new ArgumentException($"The header {SessionHeader} is no session: {e.Message} Send what an earlier answer had in this header, or leave it out to begin a session.", e);
+            throw new ArgumentException(
+                $"The header {SessionHeader} is no session: "
+                    + $"{e.Message} Send what an earlier answer had in this header, or leave it out to begin a session.",
+                e);
         }
     }
 
     /// <summary>The version that a compare-and-set expects; null when the request is for none.</summary>
-    private static RegisterVersion? Expected(HttpContext context) => (context.Request.Headers.IfMatch, context.Request.Headers.IfNoneMatch) switch
-    {
-        ({ Count: 0 }, { Count: 0 }) => null,
-        ({ Count: 0 }, ["*"]) => RegisterVersion.None,
-        ([{ Length: > 2 } tag], { Count: 0 }) when tag[0] == '"' && tag[^1] == '"' => Version(tag[1..^1]),
-        ([{ } tag], { Count: 0 }) => throw new ArgumentException($"""If-Match is {tag}; it takes one version in quotes, as the ETag of an answer has it, such as "0.0.12"."""),
-        _ => throw new ArgumentException("""A write takes If-Match with one version in quotes, such as "0.0.12", or If-None-Match: *, and not both."""),
-    };
+    private static RegisterVersion? Expected(HttpContext context) =>
+        (context.Request.Headers.IfMatch, context.Request.Headers.IfNoneMatch) switch
+        {
+            ({ Count: 0 }, { Count: 0 }) => null,
+            ({ Count: 0 }, ["*"]) => RegisterVersion.None,
+            ([{ Length: > 2 } tag], { Count: 0 }) when tag[0] == '"' && tag[^1] == '"' => Version(tag[1..^1]),
+            ([{ } tag], { Count: 0 }) => throw new ArgumentException(
+                $"""If-Match is {tag}; it takes one version in quotes, as the ETag of an answer has it, such as "0.0.12"."""),
+            _ => throw new ArgumentException(
+                """A write takes If-Match with one version in quotes, such as "0.0.12", or If-None-Match: *, and not both."""),
+        };
 
     private static RegisterVersion Version(string text)
     {

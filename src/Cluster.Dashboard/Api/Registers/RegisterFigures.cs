@@ -10,7 +10,8 @@ internal sealed record RegisterFigures(IReadOnlyList<RegisterFigures.Use> Levels
     public static RegisterFigures From(RegisterStatistics statistics) => new(
         [
             .. statistics.Levels.Select(use => new Use(
-                use.Level, use.IsRead, use.Latency.Count, use.Failed, Seconds(use.Latency, .5), Seconds(use.Latency, .99), Seconds(use.Staleness, .5), Seconds(use.Staleness, .99))),
+                use.Level, use.IsRead, use.Latency.Count, use.Failed, Seconds(use.Latency, .5), Seconds(use.Latency, .99),
+                Seconds(use.Staleness, .5), Seconds(use.Staleness, .99))),
         ],
         statistics.Owed);
 
@@ -26,5 +27,6 @@ internal sealed record RegisterFigures(IReadOnlyList<RegisterFigures.Use> Levels
     /// <param name="MedianStaleSeconds">The median of how old what was read may have been.</param>
     /// <param name="P99StaleSeconds">99 of 100 were no older.</param>
     internal sealed record Use(
-        ConsistencyKind Level, bool IsRead, long Count, long Failed, double? MedianSeconds, double? P99Seconds, double? MedianStaleSeconds, double? P99StaleSeconds);
+        ConsistencyKind Level, bool IsRead, long Count, long Failed, double? MedianSeconds, double? P99Seconds, double? MedianStaleSeconds,
+        double? P99StaleSeconds);
 }

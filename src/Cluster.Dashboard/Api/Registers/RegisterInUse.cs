@@ -13,14 +13,17 @@ namespace Cluster.Dashboard.Api;
 /// <param name="Home">The silo that carries out strong operations.</param>
 /// <param name="Replicas">In the order of their silos' names.</param>
 internal sealed record RegisterInUse(
-    string Name, RegisterType Type, bool Exists, string Version, bool Agrees, int Shard, long Epoch, string Home, IReadOnlyList<RegisterInUse.Replica> Replicas)
+    string Name, RegisterType Type, bool Exists, string Version, bool Agrees, int Shard, long Epoch, string Home,
+    IReadOnlyList<RegisterInUse.Replica> Replicas)
 {
     public static RegisterInUse From(RegisterStatus status) => new(
         status.Name, status.Type, status.Exists, status.Version.ToString(), status.Agrees, status.Shard, status.Epoch, status.Home,
         [
             .. status.Replicas.Select(replica => new Replica(
-                replica.Silo, replica.IsReachable, replica.Votes, replica.Exists, replica.Version.ToString(), replica.StrongVersion.ToString(), replica.Bytes,
-                replica.Fingerprint, replica.IsBehind, replica.BehindFor?.TotalSeconds, replica.Since?.TotalSeconds, replica.Staleness?.TotalSeconds)),
+                replica.Silo, replica.IsReachable, replica.Votes, replica.Exists, replica.Version.ToString(),
+                replica.StrongVersion.ToString(), replica.Bytes,
+                replica.Fingerprint, replica.IsBehind, replica.BehindFor?.TotalSeconds, replica.Since?.TotalSeconds,
+                replica.Staleness?.TotalSeconds)),
         ]);
 
     /// <summary>One replica of a register.</summary>
@@ -35,7 +38,9 @@ internal sealed record RegisterInUse(
     /// <param name="IsBehind">Whether another replica holds something newer.</param>
     /// <param name="BehindSeconds">For how long at least; 0 when it is not behind, null when that is not known.</param>
     /// <param name="SinceSeconds">How long it has held what it holds; null when since before the silo started.</param>
-    /// <param name="StaleSeconds">How long ago it found itself in agreement with a majority; null when it has not compared since the silo started.</param>
+    /// <param name="StaleSeconds">
+    /// How long ago it found itself in agreement with a majority; null when it has not compared since the silo started.
+    /// </param>
     internal sealed record Replica(
         string Silo,
         bool IsReachable,

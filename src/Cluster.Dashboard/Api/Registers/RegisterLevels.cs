@@ -20,7 +20,9 @@ internal static class RegisterLevels
 
         if (session is not null)
         {
-            throw new ArgumentException($"The header {RegisterEndpoints.SessionHeader} is for the level session; this request asks for {text}. Leave one of the two out.");
+            throw new ArgumentException(
+                $"The header {RegisterEndpoints.SessionHeader} is for the level session; this request asks for {text}. "
+                + $"Leave one of the two out.");
         }
 
         var level = LevelText.Parse(text.Length == 0 ? "strong" : text) ?? throw new ArgumentException(

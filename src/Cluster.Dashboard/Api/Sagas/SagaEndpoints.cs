@@ -25,7 +25,8 @@ internal static class SagaEndpoints
 
         var saga = sagas.MapGroup("/{id}").ProducesProblem(StatusCodes.Status404NotFound);
         saga.MapGet("/", GetAsync).WithName("GetSaga").WithSummary("A saga with its steps, its state and what operators did");
-        saga.MapGet("/history", GetHistoryAsync).WithName("GetSagaHistory").WithSummary("How a saga's steps and compensations went: input, output, errors, attempts and times");
+        saga.MapGet("/history", GetHistoryAsync).WithName("GetSagaHistory")
+            .WithSummary("How a saga's steps and compensations went: input, output, errors, attempts and times");
         saga.MapGet("/watch", Watch).WithName("WatchSaga").WithSummary("A saga now and at each change to its end, one JSON object a line")
             .Produces<SagaStatus>(StatusCodes.Status200OK, NdJson<SagaStatus>.ContentType);
         saga.MapPost("/retry", RetryAsync).WithName("RetrySaga").WithSummary("Try now what waits for its next attempt")
@@ -68,7 +69,8 @@ internal static class SagaEndpoints
     private static async Task<Ok<IReadOnlyList<SagaKind>>> ListKindsAsync(ClusterConnection cluster, CancellationToken cancellationToken) =>
         TypedResults.Ok(await cluster.Client.Sagas.ListKindsAsync(cancellationToken));
 
-    private static async Task<Accepted<SagaAccepted>> StartAsync(StartSaga request, ClusterConnection cluster, CancellationToken cancellationToken)
+    private static async Task<Accepted<SagaAccepted>> StartAsync(
+        StartSaga request, ClusterConnection cluster, CancellationToken cancellationToken)
     {
         if (string.IsNullOrEmpty(request.Kind))
         {
@@ -76,7 +78,8 @@ internal static class SagaEndpoints
         }
 
         var state = request.State.ValueKind == JsonValueKind.Undefined ? "{}" : request.State.GetRawText();
-        var saga = await cluster.Client.Sagas.StartFromJsonAsync(request.Kind, request.Id ?? Guid.CreateVersion7().ToString("N"), state, cancellationToken);
+        var saga = await cluster.Client.Sagas.StartFromJsonAsync(
+            request.Kind, request.Id ?? Guid.CreateVersion7().ToString("N"), state, cancellationToken);
         return TypedResults.Accepted($"{Urls.Api}/sagas/{Uri.EscapeDataString(saga.Id)}", new SagaAccepted(saga.Id, saga.IsNew));
     }
 
@@ -93,17 +96,21 @@ internal static class SagaEndpoints
         new(cluster.Client.Sagas.Get(id).WatchAsync(cancellationToken));
 
     private static async Task<NoContent> RetryAsync(
-        [Description("The saga.")] string id, MendSaga request, HttpContext context, ClusterConnection cluster, CancellationToken cancellationToken)
+        [Description("The saga.")] string id, MendSaga request, HttpContext context, ClusterConnection cluster,
+        CancellationToken cancellationToken)
     {
-        await cluster.Client.Sagas.Get(id).RetryAsync(request.Reason, request.Step, AccessUsers.NameOf(context.User, request.By, Nobody), cancellationToken);
+        await cluster.Client.Sagas.Get(id)
+            .RetryAsync(request.Reason, request.Step, AccessUsers.NameOf(context.User, request.By, Nobody), cancellationToken);
         return TypedResults.NoContent();
     }
 
     private static async Task<NoContent> SkipAsync(
-        [Description("The saga.")] string id, MendSaga request, HttpContext context, ClusterConnection cluster, CancellationToken cancellationToken)
+        [Description("The saga.")] string id, MendSaga request, HttpContext context, ClusterConnection cluster,
+        CancellationToken cancellationToken)
     {
         var step = request.Step ?? throw new ArgumentException("step is missing: it names the step to skip.");
-        await cluster.Client.Sagas.Get(id).SkipAsync(step, request.Reason, AccessUsers.NameOf(context.User, request.By, Nobody), cancellationToken);
+        await cluster.Client.Sagas.Get(id)
+            .SkipAsync(step, request.Reason, AccessUsers.NameOf(context.User, request.By, Nobody), cancellationToken);
         return TypedResults.NoContent();
     }
 
@@ -138,9 +145,11 @@ internal static class SagaEndpoints
     }
 
     private static async Task<NoContent> CancelAsync(
-        [Description("The saga.")] string id, MendSaga request, HttpContext context, ClusterConnection cluster, CancellationToken cancellationToken)
+        [Description("The saga.")] string id, MendSaga request, HttpContext context, ClusterConnection cluster,
+        CancellationToken cancellationToken)
     {
-        await cluster.Client.Sagas.Get(id).CancelAsync(request.Reason, AccessUsers.NameOf(context.User, request.By, Nobody), cancellationToken);
+        await cluster.Client.Sagas.Get(id)
+            .CancelAsync(request.Reason, AccessUsers.NameOf(context.User, request.By, Nobody), cancellationToken);
         return TypedResults.NoContent();
     }
 }

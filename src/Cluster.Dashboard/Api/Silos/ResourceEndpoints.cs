@@ -59,7 +59,10 @@ internal static class ResourceEndpoints
     }
 
     private static async Task<Accepted<IReadOnlyList<ResourceStatus>>> ScaleAsync(
-        [Description("The group, such as silo.")] string group, ReplicaCount replicas, LocalEngine engine, CancellationToken cancellationToken) =>
+        [Description("The group, such as silo.")] string group,
+        ReplicaCount replicas,
+        LocalEngine engine,
+        CancellationToken cancellationToken) =>
         TypedResults.Accepted((string?)null, await Control(engine).ScaleAsync(group, replicas.Count, cancellationToken));
 
     private static ControlClient Control(LocalEngine engine) => engine.Control ?? throw new NotManagedHereException();

@@ -6,10 +6,14 @@ namespace Cluster.Dashboard.Api;
 /// <summary>A query over files that the silos can read.</summary>
 internal sealed record RunSql
 {
-    /// <summary>The query, in DuckDB's SQL, with $name where a value belongs. Files, folders and globs stand in single quotes where tables do.</summary>
+    /// <summary>
+    /// The query, in DuckDB's SQL, with $name where a value belongs. Files, folders and globs stand in single quotes where tables do.
+    /// </summary>
     public required string Query { get; init; }
 
-    /// <summary>The values by name, without the $. Null, true and false, numbers, texts and lists of these; they never become part of the SQL text.</summary>
+    /// <summary>
+    /// The values by name, without the $. Null, true and false, numbers, texts and lists of these; they never become part of the SQL text.
+    /// </summary>
     public IReadOnlyDictionary<string, JsonElement> Parameters { get; init; } = new Dictionary<string, JsonElement>();
 
     /// <summary>How many rows to give at most; all by default.</summary>
@@ -28,7 +32,8 @@ internal sealed record RunSql
             throw new ArgumentException($"maxRows is {MaxRows}; it must be 0 or more.");
         }
 
-        var query = SqlQuery.FromText(Query, Parameters.ToDictionary(parameter => parameter.Key, parameter => Value(parameter.Key, parameter.Value)));
+        var query = SqlQuery.FromText(
+            Query, Parameters.ToDictionary(parameter => parameter.Key, parameter => Value(parameter.Key, parameter.Value)));
         (query.MaxRows, query.Folder) = (MaxRows, folder);
         return query;
     }
@@ -41,7 +46,8 @@ internal sealed record RunSql
         JsonValueKind.String => value.GetString(),
         JsonValueKind.Number => value.TryGetInt64(out var whole) ? whole : value.GetDouble(),
         JsonValueKind.Array => List([.. value.EnumerateArray().Select(item => Value(name, item))]),
-        _ => throw new ArgumentException($"parameters.{name} is an object; it must be null, true, false, a number, a text or a list of these."),
+        _ => throw new ArgumentException(
+            $"parameters.{name} is an object; it must be null, true, false, a number, a text or a list of these."),
     };
 
     /// <summary>JSON has one type of number, and a list in SQL has one type of element: 1 beside 2.5 is 1.0.</summary>

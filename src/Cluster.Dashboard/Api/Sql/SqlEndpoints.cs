@@ -10,8 +10,10 @@ internal static class SqlEndpoints
 {
     // A POST, though it changes nothing: addresses are logged on their way, and a query may have secrets.
     public static void MapSql(this IEndpointRouteBuilder api) => api.MapPost("/sql", RunAsync).WithTags("SQL").WithName("RunSql")
-        .WithSummary("Run a query over files; its rows come as one JSON object a line, as CSV or as Arrow. It is cancelled when the caller leaves")
-        .Produces<Dictionary<string, JsonElement>>(StatusCodes.Status200OK, NdJson<object>.ContentType, SqlRowsResult.Csv, SqlArrowResult.ContentType)
+        .WithSummary(
+            "Run a query over files; its rows come as one JSON object a line, as CSV or as Arrow. It is cancelled when the caller leaves")
+        .Produces<Dictionary<string, JsonElement>>(
+            StatusCodes.Status200OK, NdJson<object>.ContentType, SqlRowsResult.Csv, SqlArrowResult.ContentType)
         .ProducesProblem(StatusCodes.Status400BadRequest)
         .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
 
@@ -20,7 +22,9 @@ internal static class SqlEndpoints
         HttpRequest http,
         ClusterConnection cluster,
         LocalEngine engine,
-        [Description("How to write the rows: json, csv or arrow. Without it the header Accept decides, and without that it is json.")] string? format = null,
+        [Description(
+            "How to write the rows: json, csv or arrow. "
+            + "Without it the header Accept decides, and without that it is json.")] string? format = null,
         [Description("Whether CSV keeps strings such as =1+1 and 007 as text in a spreadsheet, by an apostrophe before them.")]
         bool spreadsheet = false,
         CancellationToken cancellationToken = default)
@@ -50,6 +54,8 @@ internal static class SqlEndpoints
     {
         string[] known = [SqlRowsResult.Csv, SqlArrowResult.ContentType, NdJson<object>.ContentType, "application/json", "*/*"];
         return http.GetTypedHeaders().Accept.OrderByDescending(type => type.Quality ?? 1)
-            .Select(type => type.MediaType.Value).FirstOrDefault(type => known.Contains(type, StringComparer.OrdinalIgnoreCase))?.ToLowerInvariant();
+            .Select(type => type.MediaType.Value)
+            .FirstOrDefault(type => known.Contains(type, StringComparer.OrdinalIgnoreCase))
+            ?.ToLowerInvariant();
     }
 }

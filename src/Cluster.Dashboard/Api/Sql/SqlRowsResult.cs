@@ -6,7 +6,9 @@ using Cluster.Sql;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>The rows of a query, written no faster than they are read: beside the result's own bytes only a few rows are in memory.</summary>
+/// <summary>
+/// The rows of a query, written no faster than they are read: beside the result's own bytes only a few rows are in memory.
+/// </summary>
 internal sealed class SqlRowsResult(SqlTable table, SqlCsv? csv) : IResult
 {
     public const string Csv = "text/csv";
@@ -36,7 +38,8 @@ internal sealed class SqlRowsResult(SqlTable table, SqlCsv? csv) : IResult
 
         if (plan is not null)
         {
-            response.Headers[Plan] = JsonSerializer.Serialize(new { reason = plan.Reason, silos = plan.Parts.Select(part => part.Silo).Distinct() });
+            response.Headers[Plan] = JsonSerializer.Serialize(
+                new { reason = plan.Reason, silos = plan.Parts.Select(part => part.Silo).Distinct() });
         }
     }
 

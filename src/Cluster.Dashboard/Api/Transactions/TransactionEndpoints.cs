@@ -16,14 +16,18 @@ internal static class TransactionEndpoints
         var transactions = api.MapGroup("/transactions").WithTags("Transactions")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
 
-        transactions.MapGet("/", ListAsync).WithName("ListTransactions").WithSummary("Attempts at transactions, the newest first; each silo remembers its last 1,000 until it ends");
-        transactions.MapGet("/{name}", GetAsync).WithName("GetTransaction").WithSummary("What happened to an attempt at a transaction, where and when")
+        transactions.MapGet("/", ListAsync).WithName("ListTransactions")
+            .WithSummary("Attempts at transactions, the newest first; each silo remembers its last 1,000 until it ends");
+        transactions.MapGet("/{name}", GetAsync)
+            .WithName("GetTransaction")
+            .WithSummary("What happened to an attempt at a transaction, where and when")
             .ProducesProblem(StatusCodes.Status404NotFound);
         transactions.MapPost("/{name}/resolve", ResolveAsync).WithName("ResolveTransaction")
             .WithSummary("Let the participants of an undecided transaction finish it now; forces no outcome")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         api.MapGet("/transaction-statistics", StatisticsAsync).WithTags("Transactions").WithName("GetTransactionStatistics")
-            .WithSummary("How transactions go: commits, aborts by cause, latency, and how many are in doubt now").ProducesProblem(StatusCodes.Status503ServiceUnavailable);
+            .WithSummary("How transactions go: commits, aborts by cause, latency, and how many are in doubt now")
+            .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
     }
 
     private static async Task<Ok<IReadOnlyList<TransactionSeen>>> ListAsync(
@@ -51,7 +55,9 @@ internal static class TransactionEndpoints
 
     private static async Task<Results<Ok<TransactionSeen>, ProblemHttpResult>> GetAsync(
         [Description(NameIs)] string name, ClusterConnection cluster, CancellationToken cancellationToken) =>
-        await cluster.Client.Transactions.DescribeAsync(name, cancellationToken) is { } status ? TypedResults.Ok(TransactionSeen.From(status)) : NotRemembered(name);
+        await cluster.Client.Transactions.DescribeAsync(name, cancellationToken) is { } status
+            ? TypedResults.Ok(TransactionSeen.From(status))
+            : NotRemembered(name);
 
     private static async Task<Results<Ok<TransactionSeen>, ProblemHttpResult>> ResolveAsync(
         [Description(NameIs)] string name, ClusterConnection cluster, TransactionWatch watch, CancellationToken cancellationToken)
@@ -63,8 +69,11 @@ internal static class TransactionEndpoints
             null => NotRemembered(name),
             { IsDecided: true } => TypedResults.Ok(TransactionSeen.From(status)),
             { State: TransactionState.Active } => TypedResults.Problem(
-                $"Transaction {name} is still running: its code decides whether it asks for a commit. Nothing was done.", statusCode: StatusCodes.Status409Conflict),
-            _ => TypedResults.Problem($"Transaction {name} is still undecided: it is decided as soon as a majority of silos is there.", statusCode: StatusCodes.Status409Conflict),
+                $"Transaction {name} is still running: its code decides whether it asks for a commit. Nothing was done.",
+                statusCode: StatusCodes.Status409Conflict),
+            _ => TypedResults.Problem(
+                $"Transaction {name} is still undecided: it is decided as soon as a majority of silos is there.",
+                statusCode: StatusCodes.Status409Conflict),
         };
     }
 
@@ -72,5 +81,6 @@ internal static class TransactionEndpoints
         TypedResults.Ok(TransactionFigures.From(await cluster.Client.Transactions.StatisticsAsync(cancellationToken)));
 
     private static ProblemHttpResult NotRemembered(string name) =>
-        TypedResults.Problem($"No silo remembers a transaction {name}. They remember the last 1,000 each.", statusCode: StatusCodes.Status404NotFound);
+        TypedResults.Problem(
+            $"No silo remembers a transaction {name}. They remember the last 1,000 each.", statusCode: StatusCodes.Status404NotFound);
 }

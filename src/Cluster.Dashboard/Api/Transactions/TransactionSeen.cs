@@ -11,7 +11,8 @@ namespace Cluster.Dashboard.Api;
 /// <param name="Participants">Who took part: grains by their identities, "register NAME", "lock NAME", and others by their names.</param>
 /// <param name="Events">What happened, in order of time.</param>
 internal sealed record TransactionSeen(
-    string Name, int Attempt, TransactionState State, TransactionAbortCause? Cause, DateTimeOffset StartedAt, IReadOnlyList<string> Participants, IReadOnlyList<TransactionSeen.Event> Events)
+    string Name, int Attempt, TransactionState State, TransactionAbortCause? Cause, DateTimeOffset StartedAt,
+    IReadOnlyList<string> Participants, IReadOnlyList<TransactionSeen.Event> Events)
 {
     public static TransactionSeen From(TransactionStatus status) => new(
         status.Name,
@@ -20,7 +21,10 @@ internal sealed record TransactionSeen(
         status.Cause,
         status.StartedAt,
         status.Participants,
-        [.. status.Events.Select(one => new Event(one.At, one.Kind, one.Participant, one.Silo, one.Item, one.WaitsFor, one.Cause, one.Declared))]);
+        [
+            .. status.Events.Select(
+                one => new Event(one.At, one.Kind, one.Participant, one.Silo, one.Item, one.WaitsFor, one.Cause, one.Declared)),
+        ]);
 
     /// <summary>Something that happened to it.</summary>
     /// <param name="At">When, by the clock of the process where it happened.</param>
@@ -32,5 +36,6 @@ internal sealed record TransactionSeen(
     /// <param name="Cause">Why it was aborted.</param>
     /// <param name="Declared">Of how many declared transactions it is a batch; 0 for others.</param>
     internal sealed record Event(
-        DateTimeOffset At, TransactionEventKind Kind, string? Participant, string? Silo, string? Item, IReadOnlyList<string> WaitsFor, TransactionAbortCause? Cause, int Declared);
+        DateTimeOffset At, TransactionEventKind Kind, string? Participant, string? Silo, string? Item, IReadOnlyList<string> WaitsFor,
+        TransactionAbortCause? Cause, int Declared);
 }

@@ -36,7 +36,8 @@ internal static class Format
 
     public static string Rate(double bytesPerSecond) => $"{Bytes(bytesPerSecond)}/s";
 
-    public static string Percent(double percent) => $"{percent.ToString(percent is > 0 and < 9.95 ? "0.0" : "0", CultureInfo.InvariantCulture)} %";
+    public static string Percent(double percent) =>
+        $"{percent.ToString(percent is > 0 and < 9.95 ? "0.0" : "0", CultureInfo.InvariantCulture)} %";
 
     public static string Duration(TimeSpan duration) => duration switch
     {

@@ -11,5 +11,6 @@ internal static class LockWords
         _ => mode.ToString().ToLowerInvariant(),
     };
 
-    public static string PerSecond(double rate) => $"{(rate < 9.95 ? FormattableString.Invariant($"{rate:0.#}") : Format.Count((long)Math.Round(rate)))}/s";
+    public static string PerSecond(double rate) =>
+        $"{(rate < 9.95 ? FormattableString.Invariant($"{rate:0.#}") : Format.Count((long)Math.Round(rate)))}/s";
 }

@@ -36,7 +36,8 @@ internal static class TransactionWords
     {
         TransactionEventKind.Begun when seen.Declared > 0 => $"the attempt began: a batch of {seen.Declared} declared transaction(s)",
         TransactionEventKind.Begun => seen.Participant is null ? "the attempt began" : "first call",
-        TransactionEventKind.Waits => $"waits for the lock of {seen.Item}{(seen.WaitsFor.Count > 0 ? $", held by {string.Join(", ", seen.WaitsFor)}" : "")}",
+        TransactionEventKind.Waits =>
+            $"waits for the lock of {seen.Item}{(seen.WaitsFor.Count > 0 ? $", held by {string.Join(", ", seen.WaitsFor)}" : "")}",
         TransactionEventKind.Granted => $"got the lock of {seen.Item}",
         TransactionEventKind.Validated => "its reads hold",
         TransactionEventKind.Asked => "asked for the commit",
@@ -51,5 +52,6 @@ internal static class TransactionWords
     public static string Grain(string participant) => participant.Length <= 28 ? participant : $"{participant[..12]}…{participant[^15..]}";
 
     private static bool IsWaiting(TransactionStatus status) =>
-        status.Events.Where(one => one.Participant is not null).GroupBy(one => (one.Participant, one.Item)).Any(group => group.Last().Kind == TransactionEventKind.Waits);
+        status.Events.Where(one => one.Participant is not null).GroupBy(one => (one.Participant, one.Item))
+            .Any(group => group.Last().Kind == TransactionEventKind.Waits);
 }

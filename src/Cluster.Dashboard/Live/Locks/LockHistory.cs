@@ -35,5 +35,6 @@ internal sealed class LockHistory
     }
 
     /// <summary>A shard of names that has moved counts anew, and the sum falls: of that second nothing is known.</summary>
-    private static double? Rate(long now, long? before, double seconds) => before is { } from && seconds > 0 && now >= from ? (now - from) / seconds : null;
+    private static double? Rate(long now, long? before, double seconds) =>
+        before is { } from && seconds > 0 && now >= from ? (now - from) / seconds : null;
 }

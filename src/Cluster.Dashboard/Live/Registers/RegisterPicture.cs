@@ -7,4 +7,5 @@ namespace Cluster.Dashboard.Live;
 /// <param name="Statistics">What each level has cost since the silos started.</param>
 /// <param name="AllowsDrills">Whether the cluster lets somebody cut silos off.</param>
 /// <param name="Drill">The last partition drill, with all of its samples; null when there was none.</param>
-public sealed record RegisterPicture(IReadOnlyList<RegisterStatus> Registers, RegisterStatistics Statistics, bool AllowsDrills, PartitionDrill? Drill);
+public sealed record RegisterPicture(
+    IReadOnlyList<RegisterStatus> Registers, RegisterStatistics Statistics, bool AllowsDrills, PartitionDrill? Drill);

@@ -2,7 +2,10 @@ using Cluster.Registers;
 
 namespace Cluster.Dashboard.Live;
 
-/// <summary>One operation of each level, read and write, so that an idle cluster shows what each costs. Failures are counted by the silos; here they are nobody's loss.</summary>
+/// <summary>
+/// One operation of each level, read and write, so that an idle cluster shows what each costs. Failures are counted by the silos; here they
+/// are nobody's loss.
+/// </summary>
 internal sealed class RegisterProbe
 {
     private const string Name = "dashboard probe/";
@@ -21,7 +24,8 @@ internal sealed class RegisterProbe
             ConsistencyLevel.Weak,
             ConsistencyLevel.Replicas(2, 2),
         ];
-        await Task.WhenAll(levels.Select(level => TryAsync(registers.Get<long>(Name + level.ToString().ToLowerInvariant()), level, cancellationToken)));
+        await Task.WhenAll(
+            levels.Select(level => TryAsync(registers.Get<long>(Name + level.ToString().ToLowerInvariant()), level, cancellationToken)));
     }
 
     private async Task TryAsync(Register<long> register, ConsistencyLevel level, CancellationToken cancellationToken)

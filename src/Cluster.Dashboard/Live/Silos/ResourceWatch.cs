@@ -3,7 +3,8 @@ using System.Text.Json;
 namespace Cluster.Dashboard.Live;
 
 /// <summary>Follows the AppHost's resources and comes back by itself when the connection is lost.</summary>
-internal sealed partial class ResourceWatch(LocalEngine engine, LiveState live, TimeProvider time, ILogger<ResourceWatch> logger) : BackgroundService
+internal sealed partial class ResourceWatch(LocalEngine engine, LiveState live, TimeProvider time, ILogger<ResourceWatch> logger)
+    : BackgroundService
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 

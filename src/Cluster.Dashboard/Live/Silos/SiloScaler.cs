@@ -1,8 +1,8 @@
 namespace Cluster.Dashboard.Live;
 
 /// <summary>
-/// Runs as many silos as the load asks for, through the engine that started this dashboard. <c>Cluster:Dashboard:Scaling</c> gives the range, such as <c>3..6</c>;
-/// without it nothing is scaled.
+/// Runs as many silos as the load asks for, through the engine that started this dashboard. <c>Cluster:Dashboard:Scaling</c> gives the
+/// range, such as <c>3..6</c>; without it nothing is scaled.
 /// </summary>
 internal sealed partial class SiloScaler : BackgroundService
 {
@@ -18,7 +18,8 @@ internal sealed partial class SiloScaler : BackgroundService
     private readonly ILogger<SiloScaler> _logger;
 
     /// <exception cref="ClusterException">The range is none, or there is nothing to scale with.</exception>
-    public SiloScaler(IConfiguration configuration, LocalEngine engine, ClusterConnection cluster, TimeProvider time, ILogger<SiloScaler> logger)
+    public SiloScaler(
+        IConfiguration configuration, LocalEngine engine, ClusterConnection cluster, TimeProvider time, ILogger<SiloScaler> logger)
     {
         (_engine, _cluster, _time, _logger) = (engine, cluster, time, logger);
         if (configuration[Key] is not { Length: > 0 } text)
@@ -26,12 +27,15 @@ internal sealed partial class SiloScaler : BackgroundService
             return;
         }
 
-        _range = text.Split("..") is [var from, var to] && int.TryParse(from, out var fewest) && int.TryParse(to, out var most) && fewest >= 1 && fewest <= most
+        _range = text.Split("..") is [var from, var to] && int.TryParse(from, out var fewest) && int.TryParse(to, out var most)
+            && fewest >= 1 && fewest <= most
             ? (fewest, most)
             : throw new ClusterException($"{Key} is '{text}'. It must be the fewest and the most silos, such as 3..6.");
         if (engine.Control is null)
         {
-            throw new ClusterException($"{Key} is set, but this dashboard was not started by an AppHost, which would start and stop silos. Unset it, and have your orchestrator follow /api/scaling.");
+            throw new ClusterException(
+                $"{Key} is set, but this dashboard was not started by an AppHost, which would start and stop silos. "
+                + $"Unset it, and have your orchestrator follow /api/scaling.");
         }
     }
 
@@ -50,7 +54,8 @@ internal sealed partial class SiloScaler : BackgroundService
             {
                 var advice = await _cluster.Client.Silos.AdviseScalingAsync(stoppingToken);
                 var wanted = Math.Clamp(advice.WantedSilos, fewest, most);
-                var running = (await _engine.Control!.GetResourcesAsync(stoppingToken)).Count(resource => resource.Group == Group && resource.State != ResourceState.Exited);
+                var running = (await _engine.Control!.GetResourcesAsync(stoppingToken))
+                    .Count(resource => resource.Group == Group && resource.State != ResourceState.Exited);
                 if (wanted != running)
                 {
                     LogScales(running, wanted, advice.Reason);

@@ -24,7 +24,8 @@ internal sealed class BlockMemory(IOptions<ClusterDataOptions> options)
     }
 
     /// <summary>
-    /// Starts a background collection when the heap has grown while blocks take much memory. By itself the collector lets dead blocks grow to a multiple of the live ones.
+    /// Starts a background collection when the heap has grown while blocks take much memory. By itself the collector lets dead blocks grow
+    /// to a multiple of the live ones.
     /// </summary>
     public void LimitGarbage()
     {
@@ -34,7 +35,8 @@ internal sealed class BlockMemory(IOptions<ClusterDataOptions> options)
         }
 
         var (heap, least) = (GC.GetTotalMemory(forceFullCollection: false), Interlocked.Read(ref _leastHeap));
-        if ((heap < least || heap > least + MostGarbage) && Interlocked.CompareExchange(ref _leastHeap, heap, least) == least && heap > least)
+        if ((heap < least || heap > least + MostGarbage) && Interlocked.CompareExchange(ref _leastHeap, heap, least) == least
+            && heap > least)
         {
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
         }

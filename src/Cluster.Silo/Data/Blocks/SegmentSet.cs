@@ -3,8 +3,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Cluster.Silo.Data.Blocks;
 
 /// <summary>
-/// The output of one task: for each segment (a reduce partition, or one of the two orders of a reduce output) a list of blocks, in memory as
-/// long as the silo's budget allows, else in one file of the work folder. Written by one thread, then read by any number of them.
+/// The output of one task: for each segment (a reduce partition, or one of the two orders of a reduce output) a list of blocks, in memory
+/// as long as the silo's budget allows, else in one file of the work folder. Written by one thread, then read by any number of them.
 /// </summary>
 internal sealed class SegmentSet : IDisposable
 {

@@ -25,7 +25,8 @@ internal sealed class WorkFolder(IOptions<ClusterDataOptions> options) : IDispos
             ObjectDisposedException.ThrowIf(_disposed, this);
             _folder ??= Open();
             return File.OpenHandle(
-                Path.Combine(_folder, Guid.NewGuid().ToString("N")), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None, FileOptions.DeleteOnClose);
+                Path.Combine(_folder, Guid.NewGuid().ToString("N")), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None,
+                FileOptions.DeleteOnClose);
         }
     }
 

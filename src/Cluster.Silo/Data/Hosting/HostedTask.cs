@@ -3,7 +3,9 @@ using Cluster.Silo.Data.Messages;
 
 namespace Cluster.Silo.Data.Hosting;
 
-/// <summary>An attempt at a task on this silo. But for <see cref="AddBytes"/>, it is touched on the partition host's scheduler alone.</summary>
+/// <summary>
+/// An attempt at a task on this silo. But for <see cref="AddBytes"/>, it is touched on the partition host's scheduler alone.
+/// </summary>
 internal sealed class HostedTask(TaskAttempt attempt, HostedJob job) : IDisposable
 {
     private readonly List<TaskAttempt> _lost = [];

@@ -63,7 +63,8 @@ internal abstract class JobCode(JobSpec spec, AssemblyLoadContext? context) : ID
         var path = RealPath.Of(Path.GetFullPath(file, allowed));
         if (!path.StartsWith(Path.TrimEndingDirectorySeparator(allowed) + Path.DirectorySeparatorChar, StringComparison.Ordinal))
         {
-            throw new JobCodeException(nameof(JobSpec.Assembly), $"The assembly {file} is refused: it does not lie in the folder {allowed}, which alone is allowed.");
+            throw new JobCodeException(nameof(JobSpec.Assembly),
+                $"The assembly {file} is refused: it does not lie in the folder {allowed}, which alone is allowed.");
         }
 
         return File.Exists(path)
@@ -102,13 +103,15 @@ internal abstract class JobCode(JobSpec spec, AssemblyLoadContext? context) : ID
         if (type is null)
         {
             throw new JobCodeException(typeof(T).Name, file is null
-                ? $"No class {name} is found among the silo's own assemblies. Give its full name with namespace, and the assembly that holds it."
+                ? $"No class {name} is found among the silo's own assemblies. "
+                    + $"Give its full name with namespace, and the assembly that holds it."
                 : $"No class {name} is found in {file}, nor among the silo's own assemblies. Give its full name with namespace.");
         }
 
         return typeof(T).IsAssignableFrom(type) && !type.IsAbstract && type.IsVisible && type.GetConstructor(Type.EmptyTypes) is not null
             ? type
-            : throw new JobCodeException(typeof(T).Name, $"{name} must be a public class that derives from {typeof(T).FullName} and has a parameterless constructor.");
+            : throw new JobCodeException(typeof(T).Name,
+                $"{name} must be a public class that derives from {typeof(T).FullName} and has a parameterless constructor.");
     }
 
     private static T Create<T>(Type type)
@@ -119,7 +122,10 @@ internal abstract class JobCode(JobSpec spec, AssemblyLoadContext? context) : ID
         }
         catch (TargetInvocationException e)
         {
-            throw new JobCodeException(typeof(T).Name, $"The constructor of {type.FullName} threw {e.InnerException!.GetType().Name}: {e.InnerException.Message}", e);
+            throw new JobCodeException(
+                typeof(T).Name,
+                $"The constructor of {type.FullName} threw {e.InnerException!.GetType().Name}: {e.InnerException.Message}",
+                e);
         }
     }
 

@@ -25,7 +25,8 @@ internal sealed class MapTask(HostedJob job, HostedTask task)
         (SegmentSet Output, SplitMap Done) Map(CancellationToken cancellationToken)
         {
             var services = job.Services;
-            using var writer = new ShuffleWriter(job.Code.TargetsOf(0), job.Plan.Partitions, services.Blocks, services.Tables, services.Options.TableBytes);
+            using var writer = new ShuffleWriter(
+                job.Code.TargetsOf(0), job.Plan.Partitions, services.Blocks, services.Tables, services.Options.TableBytes);
             var map = job.Code.CreateMap(split.Index);
             return (map.Run(split, writer, task.AddBytes, cancellationToken), map);
         }

@@ -5,7 +5,9 @@ using Cluster.Silo.Data.Results;
 
 namespace Cluster.Silo.Data.Hosting;
 
-/// <summary>Merges the pairs of a map-reduce job: by key for the hash and the sums, and by value for the file and the top entries.</summary>
+/// <summary>
+/// Merges the pairs of a map-reduce job: by key for the hash and the sums, and by value for the file and the top entries.
+/// </summary>
 internal sealed class PairWriteTask(HostedJob job, HostedTask task) : WriteTask(job, task)
 {
     protected override async Task<WrittenResult> WriteAsync(ResultFile? file)

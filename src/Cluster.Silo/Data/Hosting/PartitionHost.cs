@@ -119,7 +119,8 @@ internal sealed class PartitionHost(GrainId id, Orleans.Runtime.Silo silo, ILogg
 
     public Task<UploadTerms> OfferAsync(PackageAssembly[] packages) => Task.Run(() => services.Uploads.Answer(packages));
 
-    private static async Task<FetchedItem> ReadAsync(Blocks.SegmentSet output, FetchItem item, long limit, CancellationToken cancellationToken)
+    private static async Task<FetchedItem> ReadAsync(
+        Blocks.SegmentSet output, FetchItem item, long limit, CancellationToken cancellationToken)
     {
         var blocks = new List<byte[]>();
         var next = item.FromBlock;

@@ -5,9 +5,10 @@ using Cluster.Silo.Data.Pairs;
 namespace Cluster.Silo.Data.Hosting;
 
 /// <summary>
-/// Takes a partition of a shuffle: fetches its segment of every output that has a part of it, folds them and sorts the result, or makes of it what the next stage of a pipeline
-/// needs. From each silo it fetches one message of blocks at a time, while it folds the one before. A segment is folded once it is there as a whole, so that one whose silo
-/// dies in between leaves nothing behind, and each output counts once.
+/// Takes a partition of a shuffle: fetches its segment of every output that has a part of it, folds them and sorts the result, or makes of
+/// it what the next stage of a pipeline needs. From each silo it fetches one message of blocks at a time, while it folds the one before. A
+/// segment is folded once it is there as a whole, so that one whose silo dies in between leaves nothing behind, and each output counts
+/// once.
 /// </summary>
 internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
 {
@@ -38,7 +39,8 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
         {
             // However the shuffle ends, nothing may be folding any more when the table goes back to where others get it from.
             await _ending.CancelAsync();
-            await Task.WhenAll(_fetching.Values).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(_fetching.Values)
+                .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         }
 
         task.SetShuffled();
@@ -164,7 +166,8 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
     private Task<IReadOnlyList<FetchedItem>?> FetchAsync(string host, List<TaskAttempt> attempts, int next, int fromBlock)
     {
         var items = attempts.Skip(next).Take(ItemsAFetch)
-            .Select((attempt, i) => new FetchItem(attempt, job.Plan.SegmentOf(_shuffle, job.Plan.PartitionOf(task.Attempt.Task), attempt.Task), i == 0 ? fromBlock : 0))
+            .Select((attempt, i) => new FetchItem(
+                attempt, job.Plan.SegmentOf(_shuffle, job.Plan.PartitionOf(task.Attempt.Task), attempt.Task), i == 0 ? fromBlock : 0))
             .ToList();
         return OutputFetcher.FetchAsync(job, host, items, Stopping);
     }

@@ -3,7 +3,9 @@ using Orleans.Concurrency;
 
 namespace Cluster.Silo.Data.Jobs;
 
-/// <summary>Looks at a job before it starts. What takes long to find out, as a glob over very many folders may, is left to the job itself.</summary>
+/// <summary>
+/// Looks at a job before it starts. What takes long to find out, as a glob over very many folders may, is left to the job itself.
+/// </summary>
 [StatelessWorker]
 [GrainType("jobcheck")]
 internal sealed class JobCheckGrain(JobPlanner planner, TimeProvider time) : Grain, IJobCheckGrain

@@ -25,7 +25,8 @@ internal sealed class JobDriver
     private ExceptionDispatchInfo? _breakdown;
 
     public JobDriver(
-        JobPlan plan, long epoch, JobProgress? earlier, SiloCalls<IPartitionHost> hosts, IClusterMembershipService membership, TimeProvider time, ILogger<JobGrain> logger)
+        JobPlan plan, long epoch, JobProgress? earlier, SiloCalls<IPartitionHost> hosts, IClusterMembershipService membership,
+        TimeProvider time, ILogger<JobGrain> logger)
     {
         Plan = plan;
         Epoch = epoch;
@@ -52,8 +53,8 @@ internal sealed class JobDriver
     public JobTracker Tracker => _tracker;
 
     /// <summary>
-    /// Drives the job to its end and yields the result, whose file then stands under its name. <paramref name="commit"/> is awaited before the file
-    /// gets it.
+    /// Drives the job to its end and yields the result, whose file then stands under its name. <paramref name="commit"/> is awaited before
+    /// the file gets it.
     /// </summary>
     /// <exception cref="JobErrorException">The job failed.</exception>
     /// <exception cref="DriverFencedException">Another driver has taken over.</exception>
@@ -164,7 +165,8 @@ internal sealed class JobDriver
     private async Task GatherAsync(CancellationToken cancellationToken)
     {
         var patience = Task.Delay(Gathering, Time, cancellationToken);
-        while (!patience.IsCompleted && (_pollers.Count == 0 || _pollers.Values.Any(poller => !poller.IsOpen)) && !_isFenced && _breakdown is null)
+        while (!patience.IsCompleted && (_pollers.Count == 0 || _pollers.Values.Any(poller => !poller.IsOpen)) && !_isFenced
+            && _breakdown is null)
         {
             await Task.WhenAny(_changed.Task, patience);
         }

@@ -6,8 +6,8 @@ using Orleans.Storage;
 namespace Cluster.Silo.Data.Jobs;
 
 /// <summary>
-/// What the next driver is to tell people of this one's work. It stands in a document of its own, written at most once a second while something
-/// changes and once more when the activation stops, so a short job writes none and a killed driver takes its last second along.
+/// What the next driver is to tell people of this one's work. It stands in a document of its own, written at most once a second while
+/// something changes and once more when the activation stops, so a short job writes none and a killed driver takes its last second along.
 /// </summary>
 internal sealed partial class JobGrain
 {
@@ -39,7 +39,8 @@ internal sealed partial class JobGrain
     {
         while (true)
         {
-            await Task.Delay(NotePeriod, time, stop).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(NotePeriod, time, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
             if (stop.IsCancellationRequested)
             {
                 return;
@@ -74,7 +75,9 @@ internal sealed partial class JobGrain
         }
     }
 
-    /// <summary>An earlier driver wrote late, and the next note counts that in; or a later one did, and this one will stop by itself.</summary>
+    /// <summary>
+    /// An earlier driver wrote late, and the next note counts that in; or a later one did, and this one will stop by itself.
+    /// </summary>
     private async Task LearnAsync(JobTracker tracker)
     {
         if (await EarlierProgressAsync() is { } found && found.Epoch < tracker.Epoch)

@@ -17,7 +17,9 @@ internal sealed partial class JobGrain
     /// <summary>From here on the job is not cancelled any more: its file may stand under the final name at any moment.</summary>
     private bool _isCommitting;
 
-    /// <summary>Drives the job until it has ended, or until this activation must stop; another one takes it up then. Does not throw.</summary>
+    /// <summary>
+    /// Drives the job until it has ended, or until this activation must stop; another one takes it up then. Does not throw.
+    /// </summary>
     private async Task RunAsync(bool claim)
     {
         DelayDeactivation(Timeout.InfiniteTimeSpan);
@@ -58,7 +60,8 @@ internal sealed partial class JobGrain
                 var written = _isCommitting && _job.Spec.Output is { } output ? $" The result may or may not stand in {output}." : "";
                 await EndAsync(
                     JobState.Failed,
-                    $"The job's driver broke off {breakdowns} times, the last time with {failure.GetType().Name}: {failure.Message}{written} The silos' logs have the whole error.",
+                    $"The job's driver broke off {breakdowns} times, the last time with {failure.GetType().Name}: "
+                        + $"{failure.Message}{written} The silos' logs have the whole error.",
                     null);
             }
         }
@@ -85,7 +88,8 @@ internal sealed partial class JobGrain
         {
             await PlanAsync(interrupted.Token);
             _driver = new JobDriver(
-                JobPlanner.PlanOf(Id, _job, activity?.Id ?? _job.TraceParent), _job.Epoch, claim ? await EarlierProgressAsync() : null, hosts, membership, time, logger);
+                JobPlanner.PlanOf(Id, _job, activity?.Id ?? _job.TraceParent), _job.Epoch, claim ? await EarlierProgressAsync() : null,
+                hosts, membership, time, logger);
             var written = await RunAsync(_driver, interrupted.Token);
             await EndAsync(JobState.Succeeded, null, written);
         }
@@ -136,7 +140,8 @@ internal sealed partial class JobGrain
         }
         catch (Exception e) when (e is not (OperationCanceledException or InputException or ResultException or JobCodeException))
         {
-            // Planning reads the user's files and runs the user's code. What it stumbles over today it stumbles over tomorrow, so the job ends here.
+            // Planning reads the user's files and runs the user's code. What it stumbles over today it stumbles over tomorrow, so the job
+            // ends here.
             throw new JobErrorException($"The job cannot be planned: {e.GetType().Name}: {e.Message}");
         }
 
@@ -171,7 +176,8 @@ internal sealed partial class JobGrain
             Result = written is null
                 ? null
                 : new JobResult(
-                    written.Total, written.Distinct, written.Empty, written.Top, written.Sha256, job.Files!.Count, job.Files.Sum(file => file.Length), elapsed)
+                    written.Total, written.Distinct, written.Empty, written.Top, written.Sha256, job.Files!.Count,
+                    job.Files.Sum(file => file.Length), elapsed)
                 {
                     Warnings = tracker!.Warnings(),
                     Rows = written.Rows,

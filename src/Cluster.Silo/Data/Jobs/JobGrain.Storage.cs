@@ -17,8 +17,8 @@ internal sealed partial class JobGrain
     private Task _ending = Task.CompletedTask;
 
     /// <summary>
-    /// The record, if it is this job's. Storage of format 1 took the identities 42 and 042 for the same, and its records do not name the job. The
-    /// index does: it has all jobs but those whose records are to be deleted.
+    /// The record, if it is this job's. Storage of format 1 took the identities 42 and 042 for the same, and its records do not name the
+    /// job. The index does: it has all jobs but those whose records are to be deleted.
     /// </summary>
     private async Task<JobRecord?> ReadOwnAsync(CancellationToken cancellationToken)
     {
@@ -56,8 +56,8 @@ internal sealed partial class JobGrain
     }
 
     /// <summary>
-    /// Writes the record, again and again while the storage fails. A write that failed may have taken effect: the next one then finds another
-    /// ETag, and reading tells whether the record is this driver's own.
+    /// Writes the record, again and again while the storage fails. A write that failed may have taken effect: the next one then finds
+    /// another ETag, and reading tells whether the record is this driver's own.
     /// </summary>
     /// <exception cref="InconsistentStateException">Another activation has written.</exception>
     private async Task SaveAsync(JobRecord job)
@@ -124,7 +124,8 @@ internal sealed partial class JobGrain
                 logger.IndexFailed(e, Id);
             }
 
-            await Task.Delay(pause, time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(pause, time, _stopping.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
             pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
         }
     }

@@ -15,8 +15,8 @@ using Orleans.Storage;
 namespace Cluster.Silo.Data.Jobs;
 
 /// <summary>
-/// A job. Its record in grain storage is the truth, and every write of it is ETag-checked: of two activations that drive the same job, the one
-/// with the later epoch goes on and the other stops at its next write, or when a silo refuses it.
+/// A job. Its record in grain storage is the truth, and every write of it is ETag-checked: of two activations that drive the same job, the
+/// one with the later epoch goes on and the other stops at its next write, or when a silo refuses it.
 /// </summary>
 [Reentrant]
 [GrainType("job")]
@@ -106,7 +106,8 @@ internal sealed partial class JobGrain(
 
             if (!_job.Spec.SameAs(spec))
             {
-                throw new ArgumentException($"The job {Id} exists and has other options. Choose another identity, or ask for that job.", nameof(options));
+                throw new ArgumentException(
+                    $"The job {Id} exists and has other options. Choose another identity, or ask for that job.", nameof(options));
             }
 
             // Said again: the first time may have ended between the record and the index.
@@ -155,7 +156,8 @@ internal sealed partial class JobGrain(
         await _running.WaitAsync(cancellationToken);
         if (!IsFinal)
         {
-            throw new ClusterException($"The job {Id} could not be cancelled now: its silo is about to stop, or its record cannot be written. Try again.");
+            throw new ClusterException(
+                $"The job {Id} could not be cancelled now: its silo is about to stop, or its record cannot be written. Try again.");
         }
     }
 

@@ -60,7 +60,8 @@ internal sealed class JobIndexGrain(
     public Task<JobList> FindAsync(JobFilter filter, int limit, CancellationToken cancellationToken)
     {
         var found = _index.Jobs.Reverse().Where(filter.Matches).ToArray();
-        return Task.FromResult(new JobList(found.Take(limit).ToArray(), found.Length, _index.Jobs.Select(job => job.Kind).Distinct().Order(StringComparer.Ordinal).ToArray()));
+        return Task.FromResult(new JobList(found.Take(limit).ToArray(), found.Length, _index.Jobs.Select(job => job.Kind).Distinct()
+            .Order(StringComparer.Ordinal).ToArray()));
     }
 
     public Task<IReadOnlyList<string>> ListUnfinishedAsync(CancellationToken cancellationToken) =>

@@ -32,7 +32,10 @@ internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard
         };
     }
 
-    /// <summary>What can be seen of a job at one look that would keep it from being planned; null when there is nothing. Does not read the files, and may miss what takes long to find.</summary>
+    /// <summary>
+    /// What can be seen of a job at one look that would keep it from being planned; null when there is nothing. Does not read the files,
+    /// and may miss what takes long to find.
+    /// </summary>
     public async Task<JobProblem?> CheckAsync(JobSpec spec, CancellationToken cancellationToken)
     {
         try

@@ -7,7 +7,10 @@ using Cluster.Silo.Storage;
 
 namespace Cluster.Silo.Data.Jobs;
 
-/// <summary>What is durable of a job. Written at its acceptance, with its plan, before its file gets the final name, at its end, and whenever it changes drivers.</summary>
+/// <summary>
+/// What is durable of a job. Written at its acceptance, with its plan, before its file gets the final name, at its end, and whenever it
+/// changes drivers.
+/// </summary>
 internal sealed record JobRecord
 {
     /// <summary>Beyond this the partitions of a job that ended are not remembered.</summary>
@@ -20,7 +23,9 @@ internal sealed record JobRecord
 
     public required JobState State { get; init; }
 
-    /// <summary>The driver's number: each activation that takes the job over raises it, and silos refuse drivers of earlier epochs.</summary>
+    /// <summary>
+    /// The driver's number: each activation that takes the job over raises it, and silos refuse drivers of earlier epochs.
+    /// </summary>
     public required long Epoch { get; init; }
 
     public required DateTimeOffset SubmittedAt { get; init; }

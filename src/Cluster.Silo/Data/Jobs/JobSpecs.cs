@@ -43,32 +43,33 @@ internal static class JobSpecs
     };
 
     /// <summary>The options that a spec was made of.</summary>
-    public static JobOptions OptionsOf(JobSpec spec) => spec is { Kind: JobSpec.WordCountKind, Assembly: null } && spec.Mapper == typeof(WordCountMapper).FullName
-        ? new WordCountOptions
-        {
-            Paths = spec.Paths,
-            Output = spec.Output,
-            Format = spec.Format,
-            Top = spec.Top,
-            SplitBytes = spec.SplitBytes,
-            Partitions = spec.Partitions,
-            Encoding = spec.Encoding,
-            Words = WordCountSettings.Words(spec.Settings),
-            FoldCase = WordCountSettings.FoldCase(spec.Settings),
-            StopWords = WordCountSettings.StopWords(spec.Settings),
-        }
-        : new MapReduceOptions
-        {
-            Paths = spec.Paths,
-            Output = spec.Output,
-            Format = spec.Format,
-            Top = spec.Top,
-            SplitBytes = spec.SplitBytes,
-            Partitions = spec.Partitions,
-            Encoding = spec.Encoding,
-            Mapper = spec.Mapper,
-            Reducer = spec.Reducer,
-            Assembly = spec.Assembly,
-            Settings = spec.Settings,
-        };
+    public static JobOptions OptionsOf(JobSpec spec) =>
+        spec is { Kind: JobSpec.WordCountKind, Assembly: null } && spec.Mapper == typeof(WordCountMapper).FullName
+            ? new WordCountOptions
+            {
+                Paths = spec.Paths,
+                Output = spec.Output,
+                Format = spec.Format,
+                Top = spec.Top,
+                SplitBytes = spec.SplitBytes,
+                Partitions = spec.Partitions,
+                Encoding = spec.Encoding,
+                Words = WordCountSettings.Words(spec.Settings),
+                FoldCase = WordCountSettings.FoldCase(spec.Settings),
+                StopWords = WordCountSettings.StopWords(spec.Settings),
+            }
+            : new MapReduceOptions
+            {
+                Paths = spec.Paths,
+                Output = spec.Output,
+                Format = spec.Format,
+                Top = spec.Top,
+                SplitBytes = spec.SplitBytes,
+                Partitions = spec.Partitions,
+                Encoding = spec.Encoding,
+                Mapper = spec.Mapper,
+                Reducer = spec.Reducer,
+                Assembly = spec.Assembly,
+                Settings = spec.Settings,
+            };
 }

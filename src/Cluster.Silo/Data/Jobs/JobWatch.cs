@@ -5,7 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Data.Jobs;
 
 /// <summary>Sees to it that every job that has not ended has a driver.</summary>
-internal sealed class JobWatch(IGrainFactory grains, IClusterMembershipService membership, TimeProvider time, ILogger<JobGrain> logger) : DriverWatch<string>(membership, time)
+internal sealed class JobWatch(IGrainFactory grains, IClusterMembershipService membership, TimeProvider time, ILogger<JobGrain> logger)
+    : DriverWatch<string>(membership, time)
 {
     protected override Task<IReadOnlyList<string>> ListAsync(CancellationToken cancellationToken) =>
         grains.GetGrain<IJobIndexGrain>(0).ListUnfinishedAsync(cancellationToken);

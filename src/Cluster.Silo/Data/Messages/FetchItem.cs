@@ -2,10 +2,13 @@ namespace Cluster.Silo.Data.Messages;
 
 /// <summary>A segment of an output, from a block on.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.FetchItem")]
-internal readonly record struct FetchItem([property: Id(0)] TaskAttempt Attempt, [property: Id(1)] int Segment, [property: Id(2)] int FromBlock);
+internal readonly record struct FetchItem(
+    [property: Id(0)] TaskAttempt Attempt, [property: Id(1)] int Segment, [property: Id(2)] int FromBlock);
 
 /// <summary>Blocks of a segment.</summary>
-/// <param name="Blocks">Consecutive blocks, from the one asked for. Arrays, since Orleans copies those as a whole and other runs of bytes one by one.</param>
+/// <param name="Blocks">
+/// Consecutive blocks, from the one asked for. Arrays, since Orleans copies those as a whole and other runs of bytes one by one.
+/// </param>
 /// <param name="IsEnd">The segment ends with these blocks.</param>
 /// <param name="IsMissing">The silo does not have the output (any more).</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.FetchedItem")]

@@ -11,7 +11,9 @@ namespace Cluster.Silo.Data.Messages;
 [Alias("Cluster.Data.IPartitionHost")]
 internal interface IPartitionHost : IGrainService
 {
-    /// <summary>Makes the job known and the driver of <paramref name="epoch"/> its driver. Reports all that the silo has of the job.</summary>
+    /// <summary>
+    /// Makes the job known and the driver of <paramref name="epoch"/> its driver. Reports all that the silo has of the job.
+    /// </summary>
     [Alias("Open"), ResponseTimeout("00:00:10")]
     Task<HostReport> OpenAsync([Immutable] JobPlan plan, long epoch);
 
@@ -19,11 +21,16 @@ internal interface IPartitionHost : IGrainService
     [Alias("Order"), ResponseTimeout("00:00:05")]
     Task<Standing> OrderAsync(string jobId, long epoch, [Immutable] Orders orders);
 
-    /// <summary>Reports what changed since <paramref name="seen"/>, at once or as soon as something does, at the latest after <paramref name="wait"/>.</summary>
+    /// <summary>
+    /// Reports what changed since <paramref name="seen"/>, at once or as soon as something does, at the latest after
+    /// <paramref name="wait"/>.
+    /// </summary>
     [Alias("Poll"), ResponseTimeout("00:00:05")]
     Task<HostReport> PollAsync(string jobId, long epoch, long seen, TimeSpan wait);
 
-    /// <summary>Reads blocks of outputs, about a mebibyte: the answers to the first items, fewer than asked for when the limit is reached.</summary>
+    /// <summary>
+    /// Reads blocks of outputs, about a mebibyte: the answers to the first items, fewer than asked for when the limit is reached.
+    /// </summary>
     [Alias("Fetch"), ResponseTimeout("00:00:10")]
     Task<IReadOnlyList<FetchedItem>> FetchAsync(string jobId, [Immutable] IReadOnlyList<FetchItem> items);
 

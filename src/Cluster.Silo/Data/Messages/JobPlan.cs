@@ -38,9 +38,14 @@ internal sealed record JobPlan
 
     /// <summary>The tasks of a stage: 0 are the map tasks, and s + 1 those that take the partitions of shuffle s.</summary>
     public IEnumerable<TaskId> TasksOf(int stage, int splits) =>
-        stage == 0 ? Enumerable.Range(0, splits).Select(TaskId.Map) : Enumerable.Range((stage - 1) * Partitions, Partitions).Select(TaskId.Reduce);
+        stage == 0
+            ? Enumerable.Range(0, splits).Select(TaskId.Map)
+            : Enumerable.Range((stage - 1) * Partitions, Partitions).Select(TaskId.Reduce);
 
-    /// <summary>The segment of a task's output that has a partition of a later shuffle. The result counts as the partition 0 of a shuffle behind the last one.</summary>
+    /// <summary>
+    /// The segment of a task's output that has a partition of a later shuffle. The result counts as the partition 0 of a shuffle behind the
+    /// last one.
+    /// </summary>
     public int SegmentOf(int shuffle, int partition, TaskId source)
     {
         var stage = source.Stage == TaskStage.Map ? 0 : ShuffleOf(source) + 1;

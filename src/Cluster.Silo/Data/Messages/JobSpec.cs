@@ -47,10 +47,13 @@ internal sealed record JobSpec
     [Id(11)]
     public string? Encoding { get; init; }
 
-    /// <summary>Word counts write their words as they are; keys of other jobs may hold what separates a TSV file, and are escaped.</summary>
+    /// <summary>
+    /// Word counts write their words as they are; keys of other jobs may hold what separates a TSV file, and are escaped.
+    /// </summary>
     [JsonIgnore]
     public bool EscapesKeys => Kind != WordCountKind;
 
     /// <summary>Whether two specs ask for the same job. (The equality of a record does not look into its collections.)</summary>
-    public bool SameAs(JobSpec other) => JsonSerializer.SerializeToUtf8Bytes(this).AsSpan().SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(other));
+    public bool SameAs(JobSpec other) =>
+        JsonSerializer.SerializeToUtf8Bytes(this).AsSpan().SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(other));
 }

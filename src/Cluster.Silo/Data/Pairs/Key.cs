@@ -41,7 +41,9 @@ internal readonly ref struct Key
 
     public static Key Of(ReadOnlySpan<byte> bytes) => new(bytes, ShortBytes.Load(bytes));
 
-    /// <summary>The key at a place within a text. Faster than <see cref="Of"/>: the prefix is one load when the text goes on for eight bytes.</summary>
+    /// <summary>
+    /// The key at a place within a text. Faster than <see cref="Of"/>: the prefix is one load when the text goes on for eight bytes.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static Key Within(ReadOnlySpan<byte> text, int start, int length)
     {

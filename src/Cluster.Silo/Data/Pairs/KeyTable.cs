@@ -25,7 +25,10 @@ internal sealed class KeyTable
 
     public int Count { get; private set; }
 
-    /// <summary>The memory that the table takes, in bytes, once it has grown for some more entries: while it grows, the old slots and keys are there beside the new ones.</summary>
+    /// <summary>
+    /// The memory that the table takes, in bytes, once it has grown for some more entries: while it grows, the old slots and keys are there
+    /// beside the new ones.
+    /// </summary>
     public long Bytes
     {
         get
@@ -38,7 +41,9 @@ internal sealed class KeyTable
     /// <summary>The number of slots; <see cref="At"/> takes a number below it.</summary>
     public int Capacity => _slots.Length;
 
-    /// <summary>The value of a key, 0 when it was <paramref name="added"/> by this call. The reference is valid until the next call.</summary>
+    /// <summary>
+    /// The value of a key, 0 when it was <paramref name="added"/> by this call. The reference is valid until the next call.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ref long GetOrAdd(in Key key, out bool added)
     {
@@ -70,13 +75,15 @@ internal sealed class KeyTable
         if (Sse.IsSupported)
         {
             // The array may move meanwhile: a prefetch of a stale address does nothing.
-            Sse.Prefetch0(Unsafe.AsPointer(ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(_slots), hash & ((uint)_slots.Length - 1))));
+            Sse.Prefetch0(
+                Unsafe.AsPointer(ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(_slots), hash & ((uint)_slots.Length - 1))));
         }
     }
 
     /// <summary>
-    /// Tells the processor that <see cref="At"/> will be asked for these slots, in this order, and soon for the one at <paramref name="next"/>. Call it for each: entries in
-    /// the order of their keys lie anywhere in memory, and would be waited for one by one.
+    /// Tells the processor that <see cref="At"/> will be asked for these slots, in this order, and soon for the one at
+    /// <paramref name="next"/>. Call it for each: entries in the order of their keys lie anywhere in memory, and would be waited for one by
+    /// one.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public unsafe void PrefetchAhead(ReadOnlySpan<int> slots, int next)

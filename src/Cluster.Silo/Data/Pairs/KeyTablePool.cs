@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace Cluster.Silo.Data.Pairs;
 
 /// <summary>
-/// Lends tables that keep their memory from task to task: growing one anew for each split costs as much as a tenth of the mapping. Safe for many
-/// threads.
+/// Lends tables that keep their memory from task to task: growing one anew for each split costs as much as a tenth of the mapping. Safe for
+/// many threads.
 /// </summary>
 internal sealed class KeyTablePool
 {
@@ -14,7 +14,10 @@ internal sealed class KeyTablePool
 
     public KeyTable Rent() => _free.TryTake(out var table) ? table : new KeyTable();
 
-    /// <summary>Takes a table back, unless it is far larger than its last use needed: emptying it would cost the next user more than growing a new one.</summary>
+    /// <summary>
+    /// Takes a table back, unless it is far larger than its last use needed: emptying it would cost the next user more than growing a new
+    /// one.
+    /// </summary>
     public void Return(KeyTable table, int entries)
     {
         if (table.Capacity <= SmallCapacity || entries >= table.Capacity / MostWaste)

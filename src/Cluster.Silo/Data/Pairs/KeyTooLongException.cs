@@ -12,7 +12,8 @@ internal sealed class KeyTooLongException(string message) : Exception(message)
         if (key.Length > Key.MaxLength)
         {
             throw new KeyTooLongException(
-                $"A key of {key.Length:N0} bytes begins with '{Encoding.UTF8.GetString(key[..Shown])}'; a key may have at most {Key.MaxLength:N0} bytes.");
+                $"A key of {key.Length:N0} bytes begins with '{Encoding.UTF8.GetString(key[..Shown])}'; "
+                + $"a key may have at most {Key.MaxLength:N0} bytes.");
         }
     }
 }

@@ -17,7 +17,9 @@ internal sealed class PairCursor
     /// <summary>The pair's key. Valid until the next move.</summary>
     public ReadOnlySpan<byte> Key => _block.AsSpan(_keyStart, _keyLength);
 
-    /// <summary>The key's first eight bytes, the first one highest, padded with zeros: keys sort by it, but for those that have the same.</summary>
+    /// <summary>
+    /// The key's first eight bytes, the first one highest, padded with zeros: keys sort by it, but for those that have the same.
+    /// </summary>
     public ulong Prefix { get; private set; }
 
     public long Value { get; private set; }

@@ -123,7 +123,8 @@ internal static class PairOrder
     }
 
     /// <summary>
-    /// The slots by value when all values are small, as counts mostly are: each goes straight to its place, behind those of greater values and of lesser keys.
+    /// The slots by value when all values are small, as counts mostly are: each goes straight to its place, behind those of greater values
+    /// and of lesser keys.
     /// </summary>
     private static int[] BySmallValue(ulong[] values, int[] byKey)
     {

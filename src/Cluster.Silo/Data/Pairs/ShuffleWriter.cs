@@ -4,8 +4,8 @@ using Cluster.Silo.Data.Blocks;
 namespace Cluster.Silo.Data.Pairs;
 
 /// <summary>
-/// The output of a task that later tasks fetch from: for each later shuffle a segment a partition, and behind them, if a pipeline ends here, one with its result. Pairs of a
-/// shuffle are folded by key before they are put out. For one thread at a time.
+/// The output of a task that later tasks fetch from: for each later shuffle a segment a partition, and behind them, if a pipeline ends
+/// here, one with its result. Pairs of a shuffle are folded by key before they are put out. For one thread at a time.
 /// </summary>
 internal sealed class ShuffleWriter : IDisposable
 {
@@ -39,11 +39,12 @@ internal sealed class ShuffleWriter : IDisposable
     }
 
     /// <summary>Where the pairs of a shuffle go, 0 being the next one.</summary>
-    public Combiner At(int target) => _combiners[target] ??= new Combiner(_rented[target] = _tables.Rent(), _targets[target]!.Reducer, _tableBytes, full =>
-    {
-        _entries[target] = Math.Max(_entries[target], full.Count);
-        MapWriter.Write(full, _output, target * _partitions, _partitions, _targets[target]!.Place);
-    });
+    public Combiner At(int target) =>
+        _combiners[target] ??= new Combiner(_rented[target] = _tables.Rent(), _targets[target]!.Reducer, _tableBytes, full =>
+        {
+            _entries[target] = Math.Max(_entries[target], full.Count);
+            MapWriter.Write(full, _output, target * _partitions, _partitions, _targets[target]!.Place);
+        });
 
     /// <summary>Where the pairs of a pipeline's result go, which come in the order of their keys.</summary>
     public MapOutput Result() => new InOrder(_result);

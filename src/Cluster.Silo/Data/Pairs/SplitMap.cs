@@ -20,7 +20,9 @@ internal abstract class SplitMap(int maxLineBytes)
     /// <summary>What may be wrong with the records that a pipeline read.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
 
-    /// <summary>The output; the caller disposes of it. <paramref name="read"/> is told of bytes as they are read, the split's length in all.</summary>
+    /// <summary>
+    /// The output; the caller disposes of it. <paramref name="read"/> is told of bytes as they are read, the split's length in all.
+    /// </summary>
     /// <exception cref="InputException">A file is not what it was when the job was planned, or cannot be read.</exception>
     public SegmentSet Run(Split split, ShuffleWriter output, Action<long> read, CancellationToken cancellationToken)
     {

@@ -44,7 +44,9 @@ internal static class PipelineAssemblies
         }
 
         // A program that hosts a silo has its assemblies loaded already.
-        var own = plan.Assemblies.Select(named => AssemblyLoadContext.Default.Assemblies.FirstOrDefault(loaded => BuildOf(loaded) == named.Build)).OfType<Assembly>().ToList();
+        var own = plan.Assemblies
+            .Select(named => AssemblyLoadContext.Default.Assemblies.FirstOrDefault(loaded => BuildOf(loaded) == named.Build))
+            .OfType<Assembly>().ToList();
         if (own.Count == plan.Assemblies.Count)
         {
             return (null, own);
@@ -66,7 +68,9 @@ internal static class PipelineAssemblies
                 if (BuildOf(assemblies[i]) != plan.Assemblies[i].Build)
                 {
                     throw new JobCodeException(
-                        nameof(JobSpec.Assembly), $"The silo itself uses another build of {plan.Assemblies[i].Name} than the program. Build both against the same one.");
+                        nameof(JobSpec.Assembly),
+                        $"The silo itself uses another build of {plan.Assemblies[i].Name} than the program. "
+                            + $"Build both against the same one.");
                 }
             }
 

@@ -6,8 +6,8 @@ using Cluster.Silo.Data.Pairs;
 namespace Cluster.Silo.Data.Pipelines;
 
 /// <summary>
-/// A job's pipeline on this silo, cut into stages: the map tasks are stage 0, the tasks that take a partition of shuffle s are stage s + 1, and the write task is the last one.
-/// A stage may feed any of the later shuffles.
+/// A job's pipeline on this silo, cut into stages: the map tasks are stage 0, the tasks that take a partition of shuffle s are stage s + 1,
+/// and the write task is the last one. A stage may feed any of the later shuffles.
 /// </summary>
 internal sealed class PipelineCode
 {
@@ -32,7 +32,9 @@ internal sealed class PipelineCode
     /// <summary>The last node. The write task merges its pairs, which come sorted from each task.</summary>
     public Node Result { get; }
 
-    /// <summary>True when the pipeline has no shuffle of its own: the items that the map tasks carry are the result once they are sorted.</summary>
+    /// <summary>
+    /// True when the pipeline has no shuffle of its own: the items that the map tasks carry are the result once they are sorted.
+    /// </summary>
     public bool IsCarried { get; }
 
     /// <summary>How many shuffles there are.</summary>
@@ -103,7 +105,8 @@ internal sealed class PipelineCode
 
         if (_origins.Count == MostOrigins)
         {
-            throw new InvalidOperationException($"It has more than {MostOrigins} sources and shuffles. Write an intermediate result to a file, and go on from there.");
+            throw new InvalidOperationException(
+                $"It has more than {MostOrigins} sources and shuffles. Write an intermediate result to a file, and go on from there.");
         }
 
         _origins.Add(node, (byte)_origins.Count);

@@ -20,7 +20,9 @@ internal static class PipelineInputs
         var sources = SourcesOf(plan.Root).ToList();
         if (sources.Count > MostSources)
         {
-            throw new InputException($"The pipeline reads {sources.Count} times; it may do so at most {MostSources} times. Name several files by one path, as a folder or a glob.");
+            throw new InputException(
+                $"The pipeline reads {sources.Count} times; it may do so at most {MostSources} times. "
+                + $"Name several files by one path, as a folder or a glob.");
         }
 
         var files = new Dictionary<(string Path, string? Sheet), InputFile>();
@@ -44,12 +46,14 @@ internal static class PipelineInputs
                 var known = files.GetValueOrDefault((file.Path, file.Format?.Sheet));
                 if (known is not null && known.IsParquet != file.IsParquet)
                 {
-                    throw new InputException($"The input file {file.Path} is read twice, as Parquet and as text. It can be one of them only.");
+                    throw new InputException(
+                        $"The input file {file.Path} is read twice, as Parquet and as text. It can be one of them only.");
                 }
 
                 if (known is not null && (known.Format ?? TextFormat.Plain).CodePage != (file.Format ?? TextFormat.Plain).CodePage)
                 {
-                    throw new InputException($"The input file {file.Path} is read twice, in different encodings. Name the same one in both places.");
+                    throw new InputException(
+                        $"The input file {file.Path} is read twice, in different encodings. Name the same one in both places.");
                 }
 
                 files[(file.Path, file.Format?.Sheet)] =
@@ -57,7 +61,10 @@ internal static class PipelineInputs
             }
         }
 
-        return [.. files.Values.OrderBy(file => uint.TrailingZeroCount(file.Sources!.Value)).ThenBy(file => file.Path, StringComparer.Ordinal)];
+        return
+        [
+            .. files.Values.OrderBy(file => uint.TrailingZeroCount(file.Sources!.Value)).ThenBy(file => file.Path, StringComparer.Ordinal),
+        ];
     }
 
     /// <summary>In the order in which a <see cref="PipelineMap"/> connects them.</summary>

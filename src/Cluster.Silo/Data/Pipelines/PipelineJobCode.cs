@@ -10,7 +10,9 @@ using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Data.Pipelines;
 
-/// <summary>A job that runs the stages of a pipeline. Its first stage may be a mapper that the silo has, such as the word count's.</summary>
+/// <summary>
+/// A job that runs the stages of a pipeline. Its first stage may be a mapper that the silo has, such as the word count's.
+/// </summary>
 internal sealed class PipelineJobCode(
     JobSpec spec, AssemblyLoadContext? context, PipelinePlan plan, PipelineCode pipeline, Type? mapper, int maxLineBytes)
     : JobCode(spec, context)

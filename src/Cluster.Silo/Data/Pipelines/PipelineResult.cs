@@ -85,7 +85,10 @@ internal sealed class FileResult(string? format, ResultFile file, BlockStore blo
     protected override void Write(ReadOnlySpan<byte> text) => file.Writer.Write(text);
 }
 
-/// <summary>Collects the items for the program that runs the pipeline. They travel with the job's status and are remembered with it, so they must be few.</summary>
+/// <summary>
+/// Collects the items for the program that runs the pipeline. They travel with the job's status and are remembered with it, so they must be
+/// few.
+/// </summary>
 internal sealed class RowsResult : PipelineResult
 {
     private const int MostBytes = 4 << 20;
@@ -120,7 +123,8 @@ internal sealed class RowsResult : PipelineResult
         if (_compressed.Length > MostBytes)
         {
             throw new ResultException(
-                $"The pipeline yields more than {MostBytes >> 20} MiB, compressed, to the program that runs it. Ask for fewer items, with Take or TopAsync, or write them to a file: "
+                $"The pipeline yields more than {MostBytes >> 20} MiB, compressed, to the program that runs it. "
+                + $"Ask for fewer items, with Take or TopAsync, or write them to a file: "
                 + "WriteParquetAsync, WriteCsvAsync, WriteJsonAsync.");
         }
     }

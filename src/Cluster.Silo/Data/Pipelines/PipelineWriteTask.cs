@@ -12,7 +12,8 @@ internal sealed class PipelineWriteTask(HostedJob job, HostedTask task, Pipeline
     {
         using PipelineResult result = file is null ? new RowsResult() : new FileResult(pipeline.Format, file, Job.Services.Blocks);
         var run = await Workers.RunAsync(() => StageRun.Last(pipeline, result, Stopping), Stopping);
-        var parts = pipeline.ResultFrom.SelectMany(stage => Job.Plan.TasksOf(stage, Job.Splits.Count)).Select(source => (source, Job.Plan.SegmentOf(pipeline.Shuffles, 0, source)));
+        var parts = pipeline.ResultFrom.SelectMany(stage => Job.Plan.TasksOf(stage, Job.Splits.Count))
+            .Select(source => (source, Job.Plan.SegmentOf(pipeline.Shuffles, 0, source)));
         await MergeAsync(parts, PairOrdering.ByKey, run.Take);
         await Workers.RunAsync(run.Complete, Stopping);
         if (file is not null)

@@ -4,7 +4,9 @@ using Cluster.Silo.Files.Records;
 
 namespace Cluster.Silo.Data.Pipelines;
 
-/// <summary>Connects what one stage of a pipeline does: from its files, or the pairs that it takes, to the pairs that it puts out.</summary>
+/// <summary>
+/// Connects what one stage of a pipeline does: from its files, or the pairs that it takes, to the pairs that it puts out.
+/// </summary>
 internal sealed class StageFlow(PipelineCode code, int stage, int maxLineBytes) : Flow
 {
     private readonly List<(Node Node, ChannelOutput Output, int? Target)> _outputs = [];

@@ -4,7 +4,8 @@ using Cluster.Silo.Data.Pairs;
 namespace Cluster.Silo.Data.Pipelines;
 
 /// <summary>
-/// A later stage of a pipeline: takes the folded pairs of a partition, sorted, and makes of them what the next shuffles need, or the result. For one thread at a time.
+/// A later stage of a pipeline: takes the folded pairs of a partition, sorted, and makes of them what the next shuffles need, or the
+/// result. For one thread at a time.
 /// </summary>
 internal sealed class StageRun
 {

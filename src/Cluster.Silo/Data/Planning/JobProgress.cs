@@ -1,8 +1,8 @@
 namespace Cluster.Silo.Data.Planning;
 
 /// <summary>
-/// What a person wants to know of a job and no silo can tell a driver that takes it over: how often its tasks were started, and since when its
-/// stages have been at work. The job itself does not need it.
+/// What a person wants to know of a job and no silo can tell a driver that takes it over: how often its tasks were started, and since when
+/// its stages have been at work. The job itself does not need it.
 /// </summary>
 internal sealed record JobProgress
 {

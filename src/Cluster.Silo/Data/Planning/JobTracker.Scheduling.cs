@@ -5,7 +5,9 @@ namespace Cluster.Silo.Data.Planning;
 /// <summary>What is to be done next, and where.</summary>
 internal sealed partial class JobTracker
 {
-    /// <summary>Which of equally loaded silos comes first. Jobs know nothing of each other, so with one order all small ones would run on one silo.</summary>
+    /// <summary>
+    /// Which of equally loaded silos comes first. Jobs know nothing of each other, so with one order all small ones would run on one silo.
+    /// </summary>
     public int FirstHost { get; set; }
 
     private void Schedule()
@@ -102,7 +104,9 @@ internal sealed partial class JobTracker
         host.Start(task.CurrentAttempt);
     }
 
-    /// <summary>The silo with the most free slots, but for a task that failed not the silo where it did, unless there is no other.</summary>
+    /// <summary>
+    /// The silo with the most free slots, but for a task that failed not the silo where it did, unless there is no other.
+    /// </summary>
     private TrackedHost? LeastLoaded(TrackedTask task, Func<TrackedHost, int> free)
     {
         TrackedHost? best = null;

@@ -22,7 +22,8 @@ internal sealed partial class JobTracker
         return new[]
         {
             Stage("map", _mapTimes, CountDone(_maps), _maps.Length, _maps.Sum(map => map.Bytes), _plan.TotalBytes),
-            Stage("shuffle", _shuffleTimes, _reduces.Count(IsShuffled), _reduces.Length, _reduces.Sum(reduce => reduce.Bytes), shuffleBytes),
+            Stage(
+                "shuffle", _shuffleTimes, _reduces.Count(IsShuffled), _reduces.Length, _reduces.Sum(reduce => reduce.Bytes), shuffleBytes),
             Stage("reduce", _reduceTimes, CountDone(_reduces), _reduces.Length, _reduces.Sum(reduce => reduce.OutputBytes), null),
             Stage("write", _writeTimes, _write.State == TrackedTaskState.Done ? 1 : 0, 1, _write.Bytes, null),
         };

@@ -20,7 +20,9 @@ internal sealed partial class JobTracker
             .Concat(_maps.SelectMany(map => map.Warnings ?? []).Distinct())
             .ToArray();
         var more = warnings.Length - MostWarnings;
-        return more <= 0 ? warnings : warnings.Take(MostWarnings).Append($"There are warnings of {more:N0} more {(more == 1 ? "file" : "files")}.").ToArray();
+        return more <= 0
+            ? warnings
+            : warnings.Take(MostWarnings).Append($"There are warnings of {more:N0} more {(more == 1 ? "file" : "files")}.").ToArray();
     }
 
     private static string? WarningOf(InputFile file, long garbledBytes)
@@ -28,11 +30,13 @@ internal sealed partial class JobTracker
         var format = file.Format ?? TextFormat.Plain;
         if (format.LooksUtf8)
         {
-            return $"The input file {file.Path} looks like UTF-8, but was read as {format.Name}, the encoding that was named. Read it in a job without that name.";
+            return $"The input file {file.Path} looks like UTF-8, but was read as {format.Name}, the encoding that was named. "
+                + $"Read it in a job without that name.";
         }
 
         return garbledBytes * GarbledShare > file.Length
-            ? $"The input file {file.Path} is not valid {format.Name}, so words in it are garbled. Name the encoding that it was saved in, such as windows-1252 or gbk."
+            ? $"The input file {file.Path} is not valid {format.Name}, so words in it are garbled. "
+                + $"Name the encoding that it was saved in, such as windows-1252 or gbk."
             : null;
     }
 }

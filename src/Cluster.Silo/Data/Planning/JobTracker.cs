@@ -5,10 +5,11 @@ namespace Cluster.Silo.Data.Planning;
 
 /// <summary>
 /// The state machine of a running job: which task is where, what is to be done next, what a silo's death undoes. It takes in silos and
-/// their reports and gives out orders and, in the end, an outcome. No clock but the one it is given, no message, no thread: for one caller at a time.
+/// their reports and gives out orders and, in the end, an outcome. No clock but the one it is given, no message, no thread: for one caller
+/// at a time.
 /// <para>
-/// Attempts are numbered within the driver's epoch. A report of an attempt that is not a task's current one is ignored, so a map split counts
-/// once whatever late silos say.
+/// Attempts are numbered within the driver's epoch. A report of an attempt that is not a task's current one is ignored, so a map split
+/// counts once whatever late silos say.
 /// </para>
 /// </summary>
 internal sealed partial class JobTracker
@@ -54,7 +55,8 @@ internal sealed partial class JobTracker
     public IEnumerable<TrackedHost> Hosts => _hosts.Values;
 
     /// <summary>
-    /// Begins to give out tasks. Call it once the silos at hand have been taken in, so that no task is given to one of them whose output another one has.
+    /// Begins to give out tasks. Call it once the silos at hand have been taken in, so that no task is given to one of them whose output
+    /// another one has.
     /// </summary>
     public void Start()
     {
@@ -76,7 +78,9 @@ internal sealed partial class JobTracker
         Schedule();
     }
 
-    /// <summary>Takes out a silo that died or forgot the job: what ran there, and outputs there that are still needed, are to be done again.</summary>
+    /// <summary>
+    /// Takes out a silo that died or forgot the job: what ran there, and outputs there that are still needed, are to be done again.
+    /// </summary>
     public void RemoveHost(string key)
     {
         if (!_hosts.Remove(key))

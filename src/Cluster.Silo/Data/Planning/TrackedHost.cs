@@ -15,10 +15,15 @@ internal sealed class TrackedHost(string key, string name, int workers, int shuf
 
     public string Name { get; } = name;
 
-    /// <summary>Map tasks that it may have at once: one more for each worker than can run, so that no worker waits for the driver.</summary>
+    /// <summary>
+    /// Map tasks that it may have at once: one more for each worker than can run, so that no worker waits for the driver.
+    /// </summary>
     public int MapSlots { get; } = workers * 2;
 
-    /// <summary>Reduce tasks of one shuffle that it may have at once. Each shuffle has its own slots: those of a later one may wait for a task of an earlier one that was lost.</summary>
+    /// <summary>
+    /// Reduce tasks of one shuffle that it may have at once. Each shuffle has its own slots: those of a later one may wait for a task of an
+    /// earlier one that was lost.
+    /// </summary>
     public int ReduceSlots { get; } = workers;
 
     public int Maps { get; set; }

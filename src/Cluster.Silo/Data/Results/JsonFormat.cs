@@ -4,8 +4,8 @@ using Cluster.Silo.Data.Words;
 namespace Cluster.Silo.Data.Results;
 
 /// <summary>
-/// A JSON array with one <c>{"key":...,"value":...}</c> a line. Keys are UTF-8 with invalid sequences replaced by U+FFFD; of valid text only the quotation
-/// mark, the backslash and the control characters below 20 are escaped (the latter as <c>\u00xx</c> in lower case).
+/// A JSON array with one <c>{"key":...,"value":...}</c> a line. Keys are UTF-8 with invalid sequences replaced by U+FFFD; of valid text
+/// only the quotation mark, the backslash and the control characters below 20 are escaped (the latter as <c>\u00xx</c> in lower case).
 /// </summary>
 internal sealed class JsonFormat : IPairFormat
 {

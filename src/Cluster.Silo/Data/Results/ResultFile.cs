@@ -20,7 +20,8 @@ internal sealed class ResultFile : IDisposable
     public ResultFile(string path, string jobId, long attempt)
     {
         _final = path;
-        _temporary = Path.Combine(Path.GetDirectoryName(path)!, TemporaryPrefix(path, jobId) + attempt.ToString(CultureInfo.InvariantCulture) + TemporarySuffix);
+        _temporary = Path.Combine(
+            Path.GetDirectoryName(path)!, TemporaryPrefix(path, jobId) + attempt.ToString(CultureInfo.InvariantCulture) + TemporarySuffix);
         _stream = Guard(() => new FileStream(_temporary, FileMode.Create, FileAccess.Write, FileShare.Read, bufferSize: 0));
         Writer = new ByteWriter(Append);
     }
@@ -42,7 +43,9 @@ internal sealed class ResultFile : IDisposable
         });
     }
 
-    /// <summary>Gives the file its final name, in place of what has it, and makes the name durable. Doing it twice is the same as once.</summary>
+    /// <summary>
+    /// Gives the file its final name, in place of what has it, and makes the name durable. Doing it twice is the same as once.
+    /// </summary>
     public void Commit()
     {
         Guard(() =>

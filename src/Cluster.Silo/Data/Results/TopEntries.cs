@@ -3,7 +3,9 @@ using Cluster.Data;
 
 namespace Cluster.Silo.Data.Results;
 
-/// <summary>The first entries of a result that comes sorted by value: up to a number, and up to a size, since they travel with every status.</summary>
+/// <summary>
+/// The first entries of a result that comes sorted by value: up to a number, and up to a size, since they travel with every status.
+/// </summary>
 internal sealed class TopEntries(int limit)
 {
     /// <summary>The bytes that the keys may have together.</summary>

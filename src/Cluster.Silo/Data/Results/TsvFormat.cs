@@ -1,8 +1,8 @@
 namespace Cluster.Silo.Data.Results;
 
 /// <summary>
-/// One <c>key TAB value LF</c> a line, the key's bytes as they are; or, when keys may hold anything, with backslash, TAB, LF and CR in a key
-/// written <c>\\</c>, <c>\t</c>, <c>\n</c> and <c>\r</c>, as PostgreSQL's COPY has it.
+/// One <c>key TAB value LF</c> a line, the key's bytes as they are; or, when keys may hold anything, with backslash, TAB, LF and CR in a
+/// key written <c>\\</c>, <c>\t</c>, <c>\n</c> and <c>\r</c>, as PostgreSQL's COPY has it.
 /// </summary>
 internal sealed class TsvFormat(bool escapes) : IPairFormat
 {

@@ -15,7 +15,9 @@ internal static class SpaceWords
     private const byte LineFeed = 0x0A;
     private const byte CarriageReturn = 0x0D;
 
-    /// <summary>Scans whole lines and returns how many empty words there were. A text that does not end in LF ends with its last word.</summary>
+    /// <summary>
+    /// Scans whole lines and returns how many empty words there were. A text that does not end in LF ends with its last word.
+    /// </summary>
     public static long Scan<TSink>(ReadOnlySpan<byte> text, ref TSink sink)
         where TSink : struct, IWordSink, allows ref struct
     {
@@ -75,6 +77,7 @@ internal static class SpaceWords
     private static uint EndsIn32(ref byte at)
     {
         var bytes = Vector256.LoadUnsafe(ref at);
-        return (Vector256.Equals(bytes, Vector256.Create(Space)) | Vector256.Equals(bytes, Vector256.Create(LineFeed))).ExtractMostSignificantBits();
+        return (Vector256.Equals(bytes, Vector256.Create(Space)) | Vector256.Equals(bytes, Vector256.Create(LineFeed)))
+            .ExtractMostSignificantBits();
     }
 }

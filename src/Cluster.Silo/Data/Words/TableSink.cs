@@ -4,8 +4,8 @@ using Cluster.Silo.Data.Pairs;
 namespace Cluster.Silo.Data.Words;
 
 /// <summary>
-/// Counts words straight into a table, without a copy. Words are gathered first and looked up together: the look-ups of a batch do not depend
-/// on each other, so the processor waits for their cache lines at the same time instead of one after the other.
+/// Counts words straight into a table, without a copy. Words are gathered first and looked up together: the look-ups of a batch do not
+/// depend on each other, so the processor waits for their cache lines at the same time instead of one after the other.
 /// </summary>
 internal ref struct TableSink(KeyTable table, KeyTable? stopWords, Span<TableSink.Found> batch) : IWordSink
 {

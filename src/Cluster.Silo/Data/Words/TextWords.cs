@@ -4,8 +4,9 @@ using System.Text;
 namespace Cluster.Silo.Data.Words;
 
 /// <summary>
-/// Words as a reader sees them: what stands between two word boundaries of Unicode (UAX #29) and has a letter or a digit, without connectors around it.
-/// Scripts that write no spaces between words and need a dictionary (Thai, Lao, Khmer, Burmese) give what stands between spaces.
+/// Words as a reader sees them: what stands between two word boundaries of Unicode (UAX #29) and has a letter or a digit, without
+/// connectors around it. Scripts that write no spaces between words and need a dictionary (Thai, Lao, Khmer, Burmese) give what stands
+/// between spaces.
 /// </summary>
 internal static class TextWords
 {
@@ -51,7 +52,8 @@ internal static class TextWords
                     last = part;
                     between = WordPart.None;
                     break;
-                case WordPart.Between or WordPart.BetweenLetters or WordPart.BetweenDigits or WordPart.BetweenHebrewLetters when between == WordPart.None:
+                case WordPart.Between or WordPart.BetweenLetters or WordPart.BetweenDigits or WordPart.BetweenHebrewLetters
+                    when between == WordPart.None:
                     between = part;
                     break;
                 default:

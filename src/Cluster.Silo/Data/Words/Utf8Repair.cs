@@ -3,7 +3,9 @@ using System.Text;
 
 namespace Cluster.Silo.Data.Words;
 
-/// <summary>Replaces invalid UTF-8 by U+FFFD, one for each maximal subpart (Unicode 15, section 3.9), as Python's and .NET's decoders do.</summary>
+/// <summary>
+/// Replaces invalid UTF-8 by U+FFFD, one for each maximal subpart (Unicode 15, section 3.9), as Python's and .NET's decoders do.
+/// </summary>
 internal static class Utf8Repair
 {
     private static ReadOnlySpan<byte> Replacement => [0xEF, 0xBF, 0xBD];

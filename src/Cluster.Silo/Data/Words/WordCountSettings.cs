@@ -23,7 +23,8 @@ internal static class WordCountSettings
         var text = settings.GetValueOrDefault(WordsKey, nameof(WordDefinition.Ascii));
         return Enum.TryParse<WordDefinition>(text, ignoreCase: true, out var words) && Enum.IsDefined(words)
             ? words
-            : throw new ArgumentException($"The setting {WordsKey} is '{text}'; it must be one of {string.Join(", ", Enum.GetNames<WordDefinition>())}.");
+            : throw new ArgumentException(
+                $"The setting {WordsKey} is '{text}'; it must be one of {string.Join(", ", Enum.GetNames<WordDefinition>())}.");
     }
 
     public static bool FoldCase(IReadOnlyDictionary<string, string> settings)

@@ -23,7 +23,8 @@ internal abstract class ParquetProperty(string name)
     public static ParquetProperty Of(MemberInfo member)
     {
         var type = RecordShape.TypeOf(member);
-        return (ParquetProperty)Activator.CreateInstance(typeof(ParquetProperty<>).MakeGenericType(type), member.Name, CsvColumns.MayLack(member))!;
+        return (ParquetProperty)Activator.CreateInstance(
+            typeof(ParquetProperty<>).MakeGenericType(type), member.Name, CsvColumns.MayLack(member))!;
     }
 
     public virtual void Use(DataField column) => Column = column.Name;
@@ -101,7 +102,9 @@ internal sealed class ParquetColumn<TStored, T>(DataField column, Func<TStored, 
             _levels = IsOptional ? new int[rows] : [];
         }
 
-        group.ReadRawAsync(column, _values.AsMemory(0, rows), IsOptional ? _levels.AsMemory(0, rows) : (Memory<int>?)null, null, cancellationToken).AsTask().GetAwaiter().GetResult();
+        group.ReadRawAsync(
+            column, _values.AsMemory(0, rows), IsOptional ? _levels.AsMemory(0, rows) : (Memory<int>?)null, null, cancellationToken)
+            .AsTask().GetAwaiter().GetResult();
         if (IsOptional)
         {
             // Missing values take no place. Each value goes to its row, the last one first.
@@ -120,11 +123,14 @@ internal sealed class ParquetColumn<TStored, T>(DataField column, Func<TStored, 
     private static void ThrowIfRuns(Meta.ColumnMetaData chunk)
     {
         var isRuns = chunk.EncodingStats is { Count: > 0 } pages
-            ? pages.Exists(page => page.PageType is Meta.PageType.DATA_PAGE or Meta.PageType.DATA_PAGE_V2 && page.Encoding == Meta.Encoding.RLE)
+            ? pages.Exists(
+                page => page.PageType is Meta.PageType.DATA_PAGE or Meta.PageType.DATA_PAGE_V2 && page.Encoding == Meta.Encoding.RLE)
             : !chunk.Encodings.Contains(Meta.Encoding.PLAIN);
         if (isRuns)
         {
-            throw new ParquetTypeException("holds truth values in the encoding RLE, which is not read. Write the file with data pages of version 1, or query it with SQL.");
+            throw new ParquetTypeException(
+                "holds truth values in the encoding RLE, which is not read. "
+                + "Write the file with data pages of version 1, or query it with SQL.");
         }
     }
 
@@ -141,7 +147,8 @@ internal sealed class ParquetColumn<TStored, T>(DataField column, Func<TStored, 
         }
         catch (Exception e) when (e is OverflowException or FormatException)
         {
-            throw new ParquetValueException(column.Name, $"'{Convert.ToString(_values[row], CultureInfo.InvariantCulture)}' is no {TypeNames.Of(typeof(T))}.");
+            throw new ParquetValueException(
+                column.Name, $"'{Convert.ToString(_values[row], CultureInfo.InvariantCulture)}' is no {TypeNames.Of(typeof(T))}.");
         }
     }
 }
@@ -167,7 +174,8 @@ internal static class ParquetColumns
         var isText = typeof(T) == typeof(string);
         return new(field, Conversion<TStored, T>(field), () => isText || !typeof(T).IsValueType
             ? (T)(object)(isText && !mayLack ? "" : null!)
-            : throw new ParquetValueException(field.Name, $"the value is missing. Make the property {TypeNames.Of(typeof(T))}? if it may be."));
+            : throw new ParquetValueException(
+                field.Name, $"the value is missing. Make the property {TypeNames.Of(typeof(T))}? if it may be."));
     }
 
     private static ParquetColumn<TStored, T?> Optional<TStored, T>(DataField field)
@@ -178,20 +186,26 @@ internal static class ParquetColumns
         return new(field, stored => convert(stored), () => null);
     }
 
-    private static Func<TStored, T> Conversion<TStored, T>(DataField field) => (Func<TStored, T>)(Find(typeof(TStored), typeof(T), field) ?? throw new ParquetTypeException(
-        $"holds {NameOf(typeof(TStored), field)}, which cannot be read as {TypeNames.Of(typeof(T))}. Give the property the type of the column."));
+    private static Func<TStored, T> Conversion<TStored, T>(DataField field) =>
+        (Func<TStored, T>)(Find(typeof(TStored), typeof(T), field) ?? throw new ParquetTypeException(
+            $"holds {NameOf(typeof(TStored), field)}, which cannot be read as {TypeNames.Of(typeof(T))}. "
+            + $"Give the property the type of the column."));
 
     private static Delegate? Find(Type stored, Type type, DataField field)
     {
         if (field is TimeDataField time)
         {
             var ticks = TicksOf(time.Precision);
-            return type == typeof(TimeOnly) ? Make(nameof(AsTime), stored, ticks) : type == typeof(TimeSpan) ? Make(nameof(AsSpan), stored, ticks) : null;
+            return type == typeof(TimeOnly) ? Make(nameof(AsTime), stored, ticks)
+                : type == typeof(TimeSpan) ? Make(nameof(AsSpan), stored, ticks)
+                : null;
         }
 
         if (stored == typeof(DateTime) && type == stored)
         {
-            var kind = field is DateTimeDataField { DateTimeFormat: DateTimeFormat.Timestamp, IsAdjustedToUTC: true } ? DateTimeKind.Utc : DateTimeKind.Unspecified;
+            var kind = field is DateTimeDataField { DateTimeFormat: DateTimeFormat.Timestamp, IsAdjustedToUTC: true }
+                ? DateTimeKind.Utc
+                : DateTimeKind.Unspecified;
             return (DateTime moment) => DateTime.SpecifyKind(moment, kind);
         }
 
@@ -213,7 +227,8 @@ internal static class ParquetColumns
         {
             // Older writers do not say of text that it is text.
             return type == typeof(byte[]) ? (ReadOnlyMemory<byte> bytes) => bytes.ToArray()
-                : type == typeof(string) ? (ReadOnlyMemory<byte> bytes) => Utf8.IsValid(bytes.Span) ? Encoding.UTF8.GetString(bytes.Span) : throw new FormatException()
+                : type == typeof(string) ? (ReadOnlyMemory<byte> bytes) =>
+                    Utf8.IsValid(bytes.Span) ? Encoding.UTF8.GetString(bytes.Span) : throw new FormatException()
                 : null;
         }
 
@@ -225,7 +240,8 @@ internal static class ParquetColumns
         if (stored == typeof(DateTime))
         {
             return type == typeof(DateTimeOffset) ? (DateTime moment) => new DateTimeOffset(DateTime.SpecifyKind(moment, DateTimeKind.Utc))
-                : type == typeof(DateOnly) ? (DateTime moment) => moment.TimeOfDay == TimeSpan.Zero ? DateOnly.FromDateTime(moment) : throw new FormatException()
+                : type == typeof(DateOnly) ? (DateTime moment) =>
+                    moment.TimeOfDay == TimeSpan.Zero ? DateOnly.FromDateTime(moment) : throw new FormatException()
                 : null;
         }
 
@@ -239,7 +255,8 @@ internal static class ParquetColumns
     private static Delegate Make(string method, params object[] arguments)
     {
         var types = arguments.OfType<Type>().ToArray();
-        return (Delegate)typeof(ParquetColumns).GetMethod(method, Own)!.MakeGenericMethod(types).Invoke(null, BindingFlags.DoNotWrapExceptions, null, [.. arguments.Skip(types.Length)], null)!;
+        return (Delegate)typeof(ParquetColumns).GetMethod(method, Own)!.MakeGenericMethod(types).Invoke(
+            null, BindingFlags.DoNotWrapExceptions, null, [.. arguments.Skip(types.Length)], null)!;
     }
 
     private static Func<T, T> Same<T>() => value => value;
@@ -249,11 +266,16 @@ internal static class ParquetColumns
         where TTo : struct, INumber<TTo> => TTo.CreateChecked;
 
     private static Func<ReadOnlyMemory<char>, T> AsEnum<T>()
-        where T : struct, Enum => text => Enum.TryParse<T>(text.Span, ignoreCase: true, out var value) && Enum.IsDefined(value) ? value : throw new FormatException();
+        where T : struct, Enum =>
+            text =>
+                Enum.TryParse<T>(text.Span, ignoreCase: true, out var value) && Enum.IsDefined(value) ? value : throw new FormatException();
 
     private static Func<TFrom, T> AsNumberedEnum<TFrom, T>()
         where TFrom : struct, INumber<TFrom>
-        where T : struct, Enum => number => (T)Enum.ToObject(typeof(T), long.CreateChecked(number)) is var value && Enum.IsDefined(value) ? value : throw new FormatException();
+        where T : struct, Enum =>
+            number => (T)Enum.ToObject(typeof(T), long.CreateChecked(number)) is var value && Enum.IsDefined(value)
+                ? value
+                : throw new FormatException();
 
     private static Func<TStored, TimeOnly> AsTime<TStored>((long Ticks, long Parts) unit)
         where TStored : struct, INumber<TStored> => time => new TimeOnly(long.CreateChecked(time) * unit.Ticks / unit.Parts);

@@ -28,9 +28,12 @@ internal static class ParquetFiles
         return files.ConvertAll(file => file with { IsParquet = true });
     }
 
-    /// <summary>Whether a file is named as Parquet, or begins and ends as Parquet does. A CSV file may have a first column named PAR1.</summary>
+    /// <summary>
+    /// Whether a file is named as Parquet, or begins and ends as Parquet does. A CSV file may have a first column named PAR1.
+    /// </summary>
     public static bool IsParquet(InputFile file) =>
-        file.Path.EndsWith(".parquet", StringComparison.OrdinalIgnoreCase) || (MarkAt(file, 0) == Mark && MarkAt(file, file.Length - Mark.Length) == Mark);
+        file.Path.EndsWith(".parquet", StringComparison.OrdinalIgnoreCase)
+            || (MarkAt(file, 0) == Mark && MarkAt(file, file.Length - Mark.Length) == Mark);
 
     /// <exception cref="InputException">The file has changed or cannot be opened.</exception>
     public static FileStream Open(InputFile file) => file.Open();
@@ -68,7 +71,9 @@ internal static class ParquetFiles
     {
         if (MarkAt(file, 0) is not Mark and var mark)
         {
-            throw new InputException($"The input file {file.Path} is no Parquet file{(mark == "PARE" ? " that can be read: it is encrypted" : "")}. Read text with ReadText, ReadCsv or ReadJson.");
+            throw new InputException(
+                $"The input file {file.Path} is no Parquet file{(mark == "PARE" ? " that can be read: it is encrypted" : "")}. "
+                + $"Read text with ReadText, ReadCsv or ReadJson.");
         }
     }
 

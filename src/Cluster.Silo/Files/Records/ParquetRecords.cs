@@ -6,7 +6,10 @@ using Parquet.Schema;
 
 namespace Cluster.Silo.Files.Records;
 
-/// <summary>Records of Parquet files, of which only the columns are read that the record has. A range of a file owns the row groups that begin in it.</summary>
+/// <summary>
+/// Records of Parquet files, of which only the columns are read that the record has. A range of a file owns the row groups that begin in
+/// it.
+/// </summary>
 internal sealed class ParquetRecords<T> : RecordReader
 {
     private readonly Receiver<T> _next;
@@ -21,7 +24,9 @@ internal sealed class ParquetRecords<T> : RecordReader
         var shape = CsvColumns.ShapeOf(typeof(T));
         _properties = [.. shape.Members.Select(ParquetProperty.Of)];
         var row = Expression.Parameter(typeof(ParquetRow));
-        _make = (Func<ParquetRow, T>)shape.Making(row, (_, index) => Expression.Call(Expression.Constant(_properties[index]), "Read", null, row)).Compile();
+        _make = (Func<ParquetRow, T>)shape
+            .Making(row, (_, index) => Expression.Call(Expression.Constant(_properties[index]), "Read", null, row))
+            .Compile();
     }
 
     public override void Begin(FileRange range) => _range = range;
@@ -80,7 +85,9 @@ internal sealed class ParquetRecords<T> : RecordReader
             }
             catch (ParquetValueException e)
             {
-                throw new InputException($"The input file {_range.File.Path} does not fit {TypeNames.Of(typeof(T))} in row {before + _row.Index + 1:N0}, column '{e.Column}': {e.Message}");
+                throw new InputException(
+                    $"The input file {_range.File.Path} does not fit {TypeNames.Of(typeof(T))} in row {before + _row.Index + 1:N0}, column "
+                    + $"'{e.Column}': {e.Message}");
             }
 
             _next.Take(record);

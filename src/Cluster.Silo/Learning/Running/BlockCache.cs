@@ -1,6 +1,8 @@
 namespace Cluster.Learning.Running;
 
-/// <summary>The blocks of tables that this silo has in memory. What was not used for longest is given up first, and made again when it is needed.</summary>
+/// <summary>
+/// The blocks of tables that this silo has in memory. What was not used for longest is given up first, and made again when it is needed.
+/// </summary>
 internal sealed class BlockCache(long capacity, TimeProvider time)
 {
     private readonly Lock _gate = new();
@@ -50,7 +52,8 @@ internal sealed class BlockCache(long capacity, TimeProvider time)
     {
         lock (_gate)
         {
-            while (_byUse.First is { } oldest && time.GetElapsedTime(oldest.Value.Used) > age) Remove(oldest);
+            while (_byUse.First is { } oldest && time.GetElapsedTime(oldest.Value.Used) > age)
+                Remove(oldest);
         }
     }
 
@@ -59,7 +62,8 @@ internal sealed class BlockCache(long capacity, TimeProvider time)
     {
         lock (_gate)
         {
-            foreach (var node in _entries.Values.Where(node => node.Value.Key.Owner == owner).ToList()) Remove(node);
+            foreach (var node in _entries.Values.Where(node => node.Value.Key.Owner == owner).ToList())
+                Remove(node);
         }
     }
 
@@ -67,10 +71,12 @@ internal sealed class BlockCache(long capacity, TimeProvider time)
     {
         lock (_gate)
         {
-            if (entry.Bytes > 0 || !_entries.TryGetValue(entry.Key, out var node) || node.Value != entry) return;
+            if (entry.Bytes > 0 || !_entries.TryGetValue(entry.Key, out var node) || node.Value != entry)
+                return;
             entry.Bytes = bytes;
             _bytes += bytes;
-            while (_bytes > capacity && _byUse.First is { } oldest && oldest.Value != entry) Remove(oldest);
+            while (_bytes > capacity && _byUse.First is { } oldest && oldest.Value != entry)
+                Remove(oldest);
         }
     }
 
@@ -78,7 +84,8 @@ internal sealed class BlockCache(long capacity, TimeProvider time)
     {
         lock (_gate)
         {
-            if (_entries.TryGetValue(entry.Key, out var node) && node.Value == entry) Remove(node);
+            if (_entries.TryGetValue(entry.Key, out var node) && node.Value == entry)
+                Remove(node);
         }
     }
 

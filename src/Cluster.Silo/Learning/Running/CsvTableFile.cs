@@ -26,7 +26,8 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
         using var text = OpenText(file, 0);
         var sample = new byte[CsvDetection.SampleBytes];
         var length = text.ReadAtLeast(sample, sample.Length, throwOnEndOfStream: false);
-        if (text is WorkbookText) settings = settings with { Separator = (byte)',' };
+        if (text is WorkbookText)
+            settings = settings with { Separator = (byte)',' };
         var (dialect, start) = CsvDetection.Detect(sample.AsSpan(0, length), settings, file.Path);
         return new CsvTableFile(file, dialect, start);
     }
@@ -75,13 +76,15 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
             var all = new FileRange(file, 0, file.Length);
             var text = TextStream.Open(all, new RangeStream(all));
             var skipped = new byte[1 << 16];
-            for (var rest = offset; rest > 0;) rest -= text.ReadAtLeast(skipped.AsSpan(0, (int)Math.Min(rest, skipped.Length)), 1);
+            for (var rest = offset; rest > 0;)
+                rest -= text.ReadAtLeast(skipped.AsSpan(0, (int)Math.Min(rest, skipped.Length)), 1);
             return text;
         }
 
         try
         {
-            var text = new FileStream(file.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 0, FileOptions.SequentialScan);
+            var text = new FileStream(
+                file.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 0, FileOptions.SequentialScan);
             text.Seek(offset + (file.Format?.MarkBytes ?? 0), SeekOrigin.Begin);
             return text;
         }

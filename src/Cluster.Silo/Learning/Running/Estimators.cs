@@ -20,21 +20,30 @@ internal static class Estimators
     /// <summary>Trains a model.</summary>
     public static async Task<Predictor> TrainAsync(Estimator estimator, Trainer trainer) => estimator switch
     {
-        LinearRegression options => new LinearPredictor(await trainer.RunAsync(new LinearRegressionTrainer { FitIntercept = options.FitIntercept }.Start())),
-        Ridge options => new LinearPredictor(await trainer.RunAsync(new RidgeTrainer { Alpha = options.Alpha, FitIntercept = options.FitIntercept }.Start())),
-        LogisticRegression options => new LinearClassPredictor(await trainer.RunAsync(new LogisticRegressionTrainer { C = options.C, FitIntercept = options.FitIntercept }.Start())),
-        LinearSVC options => new LinearClassPredictor(await trainer.RunAsync(new LinearSvcTrainer { C = options.C, FitIntercept = options.FitIntercept }.Start())),
+        LinearRegression options =>
+            new LinearPredictor(await trainer.RunAsync(new LinearRegressionTrainer { FitIntercept = options.FitIntercept }.Start())),
+        Ridge options => new LinearPredictor(
+            await trainer.RunAsync(new RidgeTrainer { Alpha = options.Alpha, FitIntercept = options.FitIntercept }.Start())),
+        LogisticRegression options => new LinearClassPredictor(
+            await trainer.RunAsync(new LogisticRegressionTrainer { C = options.C, FitIntercept = options.FitIntercept }.Start())),
+        LinearSVC options => new LinearClassPredictor(
+            await trainer.RunAsync(new LinearSvcTrainer { C = options.C, FitIntercept = options.FitIntercept }.Start())),
         SVC options => new SupportClassPredictor(await trainer.RunAsync(With(new SvcTrainer(), options).Start())),
         SVR options => new SupportPredictor(await trainer.RunAsync(With(new SvrTrainer { Epsilon = options.Epsilon }, options).Start())),
-        DecisionTreeClassifier options => new TreeClassPredictor(await GrowAsync(With(new TreeClassifierTrainer { Criterion = (ClassCriterion)options.Criterion }, options), trainer)),
+        DecisionTreeClassifier options => new TreeClassPredictor(
+            await GrowAsync(With(new TreeClassifierTrainer { Criterion = (ClassCriterion)options.Criterion }, options), trainer)),
         DecisionTreeRegressor options => new TreePredictor(await GrowAsync(With(new TreeRegressorTrainer(), options), trainer)),
         RandomForestClassifier options => new TreeClassPredictor(new TreeClassifier(
-            await trainer.GrowAsync((ForestTraining<TreeClassifier>)With(new ForestClassifierTrainer { NEstimators = options.NEstimators, Criterion = (ClassCriterion)options.Criterion }, options)),
+            await trainer.GrowAsync((ForestTraining<TreeClassifier>)With(
+                new ForestClassifierTrainer { NEstimators = options.NEstimators, Criterion = (ClassCriterion)options.Criterion }, options)),
             trainer.View.Features.Width)),
         RandomForestRegressor options => new TreePredictor(new TreeRegressor(
-            await trainer.GrowAsync((ForestTraining<TreeRegressor>)With(new ForestRegressorTrainer { NEstimators = options.NEstimators }, options)), trainer.View.Features.Width)),
+            await trainer.GrowAsync(
+                (ForestTraining<TreeRegressor>)With(new ForestRegressorTrainer { NEstimators = options.NEstimators }, options)),
+            trainer.View.Features.Width)),
         NeuralNet options => await trainer.Learner.TrainNetworkAsync(trainer.Workers, options, trainer.View),
-        _ => throw new NotSupportedException($"This silo does not know the estimator {estimator.GetType().Name}. Use the client library in the silos' version."),
+        _ => throw new NotSupportedException(
+            $"This silo does not know the estimator {estimator.GetType().Name}. Use the client library in the silos' version."),
     };
 
     private static async Task<TModel> GrowAsync<TModel>(TreeTraining<TModel> tree, Trainer trainer)
@@ -44,15 +53,16 @@ internal static class Estimators
         return await Task.Run(() => tree.Fit(table, trainer.CancellationToken), trainer.CancellationToken);
     }
 
-    private static SupportVectorTraining<TModel> With<TModel>(SupportVectorTraining<TModel> training, SupportVectorEstimator options) => training with
-    {
-        C = options.C,
-        Kernel = (KernelKind)options.Kernel,
-        Gamma = options.Gamma,
-        Degree = options.Degree,
-        Coef0 = options.Coef0,
-        Tol = options.Tol,
-    };
+    private static SupportVectorTraining<TModel> With<TModel>(SupportVectorTraining<TModel> training, SupportVectorEstimator options) =>
+        training with
+        {
+            C = options.C,
+            Kernel = (KernelKind)options.Kernel,
+            Gamma = options.Gamma,
+            Degree = options.Degree,
+            Coef0 = options.Coef0,
+            Tol = options.Tol,
+        };
 
     private static TreeTraining<TModel> With<TModel>(TreeTraining<TModel> training, TreeEstimator options) => training with
     {

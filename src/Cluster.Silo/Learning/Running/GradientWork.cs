@@ -12,7 +12,8 @@ internal sealed record GradientWork(TableView View, NetworkShape Shape, NetworkS
         var (features, targets) = (new List<float>(), new List<float>());
         foreach (var (window, from, to) in Batches.Of(Step, unit))
         {
-            if (!windows.TryGetValue(unit, out var rows) || rows.Window != window) windows[unit] = rows = Shuffle(window, memory);
+            if (!windows.TryGetValue(unit, out var rows) || rows.Window != window)
+                windows[unit] = rows = Shuffle(window, memory);
             features.AddRange(rows.Features.AsSpan((from * Shape.Features)..(to * Shape.Features)));
             targets.AddRange(rows.Targets.AsSpan(from..to));
         }
@@ -31,7 +32,8 @@ internal sealed record GradientWork(TableView View, NetworkShape Shape, NetworkS
             {
                 var (source, place) = (row - block.FirstRow, places[row - window.FirstRow]);
                 targets[place] = (float)block.Target[source];
-                for (var column = 0; column < width; column++) features[place * width + column] = (float)block.Columns[column][source];
+                for (var column = 0; column < width; column++)
+                    features[place * width + column] = (float)block.Columns[column][source];
             }
         }
         return new ShuffledRows(window, features, targets);

@@ -3,7 +3,10 @@ using Orleans.Services;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>A silo's share of all trainings. It is addressed by silo, so a call goes to that incarnation of it or fails. All methods are safe to repeat.</summary>
+/// <summary>
+/// A silo's share of all trainings. It is addressed by silo, so a call goes to that incarnation of it or fails. All methods are safe to
+/// repeat.
+/// </summary>
 [Alias("Cluster.Learning.ILearningHost")]
 internal interface ILearningHost : IGrainService
 {
@@ -48,7 +51,8 @@ internal interface ILearningHost : IGrainService
 /// <param name="IsWhole">Whether it has all steps, and replaces the notes before it.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TrainingNote")]
 internal sealed record TrainingNote(
-    [property: Id(0)] Guid Task, [property: Id(1)] Guid Driver, [property: Id(2)] int Rounds, [property: Id(3)] byte[] Steps, [property: Id(4)] bool IsWhole);
+    [property: Id(0)] Guid Task, [property: Id(1)] Guid Driver, [property: Id(2)] int Rounds, [property: Id(3)] byte[] Steps, [property: Id(
+        4)] bool IsWhole);
 
 /// <summary>The notes of one driver.</summary>
 /// <param name="Driver">The driver.</param>
@@ -63,7 +67,8 @@ internal sealed record HeldNotes([property: Id(0)] Guid Driver, [property: Id(1)
 /// <param name="Work">The packed <see cref="Running.Work"/>; null once the silo has it.</param>
 /// <param name="Units">The numbers of the units.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.WorkOrder")]
-internal sealed record WorkOrder([property: Id(0)] Guid Training, [property: Id(1)] int Number, [property: Id(2)] byte[]? Work, [property: Id(3)] int[] Units);
+internal sealed record WorkOrder(
+    [property: Id(0)] Guid Training, [property: Id(1)] int Number, [property: Id(2)] byte[]? Work, [property: Id(3)] int[] Units);
 
 /// <summary>How an order stands.</summary>
 /// <param name="State">Whether it is done.</param>

@@ -4,8 +4,8 @@ using Cluster.Learning.Training;
 namespace Cluster.Learning.Running;
 
 /// <summary>
-/// The newest step of each part of a training, which another silo keeps. When the driver's silo dies, the next driver goes on from there: it repeats a round, or two if the last
-/// note did not arrive.
+/// The newest step of each part of a training, which another silo keeps. When the driver's silo dies, the next driver goes on from there:
+/// it repeats a round, or two if the last note did not arrive.
 /// </summary>
 /// <param name="services">What the trainings of a silo share.</param>
 /// <param name="task">Tells the training apart from others. It is the same for all its drivers.</param>
@@ -25,7 +25,8 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
     {
         var found = await Task.WhenAll(services.Hosts.Active.Select(FindAsync));
         var best = found.SelectMany(notes => notes).OrderByDescending(notes => notes.Notes.Rounds).FirstOrDefault();
-        if (best.Notes is null) return;
+        if (best.Notes is null)
+            return;
         _holders.Add(best.Silo);
         try
         {
@@ -34,9 +35,12 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
             for (var number = 0; number < best.Notes.Count;)
             {
                 var note = await ReadNextAsync(0);
-                if (note?.Length == sizeof(int)) note = await Pieces.ReadAsync(BitConverter.ToInt32(note), ReadNextAsync);
-                if (note is null) break;
-                foreach (var step in (await Task.Run(() => LearningServices.Packer.FromBytes<NotedSteps>(note, null, kept))).Steps) _steps[step.Part] = step;
+                if (note?.Length == sizeof(int))
+                    note = await Pieces.ReadAsync(BitConverter.ToInt32(note), ReadNextAsync);
+                if (note is null)
+                    break;
+                foreach (var step in (await Task.Run(() => LearningServices.Packer.FromBytes<NotedSteps>(note, null, kept))).Steps)
+                    _steps[step.Part] = step;
 
                 Task<byte[]?> ReadNextAsync(int _) => services.Hosts.At(best.Silo).ReadNoteAsync(task, best.Notes.Driver, number++);
             }
@@ -57,7 +61,8 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
     {
         _steps[step.Part] = step;
         _unsent.Add(step.Part);
-        if (_sending.IsCompleted) _sending = SendAsync(step.Rounds);
+        if (_sending.IsCompleted)
+            _sending = SendAsync(step.Rounds);
     }
 
     /// <summary>Notes one of thousands of large steps, after the one before it has arrived. The other silo keeps only the newest.</summary>
@@ -72,7 +77,8 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
     public async ValueTask DisposeAsync()
     {
         await _sending;
-        await Task.WhenAll(_holders.Where(services.Hosts.IsActive).Select(silo => services.Hosts.At(silo).ForgetNotesAsync(task))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_holders.Where(services.Hosts.IsActive).Select(silo => services.Hosts.At(silo).ForgetNotesAsync(task)))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task<IEnumerable<(SiloAddress Silo, HeldNotes Notes)>> FindAsync(SiloAddress silo)
@@ -94,7 +100,8 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
         if (_holder is null || !services.Hosts.IsActive(_holder))
         {
             var others = services.Hosts.Active.Where(silo => !silo.Equals(services.Here)).ToList();
-            if (others.Count == 0) return;
+            if (others.Count == 0)
+                return;
             _holder = others[(int)((uint)task.GetHashCode() % (uint)others.Count)];
             _holders.Add(_holder);
             _known = 0;

@@ -39,7 +39,8 @@ internal sealed class JsonText(Func<Stream> open, string path, string[] names) :
 
     protected override void Dispose(bool disposing)
     {
-        if (disposing) _objects.Dispose();
+        if (disposing)
+            _objects.Dispose();
         base.Dispose(disposing);
     }
 
@@ -48,7 +49,8 @@ internal sealed class JsonText(Func<Stream> open, string path, string[] names) :
         int first;
         using (var head = open())
         {
-            do first = head.ReadByte();
+            do
+                first = head.ReadByte();
             while (first is ' ' or '\t' or '\r' or '\n');
         }
 
@@ -85,9 +87,11 @@ internal sealed class JsonText(Func<Stream> open, string path, string[] names) :
 
     private bool NextRow()
     {
-        if (!_objects.MoveNext()) return false;
+        if (!_objects.MoveNext())
+            return false;
         var cells = new string?[names.Length];
-        foreach (var field in _objects.Current.EnumerateObject()) cells[_columns[field.Name]] = Cell(field.Value);
+        foreach (var field in _objects.Current.EnumerateObject())
+            cells[_columns[field.Name]] = Cell(field.Value);
         _pending = Encoding.UTF8.GetBytes(string.Join(',', cells) + '\n');
         return true;
     }

@@ -6,12 +6,15 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>Carries out one task: the driver of its rounds. It runs on the scheduler of its grain and leaves heavy work to others.</summary>
+/// <summary>
+/// Carries out one task: the driver of its rounds. It runs on the scheduler of its grain and leaves heavy work to others.
+/// </summary>
 /// <param name="services">What the trainings of a silo share.</param>
 /// <param name="journal">Keeps what is done, for the driver that goes on should this one die.</param>
 /// <param name="report">Is told of each step.</param>
 /// <param name="cancellationToken">Stops the task.</param>
-internal sealed class Learner(LearningServices services, Journal journal, Action<TrainingProgress> report, CancellationToken cancellationToken)
+internal sealed class Learner(
+    LearningServices services, Journal journal, Action<TrainingProgress> report, CancellationToken cancellationToken)
 {
     private const int MostPredictions = 5_000_000;
 
@@ -35,7 +38,8 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
             StateDictTask save => await Task.Run(() => ToStateDict(save), cancellationToken),
             ScoreTask score => await ScoreAsync(workers, score),
             PredictTask predict => await PredictAsync(workers, predict),
-            _ => throw new NotSupportedException($"This silo does not know tasks of type {task.GetType().Name}. Use the client library in the silos' version."),
+            _ => throw new NotSupportedException(
+                $"This silo does not know tasks of type {task.GetType().Name}. Use the client library in the silos' version."),
         };
     }
 
@@ -71,7 +75,10 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
 
         var names = new FeatureNames(
             [.. features.Numbers.Select(index => source.Columns[index].Name)],
-            [.. features.Categories.Select(category => new CategoryNames(source.Columns[category.Index].Name, source.Columns[category.Index].Categories))]);
+            [
+                .. features.Categories.Select(
+                    category => new CategoryNames(source.Columns[category.Index].Name, source.Columns[category.Index].Categories)),
+            ]);
         var stored = new StoredModel(task.Target, target.Classes, names, features, model);
         var rows = RowPart.Select(source.Rows, view.Selections)?.Length ?? source.Rows;
         var report = model.Describe(new ModelReport
@@ -92,7 +99,8 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
 
     private void CheckSize(long bytes)
     {
-        if (bytes <= services.Options.ModelBytes) return;
+        if (bytes <= services.Options.ModelBytes)
+            return;
         throw new TableException(
             $"The model would take {bytes / 1048576.0:N1} MB or more, and the limit is {services.Options.ModelBytes >> 20:N0} MB "
             + "(Cluster:Learning:ModelBytes). Train on fewer rows, or limit trees with MaxDepth, MinSamplesLeaf or NEstimators.");
@@ -109,9 +117,10 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
     // A large model takes seconds, in which the grain must answer its client.
     private Task<StoredModel> OpenAsync(byte[] model) => Task.Run(() => ModelFile.Open(model, services.Networks).Model, cancellationToken);
 
-    private StateDictResult ToStateDict(StateDictTask task) => ModelFile.Open(task.Model, services.Networks).Model.Model is NetworkPredictor model
-        ? new StateDictResult(model.Network.ToStateDict(model.State))
-        : throw new TableException("Only a neural network has a state_dict. Save this model with SaveOnnxAsync.");
+    private StateDictResult ToStateDict(StateDictTask task) =>
+        ModelFile.Open(task.Model, services.Networks).Model.Model is NetworkPredictor model
+            ? new StateDictResult(model.Network.ToStateDict(model.State))
+            : throw new TableException("Only a neural network has a state_dict. Save this model with SaveOnnxAsync.");
 
     private async Task<ScoreResult> ScoreAsync(TrainingWorkers workers, ScoreTask task)
     {
@@ -131,7 +140,8 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         var view = View(table, model.FeaturesOf(source), null);
         var rows = RowPart.Select(source.Rows, view.Selections);
         if ((rows?.Length ?? source.Rows) is > MostPredictions and var count)
-            throw new TableException($"The table has {count:N0} rows; at most {MostPredictions:N0} can be predicted at once. Predict its files one by one.");
+            throw new TableException(
+                $"The table has {count:N0} rows; at most {MostPredictions:N0} can be predicted at once. Predict its files one by one.");
         var predictions = (Predictions?)await ComputeAsync(workers, new PredictWork(view, model.Model), source);
         double[] values = [.. (predictions?.Parts ?? []).OrderBy(part => part.FirstRow).SelectMany(part => part.Values)];
         return new PredictResult(rows is null ? values : Array.ConvertAll(Places(rows), place => values[place]));
@@ -148,16 +158,19 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         step = Recall<TModel>(part) ?? step;
         while (step is Pass<TModel> pass)
         {
-            var merged = await ComputeAsync(workers, new PassWork<TModel>(view, pass), view.Source, pass.Distance) ?? throw new TableException("The table has no rows to learn from.");
+            var merged = await ComputeAsync(workers, new PassWork<TModel>(view, pass), view.Source, pass.Distance)
+                ?? throw new TableException("The table has no rows to learn from.");
             try
             {
                 step = await Task.Run(() => pass.Complete(merged), cancellationToken);
             }
             catch (InvalidCellException e)
             {
-                throw await Task.Run(() => view.Explain(e, RowPart.Select(view.Source.Rows, view.Selections)?.Order().ToArray()), cancellationToken);
+                throw await Task.Run(
+                    () => view.Explain(e, RowPart.Select(view.Source.Rows, view.Selections)?.Order().ToArray()), cancellationToken);
             }
-            if (isNoted) journal.Note(new NotedStep(part, _rounds, step));
+            if (isNoted)
+                journal.Note(new NotedStep(part, _rounds, step));
         }
         return ((Trained<TModel>)step).Model;
     }
@@ -171,7 +184,8 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         _rounds++;
         while (open.Count > 0)
         {
-            report(new TrainingProgress(open.Count < trees.Length ? $"{_step}, {trees.Length - open.Count} of {trees.Length}" : _step, _rounds));
+            report(new TrainingProgress(
+                open.Count < trees.Length ? $"{_step}, {trees.Length - open.Count} of {trees.Length}" : _step, _rounds));
             var (part, began) = (_parts++, services.Time.GetTimestamp());
             if (Recall<GrownTrees>(part) is not Trained<GrownTrees> grown)
             {
@@ -182,7 +196,8 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
                 journal.Note(new NotedStep(part, _rounds, grown));
                 size = (int)Math.Clamp(count * (Turn / services.Time.GetElapsedTime(began)), count, trees.Length);
             }
-            foreach (var tree in grown.Model.Trees) trees[tree.Number] = tree.Tree;
+            foreach (var tree in grown.Model.Trees)
+                trees[tree.Number] = tree.Tree;
             open.RemoveAll(number => trees[number] is not null);
 
             // The trees of a forest are about equally large, so the first ones tell whether it will fit.
@@ -191,7 +206,9 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         return trees;
     }
 
-    /// <summary>Trains a network. Each step is a round: the silos compute the gradients of their shards, and the driver changes the weights.</summary>
+    /// <summary>
+    /// Trains a network. Each step is a round: the silos compute the gradients of their shards, and the driver changes the weights.
+    /// </summary>
     public async Task<NetworkPredictor> TrainNetworkAsync(TrainingWorkers workers, NeuralNet options, TableView view)
     {
         var rows = (await TrainAsync(workers, new NetworkTraining.CheckPass(), view)).Rows;
@@ -202,7 +219,8 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         while (training.Step < training.Steps)
         {
             report(new TrainingProgress($"epoch {training.LossCurve.Length + 1} of {options.MaxEpochs}", ++_rounds, training.Loss));
-            var sums = await workers.ComputeAsync(new GradientWork(view, shape, training.State, training.Batches, training.Step), shards, shards.Length, cancellationToken);
+            var sums = await workers.ComputeAsync(
+                new GradientWork(view, shape, training.State, training.Batches, training.Step), shards, shards.Length, cancellationToken);
             training = await Task.Run(() => training.After((ShardSums)sums!), cancellationToken);
             await journal.ReplaceAsync(new NotedStep(part, _rounds, new Trained<NetworkTraining>(training)));
         }
@@ -225,7 +243,8 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
     // What the driver before this one had of a part.
     private TrainingStep<TModel>? Recall<TModel>(int part)
     {
-        if (journal.Find(part) is not { } noted) return null;
+        if (journal.Find(part) is not { } noted)
+            return null;
         _rounds = noted.Rounds;
         return (TrainingStep<TModel>)noted.Step;
     }
@@ -249,7 +268,8 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         foreach (var selection in rows.Selections)
         {
             var part = selection.Folds > 0 ? new RowPart(0, 0, false, false, Places: await FoldAsync(workers, table, selection))
-                : selection.Column is { } present ? new RowPart(0, 0, false, false, Without: await FindMissingAsync(workers, table, present))
+                : selection.Column is { } present
+                    ? new RowPart(0, 0, false, false, Without: await FindMissingAsync(workers, table, present))
                 : new RowPart(selection.RandomState, selection.TestSize, selection.IsTest, selection.IsInOrder);
             table = table with { Rows = [.. table.Rows, part] };
         }
@@ -263,27 +283,34 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
     private async Task<int[]> FoldAsync(TrainingWorkers workers, OpenTable table, RowSelection selection)
     {
         var rows = await Task.Run(() => RowPart.Select(table.Source.Rows, [.. table.Rows]), cancellationToken);
-        if (selection.Column is null) return Take(Splits.Folds(rows?.Length ?? checked((int)table.Source.Rows), selection.Folds));
+        if (selection.Column is null)
+            return Take(Splits.Folds(rows?.Length ?? checked((int)table.Source.Rows), selection.Folds));
 
         var parts = (await TrainAsync(workers, new ValuesPass(), View(table, Only(table, selection.Column), null))).Parts;
         double[] values = [.. parts.OrderBy(part => part.FirstRow).SelectMany(part => part.Values)];
-        if (rows is not null) values = Array.ConvertAll(Places(rows), place => values[place]);
+        if (rows is not null)
+            values = Array.ConvertAll(Places(rows), place => values[place]);
         var numbers = values.Distinct().Index().ToDictionary(value => value.Item, value => value.Index);
         return Take(Splits.StratifiedFolds(Array.ConvertAll(values, value => numbers[value]), selection.Folds));
 
         int[] Take(RowSplit[] folds) => selection.IsTest ? folds[selection.Fold].Test : folds[selection.Fold].Train;
     }
 
-    private static Preparation Only(OpenTable table, string name) => new([Array.FindIndex(table.Source.Columns, column => column.Name == name)], []);
+    private static Preparation Only(OpenTable table, string name) =>
+        new([Array.FindIndex(table.Source.Columns, column => column.Name == name)], []);
 
-    private TableView View(OpenTable table, Preparation features, TargetColumn? target) => new(++_views, table.Source, table.Rows, features, target);
+    private TableView View(OpenTable table, Preparation features, TargetColumn? target) =>
+        new(++_views, table.Source, table.Rows, features, target);
 
-    private async Task<(TargetColumn Column, string[] Classes)> FindTargetAsync(TrainingWorkers workers, OpenTable table, FitTask task, bool isClassifier)
+    private async Task<(TargetColumn Column, string[] Classes)> FindTargetAsync(
+        TrainingWorkers workers, OpenTable table, FitTask task, bool isClassifier)
     {
         var source = table.Source;
         var index = Array.FindIndex(source.Columns, column => column.Name == task.Target);
         if (index < 0 || task.Train.Dropped.Contains(task.Target))
-            throw new TableException($"The table has no column '{task.Target}'. Its columns are {string.Join(", ", source.Columns.Select(column => column.Name).Except(task.Train.Dropped))}.");
+            throw new TableException(
+                $"The table has no column '{task.Target}'. "
+                + $"Its columns are {string.Join(", ", source.Columns.Select(column => column.Name).Except(task.Train.Dropped))}.");
         var column = source.Columns[index];
         if (column.Kind is not (SourceColumnKind.Number or SourceColumnKind.Category))
             throw new TableException(column.Kind == SourceColumnKind.Text
@@ -293,9 +320,12 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         {
             return column.Kind == SourceColumnKind.Number
                 ? (new TargetColumn(index, null, null, 0), [])
-                : throw new TableException($"Column '{column.Name}' holds texts, and this estimator predicts numbers. Use a classifier, such as LogisticRegression or RandomForestClassifier.");
+                : throw new TableException(
+                    $"Column '{column.Name}' holds texts, and this estimator predicts numbers. "
+                    + $"Use a classifier, such as LogisticRegression or RandomForestClassifier.");
         }
-        if (column.Kind == SourceColumnKind.Category) return (new TargetColumn(index, null, null, column.Categories.Length), column.Categories);
+        if (column.Kind == SourceColumnKind.Category)
+            return (new TargetColumn(index, null, null, column.Categories.Length), column.Categories);
 
         _step = "classes";
         var counts = await TrainAsync(workers, new ClassesPass(), View(table, new Preparation([index], []), null));
@@ -303,7 +333,8 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         if (values.Length > ColumnProfile.MostCategories)
         {
             throw new TableException(
-                $"Column '{column.Name}' has {values.Length:N0} different numbers, and a classifier takes up to {ColumnProfile.MostCategories:N0} classes. Use a regression, such as Ridge or RandomForestRegressor.");
+                $"Column '{column.Name}' has {values.Length:N0} different numbers, and a classifier takes up to "
+                + $"{ColumnProfile.MostCategories:N0} classes. Use a regression, such as Ridge or RandomForestRegressor.");
         }
         if (Array.FindIndex(values, value => !double.IsInteger(value)) is var fraction and >= 0)
         {
@@ -314,14 +345,20 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
         return (new TargetColumn(index, values, null, values.Length), [.. values.Select(Scores.Text)]);
     }
 
-    private Task<(Preparation, string[])> PrepareAsync(TrainingWorkers workers, OpenTable table, IReadOnlyList<PipelineStep> steps, int target)
+    private Task<(Preparation, string[])> PrepareAsync(
+        TrainingWorkers workers, OpenTable table, IReadOnlyList<PipelineStep> steps, int target)
     {
         var preparer = new Preparer(table.Source, (step, columns) =>
         {
             _step = step;
             return new Trainer(this, workers, View(table, columns, null), cancellationToken);
         });
-        return preparer.FitAsync(steps, [.. table.Source.Columns.Index().Where(column => column.Index != target && !table.Dropped.Contains(column.Item.Name)).Select(column => column.Index)]);
+        return preparer.FitAsync(
+            steps,
+            [
+                .. table.Source.Columns.Index().Where(column => column.Index != target && !table.Dropped.Contains(column.Item.Name))
+                    .Select(column => column.Index),
+            ]);
     }
 
     /// <summary>A table as a task names it.</summary>
@@ -331,7 +368,11 @@ internal sealed class Learner(LearningServices services, Journal journal, Action
     private sealed record MissingPass : Pass<RowNumbers, RowNumbers>
     {
         protected override RowNumbers ComputeBlock(FeatureBlock block) =>
-            new([.. block.Columns[0].Index().Where(cell => double.IsNaN(cell.Item)).Select(cell => checked((int)(block.FirstRow + cell.Index)))]);
+            new(
+            [
+                .. block.Columns[0].Index().Where(cell => double.IsNaN(cell.Item))
+                    .Select(cell => checked((int)(block.FirstRow + cell.Index))),
+            ]);
 
         protected override TrainingStep<RowNumbers> Next(RowNumbers merged) => new Trained<RowNumbers>(merged);
     }
@@ -363,13 +404,18 @@ internal sealed record Trainer(Learner Learner, TrainingWorkers Workers, TableVi
 {
     public Task<TModel> RunAsync<TModel>(TrainingStep<TModel> start) => Learner.TrainAsync(Workers, start, View);
 
-    /// <summary>The table as trees read it, with the rows in the order that scikit-learn has them in: the random numbers of a forest count by it.</summary>
+    /// <summary>
+    /// The table as trees read it, with the rows in the order that scikit-learn has them in: the random numbers of a forest count by it.
+    /// </summary>
     /// <param name="groups">The most groups of values of a feature; null for no limit.</param>
     public async Task<RankedTable> RankAsync(int? groups)
     {
         var table = await Learner.TrainAsync(Workers, RankedTable.Start(), View, isNoted: false);
         return await Task.Run(
-            () => RowPart.Select(View.Source.Rows, View.Selections) is { } rows ? table.Group(groups).Take(Learner.Places(rows)) : table.Group(groups), CancellationToken);
+            () => RowPart.Select(View.Source.Rows, View.Selections) is { } rows
+                ? table.Group(groups).Take(Learner.Places(rows))
+                : table.Group(groups),
+            CancellationToken);
     }
 
     /// <summary>Grows the trees of a forest on all silos.</summary>

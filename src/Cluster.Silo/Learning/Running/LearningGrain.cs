@@ -27,15 +27,18 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
         _abandonment.Change(Abandoned, Timeout.InfiniteTimeSpan);
         if (_answer is null)
         {
-            if (task is LargeModelTask large) task = _upload?.Length == _uploaded ? ((IModelTask)large.Task).With(_upload!) : null;
-            if (task is null) return new LearningAnswer(-1, IsUnknown: true);
+            if (task is LargeModelTask large)
+                task = _upload?.Length == _uploaded ? ((IModelTask)large.Task).With(_upload!) : null;
+            if (task is null)
+                return new LearningAnswer(-1, IsUnknown: true);
             _leaving?.Dispose();
             _answer = new LearningAnswer(0);
             // Who has seen an answer asks again: the driver before this one is gone.
             _ = DriveAsync(task, isRepeated: seen >= 0);
         }
 
-        if (_answer.Version == seen) await Task.WhenAny(_changed.Task, Task.Delay(wait, services.Time, cancellationToken));
+        if (_answer.Version == seen)
+            await Task.WhenAny(_changed.Task, Task.Delay(wait, services.Time, cancellationToken));
         if (_stop.IsCancellationRequested)
         {
             // This silo is stopping, or nobody had asked for a while. The next call begins anew, on a silo that stays.
@@ -43,14 +46,16 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
             return new LearningAnswer(-1, IsUnknown: true);
         }
 
-        if (_answer.Result is not null || _answer.Error is not null) LeaveAfter(_download is null ? Remembered : Abandoned);
+        if (_answer.Result is not null || _answer.Error is not null)
+            LeaveAfter(_download is null ? Remembered : Abandoned);
         return _answer;
     }
 
     public Task WriteModelAsync(int length, int offset, byte[] piece, CancellationToken cancellationToken)
     {
         // Any other piece is a repeated one, or follows pieces that a dead silo received: then the client starts again.
-        if (_answer is not null || offset != _uploaded) return Task.CompletedTask;
+        if (_answer is not null || offset != _uploaded)
+            return Task.CompletedTask;
         piece.CopyTo(_upload ??= new byte[length], offset);
         _uploaded += piece.Length;
         LeaveAfter(Abandoned);
@@ -59,7 +64,8 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
 
     public Task<byte[]?> ReadModelAsync(int offset, CancellationToken cancellationToken)
     {
-        if (_download is null) return Task.FromResult<byte[]?>(null);
+        if (_download is null)
+            return Task.FromResult<byte[]?>(null);
         var piece = Pieces.At(_download, offset, services.Messages.PieceBytes);
         LeaveAfter(offset + piece.Length < _download.Length ? Abandoned : Remembered);
         return Task.FromResult<byte[]?>(piece);
@@ -84,11 +90,13 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
     {
         using var driving = services.Drive();
         var id = this.GetPrimaryKey().ToString("N");
-        if (task is FitTask fit) services.Trainings.Begin(id, fit);
+        if (task is FitTask fit)
+            services.Trainings.Begin(id, fit);
         try
         {
             await using var journal = new Journal(services, this.GetPrimaryKey());
-            if (isRepeated) await journal.RestoreAsync();
+            if (isRepeated)
+                await journal.RestoreAsync();
             var learner = new Learner(services, journal, TellProgress, _stop.Token);
             var result = await learner.RunAsync(task);
             services.Trainings.End(id, null);

@@ -4,8 +4,11 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>Does a silo's share of all trainings. Its state is touched on its own scheduler alone; the work is done by the silo's data workers.</summary>
-internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, LearningServices services) : GrainService(id, silo, loggers), ILearningHost
+/// <summary>
+/// Does a silo's share of all trainings. Its state is touched on its own scheduler alone; the work is done by the silo's data workers.
+/// </summary>
+internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, LearningServices services)
+    : GrainService(id, silo, loggers), ILearningHost
 {
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(30);
 
@@ -27,8 +30,13 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
         RegisterGrainTimer(
             _ =>
             {
-                foreach (var (training, _) in _trainings.Where(hosted => services.Time.GetElapsedTime(hosted.Value.LastCall) > Patience).ToList()) Forget(training);
-                foreach (var (task, _) in _notes.Where(notes => notes.Value.TrueForAll(driver => services.Time.GetElapsedTime(driver.LastCall) > KeepNotes)).ToList()) _notes.Remove(task);
+                foreach (var (training, _) in _trainings.Where(hosted => services.Time.GetElapsedTime(hosted.Value.LastCall) > Patience)
+                    .ToList())
+                    Forget(training);
+                foreach (var (task, _) in _notes
+                    .Where(notes => notes.Value.TrueForAll(driver => services.Time.GetElapsedTime(driver.LastCall) > KeepNotes))
+                    .ToList())
+                    _notes.Remove(task);
                 services.Blocks.RemoveUnused(KeepBlocks);
                 return Task.CompletedTask;
             },
@@ -38,30 +46,35 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
 
     public override Task Stop()
     {
-        foreach (var training in _trainings.Keys.ToList()) Forget(training);
+        foreach (var training in _trainings.Keys.ToList())
+            Forget(training);
         return base.Stop();
     }
 
     public async Task<WorkAnswer> RunAsync(WorkOrder order, TimeSpan wait)
     {
-        if (!_trainings.TryGetValue(order.Training, out var training)) _trainings.Add(order.Training, training = new HostedTraining(order.Training, services));
+        if (!_trainings.TryGetValue(order.Training, out var training))
+            _trainings.Add(order.Training, training = new HostedTraining(order.Training, services));
         training.LastCall = services.Time.GetTimestamp();
         if (training.Order != order.Number)
         {
-            if (order.Work is null) return new WorkAnswer(WorkState.Unknown);
+            if (order.Work is null)
+                return new WorkAnswer(WorkState.Unknown);
             training.Begin(order);
         }
 
         var answer = training.Answer;
         await Task.WhenAny(answer, Task.Delay(wait, services.Time));
-        if (!answer.IsCompleted) return new WorkAnswer(WorkState.Running);
+        if (!answer.IsCompleted)
+            return new WorkAnswer(WorkState.Running);
         var done = await answer;
         return done.Result?.Length > services.Messages.WholeBytes ? new WorkAnswer(WorkState.Done) { Length = done.Result.Length } : done;
     }
 
     public async Task<byte[]?> ReadResultAsync(Guid training, int order, int offset)
     {
-        if (!_trainings.TryGetValue(training, out var hosted) || hosted.Order != order) return null;
+        if (!_trainings.TryGetValue(training, out var hosted) || hosted.Order != order)
+            return null;
         hosted.LastCall = services.Time.GetTimestamp();
         return (await hosted.Answer).Result is { } result ? Pieces.At(result, offset, services.Messages.PieceBytes) : null;
     }
@@ -74,19 +87,25 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
 
     public Task NoteAsync(TrainingNote note)
     {
-        if (!_notes.TryGetValue(note.Task, out var drivers)) _notes.Add(note.Task, drivers = []);
-        if (drivers.Find(driver => driver.Driver == note.Driver) is not { } notes) drivers.Add(notes = new DriverNotes(note.Driver));
-        if (note.IsWhole) notes.Steps.Clear();
+        if (!_notes.TryGetValue(note.Task, out var drivers))
+            _notes.Add(note.Task, drivers = []);
+        if (drivers.Find(driver => driver.Driver == note.Driver) is not { } notes)
+            drivers.Add(notes = new DriverNotes(note.Driver));
+        if (note.IsWhole)
+            notes.Steps.Clear();
         notes.Steps.Add(note.Steps);
         (notes.Rounds, notes.LastCall) = (note.Rounds, services.Time.GetTimestamp());
         return Task.CompletedTask;
     }
 
     public Task<IReadOnlyList<HeldNotes>> FindNotesAsync(Guid task) =>
-        Task.FromResult<IReadOnlyList<HeldNotes>>([.. _notes.GetValueOrDefault(task, []).Select(driver => new HeldNotes(driver.Driver, driver.Rounds, driver.Steps.Count))]);
+        Task.FromResult<IReadOnlyList<HeldNotes>>(
+            [.. _notes.GetValueOrDefault(task, []).Select(driver => new HeldNotes(driver.Driver, driver.Rounds, driver.Steps.Count))]);
 
     public Task<byte[]?> ReadNoteAsync(Guid task, Guid driver, int number) =>
-        Task.FromResult(_notes.GetValueOrDefault(task, []).Find(notes => notes.Driver == driver) is { } notes && number < notes.Steps.Count ? notes.Steps[number] : null);
+        Task.FromResult(_notes.GetValueOrDefault(task, []).Find(notes => notes.Driver == driver) is { } notes && number < notes.Steps.Count
+            ? notes.Steps[number]
+            : null);
 
     public Task<IReadOnlyList<TrainingStatus>> ListTrainingsAsync() => Task.FromResult(services.Trainings.List());
 
@@ -98,7 +117,8 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
 
     private void Forget(Guid training)
     {
-        if (_trainings.Remove(training, out var hosted)) hosted.Dispose();
+        if (_trainings.Remove(training, out var hosted))
+            hosted.Dispose();
     }
 
     /// <summary>What a driver on another silo has done.</summary>
@@ -152,7 +172,10 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
                 var result = await services.ComputeAsync(work, order.Units, _memory, stop);
                 var packed = result is null ? null : LearningServices.Packer.ToBytes(result);
                 return packed?.Length > MostBytes
-                    ? new WorkAnswer(WorkState.Failed, Error: $"The table is too large for this estimator: the share of one silo takes {packed.Length >> 20} MB, and {MostBytes >> 20} MB can be sent. Use fewer rows or more silos.")
+                    ? new WorkAnswer(
+                        WorkState.Failed,
+                        Error: $"The table is too large for this estimator: the share of one silo takes {packed.Length >> 20} MB, and "
+                            + $"{MostBytes >> 20} MB can be sent. Use fewer rows or more silos.")
                     : new WorkAnswer(WorkState.Done, packed);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)

@@ -11,7 +11,8 @@ namespace Cluster.Learning.Running;
 
 /// <summary>What the trainings of a silo share.</summary>
 internal sealed partial class LearningServices(
-    WorkerSet workers, SiloCalls<ILearningHost> hosts, NetworkRegistry networks, ILocalSiloDetails silo, IOptions<ClusterLearningOptions> options,
+    WorkerSet workers, SiloCalls<ILearningHost> hosts, NetworkRegistry networks, ILocalSiloDetails silo,
+    IOptions<ClusterLearningOptions> options,
     MessageLimit messages, TimeProvider time, ILogger<LearningGrain> logger, FileGuard files)
 {
     private int _driven;
@@ -52,7 +53,8 @@ internal sealed partial class LearningServices(
     }
 
     /// <summary>Does units of work on this silo and merges their results.</summary>
-    public async Task<Partial?> ComputeAsync(Work work, IReadOnlyCollection<int> units, TrainingMemory memory, CancellationToken cancellationToken)
+    public async Task<Partial?> ComputeAsync(
+        Work work, IReadOnlyCollection<int> units, TrainingMemory memory, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var gate = new Lock();
@@ -61,13 +63,16 @@ internal sealed partial class LearningServices(
         var running = units.Select(unit => workers.RunAsync(
             () =>
             {
-                if (work.Compute(unit, memory, stop.Token) is not { } result) return;
-                lock (gate) merged = merged is null ? result : merged.Merge(result);
+                if (work.Compute(unit, memory, stop.Token) is not { } result)
+                    return;
+                lock (gate)
+                    merged = merged is null ? result : merged.Merge(result);
             },
             stop.Token)).ToList();
         try
         {
-            foreach (var unit in running) await unit.ConfigureAwait(false);
+            foreach (var unit in running)
+                await unit.ConfigureAwait(false);
             return merged;
         }
         finally
@@ -82,9 +87,12 @@ internal sealed partial class LearningServices(
     public string Describe(Exception failure)
     {
         // A file may be missing on one machine only.
-        if (failure is MessageTooLargeException) return failure.Message;
-        if (failure is InputException) return $"{failure.Message} (on silo {silo.Name})";
-        if (failure is TableException or InvalidCellException or InvalidOperationException or ArgumentException or ArithmeticException) return failure.Message;
+        if (failure is MessageTooLargeException)
+            return failure.Message;
+        if (failure is InputException)
+            return $"{failure.Message} (on silo {silo.Name})";
+        if (failure is TableException or InvalidCellException or InvalidOperationException or ArgumentException or ArithmeticException)
+            return failure.Message;
         Failed(Logger, failure);
         return $"The training failed with {failure.GetType().Name}: {failure.Message} The silos' logs have the whole error.";
     }

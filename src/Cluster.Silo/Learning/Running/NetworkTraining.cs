@@ -3,7 +3,9 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>The training of a network after some steps. It holds all that the next step needs, so another driver can go on from it.</summary>
+/// <summary>
+/// The training of a network after some steps. It holds all that the next step needs, so another driver can go on from it.
+/// </summary>
 /// <param name="Batches">The rows of each step.</param>
 /// <param name="Steps">How many steps the training takes.</param>
 /// <param name="State">The weights.</param>
@@ -36,9 +38,11 @@ internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState 
         Check(options.LearningRate > 0, $"LearningRate is {options.LearningRate}. Give a number above 0.");
         Check(options.WeightDecay >= 0, $"WeightDecay is {options.WeightDecay}. Give 0 or more.");
         Check(options.Momentum is >= 0 and < 1, $"Momentum is {options.Momentum}. Give a number from 0 to below 1.");
-        Check(options.Momentum == 0 || options.Optimizer == NeuralNetOptimizer.Sgd, "Adam takes no Momentum. Leave it out, or set Optimizer to Sgd.");
+        Check(options.Momentum == 0 || options.Optimizer == NeuralNetOptimizer.Sgd,
+            "Adam takes no Momentum. Leave it out, or set Optimizer to Sgd.");
         var steps = checked((int)((rows + options.BatchSize - 1) / options.BatchSize));
-        Check(options.MaxEpochs >= 0 && options.MaxEpochs <= int.MaxValue / steps, $"MaxEpochs is {options.MaxEpochs}. Give 0 to {int.MaxValue / steps:N0}.");
+        Check(options.MaxEpochs >= 0 && options.MaxEpochs <= int.MaxValue / steps,
+            $"MaxEpochs is {options.MaxEpochs}. Give 0 to {int.MaxValue / steps:N0}.");
 
         var seed = options.RandomState!.Value;
         var network = networks.Find(shape);
@@ -47,7 +51,8 @@ internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState 
             Array.TrueForAll(state.Weights, float.IsFinite) && !Array.Exists(state.Buffers, float.IsNaN),
             $"Network '{shape.Name}' starts with weights or buffers that are NaN or infinite. Check its StateDict and its initialization.");
         var (count, all) = (state.Weights.Length, state.Weights.Length + state.Buffers.Length);
-        Check(all <= MostNumbers, $"Network '{shape.Name}' has {all:N0} parameters and buffers; up to {MostNumbers:N0} can be trained. Make it smaller.");
+        Check(all <= MostNumbers,
+            $"Network '{shape.Name}' has {all:N0} parameters and buffers; up to {MostNumbers:N0} can be trained. Make it smaller.");
         Optimizer optimizer = options.Optimizer == NeuralNetOptimizer.Sgd
             ? new Sgd(options.LearningRate, options.WeightDecay, options.Momentum, new float[count])
             : new Adam(options.LearningRate, options.WeightDecay, new float[count], new float[count]);
@@ -70,7 +75,9 @@ internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState 
         var gradient = sums.Total();
         var (weights, optimizer) = Optimizer.Step(State.Weights, gradient);
         if (!double.IsFinite(gradient.Loss) || !Array.TrueForAll(weights, float.IsFinite))
-            throw new TableException($"The training diverged in step {Step + 1}: the loss or a weight is not finite. Lower LearningRate, or put a StandardScaler into the pipeline.");
+            throw new TableException(
+                $"The training diverged in step {Step + 1}: the loss or a weight is not finite. "
+                + $"Lower LearningRate, or put a StandardScaler into the pipeline.");
         // A mask may hold infinities from the start.
         if (gradient.Buffers.Where((value, i) => !float.IsFinite(value) && value != State.Buffers[i]).Any())
         {
@@ -92,7 +99,8 @@ internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState 
 
     private static void Check(bool holds, string otherwise)
     {
-        if (!holds) throw new TableException(otherwise);
+        if (!holds)
+            throw new TableException(otherwise);
     }
 
     /// <summary>Counts the rows, and refuses missing and infinite values.</summary>

@@ -12,7 +12,8 @@ namespace Cluster.Learning.Running;
 internal sealed record ParquetTableFile(InputFile File, string[] Names) : TableFile(File, Names)
 {
     /// <summary>Reads the names of a file's columns.</summary>
-    public static ParquetTableFile Open(InputFile file) => Read(file, reader => new ParquetTableFile(file, [.. reader.Schema.Fields.Select(field => field.Name)]));
+    public static ParquetTableFile Open(InputFile file) =>
+        Read(file, reader => new ParquetTableFile(file, [.. reader.Schema.Fields.Select(field => field.Name)]));
 
     public override IEnumerable<RowRange> Cut(
         long bytes, List<string> warnings, CancellationToken cancellationToken) => Read(File, reader =>
@@ -50,16 +51,19 @@ internal sealed record ParquetTableFile(InputFile File, string[] Names) : TableF
         }
     });
 
-    public override double[][] Load(TablePart part, CsvSettings settings, SourceColumn[] columns) => ReadColumns(part, (group, field, index) =>
-    {
-        if (!columns[index].IsLoaded) return [];
-        var numbers = Numbers(group, field, settings);
-        // A file in which the column is empty may give it any type.
-        if (columns[index].Kind == SourceColumnKind.Number) return numbers ?? [.. Enumerable.Repeat(double.NaN, part.Range.Rows)];
-        var texts = numbers is null ? Texts(group, field, settings)! : Texts(group, field, numbers);
-        var places = columns[index].Categories.Index().ToDictionary(category => category.Item, category => category.Index);
-        return texts.Select(text => text is null ? double.NaN : places[text]).ToArray();
-    });
+    public override double[][] Load(TablePart part, CsvSettings settings, SourceColumn[] columns) =>
+        ReadColumns(part, (group, field, index) =>
+        {
+            if (!columns[index].IsLoaded)
+                return [];
+            var numbers = Numbers(group, field, settings);
+            // A file in which the column is empty may give it any type.
+            if (columns[index].Kind == SourceColumnKind.Number)
+                return numbers ?? [.. Enumerable.Repeat(double.NaN, part.Range.Rows)];
+            var texts = numbers is null ? Texts(group, field, settings)! : Texts(group, field, numbers);
+            var places = columns[index].Categories.Index().ToDictionary(category => category.Item, category => category.Index);
+            return texts.Select(text => text is null ? double.NaN : places[text]).ToArray();
+        });
 
     public override SurveyedFile Surveyed(CsvSettings settings) => new(File.Path, 0, false);
 
@@ -98,23 +102,28 @@ internal sealed record ParquetTableFile(InputFile File, string[] Names) : TableF
             return Values(group, (DataField)field, (DateTime? time) => time is null ? double.NaN : FeatureText.Days(time.Value));
         }
 
-        if (field is not DataField { IsArray: false } column || column is TimeDataField || !ParquetColumns.IsNumber(column.ClrType)) return null;
-        var missing = Array.ConvertAll(settings.Missing ?? [], text => double.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : double.NaN);
+        if (field is not DataField { IsArray: false } column || column is TimeDataField || !ParquetColumns.IsNumber(column.ClrType))
+            return null;
+        var missing = Array.ConvertAll(
+            settings.Missing ?? [], text => double.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : double.NaN);
         return Values(group, column, (double? value) => value is { } number && Array.IndexOf(missing, number) < 0 ? number : double.NaN);
     }
 
     // Null for a column whose values have no text.
-    private static string?[]? Texts(ParquetRowGroupReader group, Field field, CsvSettings settings) => field is not DataField { IsArray: false } column ? null
-        : column.ClrType == typeof(ReadOnlyMemory<char>) ? Values(group, column, (string? text) => text is "" || settings.Missing?.Contains(text) == true ? null : text)
-        : column.ClrType == typeof(bool) ? Values(group, column, (bool? truth) => truth is null ? null : truth.Value ? "true" : "false")
-        : null;
+    private static string?[]? Texts(ParquetRowGroupReader group, Field field, CsvSettings settings) =>
+        field is not DataField { IsArray: false } column ? null
+            : column.ClrType == typeof(ReadOnlyMemory<char>)
+                ? Values(group, column, (string? text) => text is "" || settings.Missing?.Contains(text) == true ? null : text)
+            : column.ClrType == typeof(bool) ? Values(group, column, (bool? truth) => truth is null ? null : truth.Value ? "true" : "false")
+            : null;
 
     private static TResult[] Values<T, TResult>(ParquetRowGroupReader group, DataField field, Func<T, TResult> convert)
     {
         var column = ParquetColumns.Create<T>(field, mayLack: true);
         column.Load(group, CancellationToken.None);
         var values = new TResult[group.RowCount];
-        for (var row = 0; row < values.Length; row++) values[row] = convert(column.Read(row));
+        for (var row = 0; row < values.Length; row++)
+            values[row] = convert(column.Read(row));
         return values;
     }
 

@@ -28,7 +28,8 @@ internal sealed record LinearPredictor(LinearModel Model) : Predictor
         return Model.Predict(block);
     }
 
-    public override ModelReport Describe(ModelReport report) => report with { Coefficients = [Model.Coefficients], Intercepts = [Model.Intercept] };
+    public override ModelReport Describe(ModelReport report) =>
+        report with { Coefficients = [Model.Coefficients], Intercepts = [Model.Intercept] };
 }
 
 internal sealed record LinearClassPredictor(LinearClassifier Model) : Predictor
@@ -41,10 +42,12 @@ internal sealed record LinearClassPredictor(LinearClassifier Model) : Predictor
 
     public override (double[] Values, double[][]? Scores) PredictWithScores(FeatureBlock block, int classes)
     {
-        if (Model.Loss == ClassifierLoss.SquaredHinge) return (Predict(block), null);
+        if (Model.Loss == ClassifierLoss.SquaredHinge)
+            return (Predict(block), null);
         // A class that no training row had has no probability.
         var scores = Enumerable.Range(0, classes).Select(_ => new double[block.Rows]).ToArray();
-        foreach (var (number, probabilities) in Model.Classes.Zip(Model.PredictProbabilities(block))) scores[number] = probabilities;
+        foreach (var (number, probabilities) in Model.Classes.Zip(Model.PredictProbabilities(block)))
+            scores[number] = probabilities;
         return (Predict(block), scores);
     }
 
@@ -108,10 +111,12 @@ internal sealed record NetworkPredictor(NetworkRegistry Networks, NetworkShape S
             var values = Network.Predict(State, [.. rows.SelectMany(row => block.Columns.Select(column => (float)column[row]))]);
             if (!Array.TrueForAll(values, float.IsFinite))
                 throw new TableException($"Network '{Shape.Name}' gives NaN or infinity: its weights hold NaN, or a number is too large.");
-            for (var i = 0; i < values.Length; i++) outputs[i % outputs.Length][rows[i / outputs.Length]] = values[i];
+            for (var i = 0; i < values.Length; i++)
+                outputs[i % outputs.Length][rows[i / outputs.Length]] = values[i];
         }
         return classes == 0 ? (outputs[0], null) : (Numbers(TreeClassifier.MostProbable(outputs, block.Rows)), outputs);
     }
 
-    public override ModelReport Describe(ModelReport report) => report with { LossCurve = LossCurve, LayerWithoutOnnx = Network.FindLayerWithoutOnnx() };
+    public override ModelReport Describe(ModelReport report) =>
+        report with { LossCurve = LossCurve, LayerWithoutOnnx = Network.FindLayerWithoutOnnx() };
 }

@@ -23,9 +23,13 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
         foreach (var (columns, own) in groups)
         {
             if (OfKind(columns, SourceColumnKind.Text) is [var text, ..])
-                throw new TableException($"Column '{source.Columns[text].Name}' holds neither numbers nor up to {ColumnProfile.MostCategories:N0} different texts, and cannot be a feature. Drop this column.");
-            if (OfKind(columns, SourceColumnKind.Number) is [_, ..] some) numbers.Add(await FitNumbersAsync(some, own));
-            if (OfKind(columns, SourceColumnKind.Category) is [_, ..] others) categories.Add(await FitCategoriesAsync(others, own));
+                throw new TableException(
+                    $"Column '{source.Columns[text].Name}' holds neither numbers nor up to {ColumnProfile.MostCategories:N0} different "
+                    + $"texts, and cannot be a feature. Drop this column.");
+            if (OfKind(columns, SourceColumnKind.Number) is [_, ..] some)
+                numbers.Add(await FitNumbersAsync(some, own));
+            if (OfKind(columns, SourceColumnKind.Category) is [_, ..] others)
+                categories.Add(await FitCategoriesAsync(others, own));
         }
 
         numbers.RemoveAll(group => group.Width == 0);
@@ -38,65 +42,90 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
             [.. numbers.SelectMany(group => group.Numbers)], [.. categories.SelectMany(group => group.Categories)])
         {
             NumberFill = Join(numbers, group => group.NumberFill?.Values, double.NaN) is { } values ? new FittedImputer(values) : null,
-            Scaler = Join(numbers, group => group.Scaler?.Means, 0) is { } means ? new FittedScaler(means, Join(numbers, group => group.Scaler?.Deviations, 1)!) : null,
+            Scaler = Join(numbers, group => group.Scaler?.Means, 0) is { } means
+                ? new FittedScaler(means, Join(numbers, group => group.Scaler?.Deviations, 1)!)
+                : null,
             CategoryFill = Join(categories, group => group.CategoryFill?.Values, double.NaN) is { } codes ? new FittedImputer(codes) : null,
-            Encoder = categories.Count == 0 ? null : categories[0].Encoder! with { Categories = [.. categories.SelectMany(group => group.Encoder!.Categories)] },
+            Encoder = categories.Count == 0
+                ? null
+                : categories[0].Encoder! with { Categories = [.. categories.SelectMany(group => group.Encoder!.Categories)] },
         };
         return (features, empty);
     }
 
     // One value for each column of all groups. A group without the step gets the value that changes nothing; null if no group has the step.
-    private static double[]? Join(List<Preparation> groups, Func<Preparation, double[]?> values, double neutral) => groups.TrueForAll(group => values(group) is null)
-        ? null
-        : [.. groups.SelectMany(group => values(group) ?? Enumerable.Repeat(neutral, group.Numbers.Length + group.Categories.Length))];
+    private static double[]? Join(List<Preparation> groups, Func<Preparation, double[]?> values, double neutral) =>
+        groups.TrueForAll(group => values(group) is null)
+            ? null
+            : [.. groups.SelectMany(group => values(group) ?? Enumerable.Repeat(neutral, group.Numbers.Length + group.Categories.Length))];
 
     private List<(int[] Columns, IReadOnlyList<PipelineStep> Steps)> Groups(ColumnTransformer transformer, int[] offered)
     {
         var named = transformer.Entries.SelectMany(entry => entry.Names).Select(Find).ToList();
         if (named.GroupBy(column => column).FirstOrDefault(group => group.Count() > 1) is { } twice)
-            throw new TableException($"The ColumnTransformer names column '{source.Columns[twice.Key].Name}' twice. Put its steps into one entry.");
+            throw new TableException(
+                $"The ColumnTransformer names column '{source.Columns[twice.Key].Name}' twice. Put its steps into one entry.");
         return [.. transformer.Entries.Select(entry =>
         {
             var columns = entry.Kind is { } kind
                 ? OfKind(offered.Except(named), kind == Columns.Numbers ? SourceColumnKind.Number : SourceColumnKind.Category)
                 : Array.ConvertAll(entry.Names, Find);
             if (entry.Steps.Any(step => step is OneHotEncoder) && OfKind(columns, SourceColumnKind.Number) is [var number, ..])
-                throw new TableException($"Column '{source.Columns[number].Name}' holds numbers. To encode it, name it in TableOptions.Categories when you read the table.");
+                throw new TableException(
+                    $"Column '{source.Columns[number].Name}' holds numbers. "
+                    + $"To encode it, name it in TableOptions.Categories when you read the table.");
             if (entry.Steps.Any(step => step is StandardScaler) && OfKind(columns, SourceColumnKind.Category) is [var category, ..])
-                throw new TableException($"Column '{source.Columns[category].Name}' holds texts, which cannot be scaled. Give it an entry without a StandardScaler.");
+                throw new TableException(
+                    $"Column '{source.Columns[category].Name}' holds texts, which cannot be scaled. "
+                    + $"Give it an entry without a StandardScaler.");
             return (columns, (IReadOnlyList<PipelineStep>)entry.Steps);
         })];
 
         int Find(string name) => source.IndexOf(name) is var index && offered.Contains(index)
             ? index
-            : throw new TableException($"The ColumnTransformer names '{name}', which is no feature. The features are {string.Join(", ", offered.Select(column => source.Columns[column].Name))}.");
+            : throw new TableException(
+                $"The ColumnTransformer names '{name}', which is no feature. "
+                + $"The features are {string.Join(", ", offered.Select(column => source.Columns[column].Name))}.");
     }
 
-    private int[] OfKind(IEnumerable<int> columns, SourceColumnKind kind) => [.. columns.Where(column => source.Columns[column].Kind == kind)];
+    private int[] OfKind(IEnumerable<int> columns, SourceColumnKind kind) =>
+        [.. columns.Where(column => source.Columns[column].Kind == kind)];
 
     private async Task<Preparation> FitNumbersAsync(int[] columns, IReadOnlyList<PipelineStep> steps)
     {
         var numbers = new Preparation(columns, []);
-        if (steps.OfType<SimpleImputer>().FirstOrDefault() is { } imputer) numbers = await FillAsync(numbers, imputer.Strategy);
+        if (steps.OfType<SimpleImputer>().FirstOrDefault() is { } imputer)
+            numbers = await FillAsync(numbers, imputer.Strategy);
         if (numbers.Width > 0 && steps.OfType<StandardScaler>().FirstOrDefault() is { } scaler)
-            numbers = numbers with { Scaler = await trainer("scaling", numbers).RunAsync(new ScalerTrainer { WithMean = scaler.WithMean, WithDeviation = scaler.WithStd }.Start()) };
+            numbers = numbers with
+            {
+                Scaler = await trainer("scaling", numbers)
+                    .RunAsync(new ScalerTrainer { WithMean = scaler.WithMean, WithDeviation = scaler.WithStd }.Start()),
+            };
         return numbers;
     }
 
     private async Task<Preparation> FitCategoriesAsync(int[] columns, IReadOnlyList<PipelineStep> steps)
     {
         var encoder = steps.OfType<OneHotEncoder>().FirstOrDefault()
-            ?? throw new TableException($"Column '{source.Columns[columns[0]].Name}' holds texts. Put a OneHotEncoder into the pipeline, or drop the column.");
+            ?? throw new TableException(
+                $"Column '{source.Columns[columns[0]].Name}' holds texts. Put a OneHotEncoder into the pipeline, or drop the column.");
         var categories = new Preparation([], Array.ConvertAll(columns, column => new CategoryColumn(column)));
-        if (steps.Any(step => step is SimpleImputer)) categories = await FillAsync(categories, ImputerStrategy.MostFrequent);
-        if (categories.Width == 0) return categories;
-        return categories with { Encoder = await trainer("categories", categories).RunAsync(new OneHotTrainer { IgnoreUnknown = encoder.IgnoreUnknown }.Start()) };
+        if (steps.Any(step => step is SimpleImputer))
+            categories = await FillAsync(categories, ImputerStrategy.MostFrequent);
+        if (categories.Width == 0)
+            return categories;
+        return categories with
+        {
+            Encoder = await trainer("categories", categories).RunAsync(new OneHotTrainer { IgnoreUnknown = encoder.IgnoreUnknown }.Start()),
+        };
     }
 
     // The columns are all numbers or all categories. As in scikit-learn, those without any value are left out.
     private async Task<Preparation> FillAsync(Preparation columns, ImputerStrategy strategy)
     {
-        if (columns.Width == 0) return columns;
+        if (columns.Width == 0)
+            return columns;
         try
         {
             var imputer = new ImputerTrainer { Strategy = (Training.ImputerStrategy)strategy };

@@ -17,7 +17,13 @@ internal static class Scores
     public static ModelScore Of(Comparison comparison, string[] classes)
     {
         if (comparison.Numbers is { } numbers)
-            return new ModelScore { Score = numbers.R2, Rows = numbers.Rows, MeanSquaredError = numbers.MeanSquaredError, MeanAbsoluteError = numbers.MeanAbsoluteError };
+            return new ModelScore
+            {
+                Score = numbers.R2,
+                Rows = numbers.Rows,
+                MeanSquaredError = numbers.MeanSquaredError,
+                MeanAbsoluteError = numbers.MeanAbsoluteError,
+            };
 
         var counts = comparison.Classes!;
         var all = Enumerable.Range(0, counts.Classes).ToArray();
@@ -31,7 +37,8 @@ internal static class Scores
             Classes = [.. shown.Select((number, i) =>
             {
                 var scores = counts.Score(number);
-                return new ClassScore(number < classes.Length ? classes[number] : OtherClasses, scores.Precision, scores.Recall, scores.F1, matrix[i].Sum());
+                return new ClassScore(
+                    number < classes.Length ? classes[number] : OtherClasses, scores.Precision, scores.Recall, scores.F1, matrix[i].Sum());
             })],
             ConfusionMatrix = matrix,
         };

@@ -33,10 +33,13 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
     public TargetColumn TargetOf(TableSource source)
     {
         var index = source.IndexOf(Target);
-        if (index < 0) throw new TableException($"The table has no column '{Target}' to compare the predictions with.");
+        if (index < 0)
+            throw new TableException($"The table has no column '{Target}' to compare the predictions with.");
         var column = source.Columns[index];
-        if (!column.IsLoaded) throw new TableException($"Column '{Target}' holds nothing that can be compared with the predictions.");
-        if (Classes.Length == 0) return new TargetColumn(index, null, AsNumbers(column), 0);
+        if (!column.IsLoaded)
+            throw new TableException($"Column '{Target}' holds nothing that can be compared with the predictions.");
+        if (Classes.Length == 0)
+            return new TargetColumn(index, null, AsNumbers(column), 0);
         return column.Kind == SourceColumnKind.Category
             ? new TargetColumn(index, null, Codes(column, Classes, Classes.Length), Classes.Length)
             : new TargetColumn(index, NumbersOf(Target, Classes), null, Classes.Length);
@@ -45,7 +48,8 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
     private static int Find(TableSource source, string name)
     {
         var index = source.IndexOf(name);
-        if (index < 0) throw new TableException($"The model needs a column '{name}', which the table does not have.");
+        if (index < 0)
+            throw new TableException($"The model needs a column '{name}', which the table does not have.");
         return source.Columns[index].Kind is not (SourceColumnKind.Text or SourceColumnKind.RowNames)
             ? index
             : throw new TableException(
@@ -82,7 +86,11 @@ internal sealed record FeatureNames(string[] Numbers, CategoryNames[] Categories
 {
     /// <summary>The names of the features: for a category column one for each category that was seen.</summary>
     public string[] Of(Preparation features) =>
-        [.. Numbers, .. Categories.SelectMany((category, i) => features.Encoder!.Categories[i].Select(code => $"{category.Name}={category.Categories[(int)code]}"))];
+        [
+            .. Numbers,
+            .. Categories.SelectMany(
+                (category, i) => features.Encoder!.Categories[i].Select(code => $"{category.Name}={category.Categories[(int)code]}")),
+        ];
 }
 
 /// <summary>A category column with its categories.</summary>

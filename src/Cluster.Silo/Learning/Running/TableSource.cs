@@ -7,7 +7,9 @@ using Cluster.Silo.Files.Records;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>A table: where its rows lie, and what its columns hold. Every silo that can read the files makes the same numbers of it.</summary>
+/// <summary>
+/// A table: where its rows lie, and what its columns hold. Every silo that can read the files makes the same numbers of it.
+/// </summary>
 /// <param name="Id">Tells the blocks of this table from others in silos' memory.</param>
 /// <param name="Files">The files in the order of their names.</param>
 /// <param name="Parts">The parts that silos read as a whole, in the order of rows.</param>
@@ -34,7 +36,9 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     public static TableSource Find(ReadTask task, long partBytes, CancellationToken cancellationToken)
     {
         var options = task.Options;
-        var settings = new CsvSettings((byte?)options.Separator, options.DecimalSign is { } sign ? sign == ',' : null, options.HasHeader, [.. options.MissingValues], [.. options.Categories]);
+        var settings = new CsvSettings(
+            (byte?)options.Separator, options.DecimalSign is { } sign ? sign == ',' : null, options.HasHeader, [.. options.MissingValues],
+            [.. options.Categories]);
         settings = settings with { DayFirst = options.DayFirst };
         var warnings = new List<string>();
         var files = new List<TableFile>();
@@ -52,8 +56,10 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
             files.Add(file);
         }
 
-        if (rows == 0) throw new TableException($"{files[0].File.Path} has no rows below the names of its columns.");
-        if (warnings.Count - MostWarnings is > 0 and var more) warnings = [.. warnings[..MostWarnings], $"And {more:N0} more warnings."];
+        if (rows == 0)
+            throw new TableException($"{files[0].File.Path} has no rows below the names of its columns.");
+        if (warnings.Count - MostWarnings is > 0 and var more)
+            warnings = [.. warnings[..MostWarnings], $"And {more:N0} more warnings."];
         var source = new TableSource(Guid.NewGuid(), [.. files], [.. parts], settings, [])
         {
             Partitions = PartitionsOf(files, task.Paths),
@@ -88,7 +94,8 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     public int IndexOf(string name)
     {
         var index = Array.FindIndex(Columns, column => column.Name == name);
-        if (index >= 0) return index;
+        if (index >= 0)
+            return index;
         index = Array.FindIndex(Columns, column => column.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
         return index == Array.FindLastIndex(Columns, column => column.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) ? index : -1;
     }
@@ -101,7 +108,8 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         var partitions = Partitions.Select(name =>
         {
             var (counter, value) = (new ColumnCounter(Settings), file.Partition(name));
-            for (var row = 0; row < place.Range.Rows; row++) counter.See(value, place.Range.Line);
+            for (var row = 0; row < place.Range.Rows; row++)
+                counter.See(value, place.Range.Line);
             return (counter.Profile, counter.Survey);
         });
         return TableProfile.Of(part, place.File, [.. file.Places.Select(column => own[column]), .. partitions]);
@@ -160,11 +168,13 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
 
             var places = Array.ConvertAll(first.Names, name => ColumnNames.Find(name, other.Names, out var rival) is >= 0 and var place
                 && rival < 0 && ColumnNames.Match(name, other.Names[place]) > NameMatch.Letters ? place : -1);
-            if (!places.Contains(-1) && places.Distinct().Count() == places.Length) return places;
+            if (!places.Contains(-1) && places.Distinct().Count() == places.Length)
+                return places;
         }
 
         throw new TableException(
-            $"{other.File.Path} has other columns than {first.File.Path}: {string.Join(", ", other.Names)} in place of {string.Join(", ", first.Names)}. Read them as two tables.");
+            $"{other.File.Path} has other columns than {first.File.Path}: "
+            + $"{string.Join(", ", other.Names)} in place of {string.Join(", ", first.Names)}. Read them as two tables.");
     }
 }
 
@@ -183,13 +193,17 @@ internal abstract record TableFile(InputFile File, string[] Names)
     /// <summary>What the meaning of the file's values depends on.</summary>
     public abstract SurveyedFile Surveyed(CsvSettings settings);
 
-    /// <summary>Cuts the file into ranges that can be read alone, of about <paramref name="bytes"/> each where the format allows it.</summary>
+    /// <summary>
+    /// Cuts the file into ranges that can be read alone, of about <paramref name="bytes"/> each where the format allows it.
+    /// </summary>
     public abstract IEnumerable<RowRange> Cut(long bytes, List<string> warnings, CancellationToken cancellationToken);
 
     /// <summary>Finds out what the columns hold in a part.</summary>
     public abstract (ColumnProfile, ColumnSurvey)[] Profile(TablePart part, CsvSettings settings);
 
-    /// <summary>Loads the columns of a part: numbers as they are, a category as its place in the sorted list, a missing value as NaN.</summary>
+    /// <summary>
+    /// Loads the columns of a part: numbers as they are, a category as its place in the sorted list, a missing value as NaN.
+    /// </summary>
     public abstract double[][] Load(TablePart part, CsvSettings settings, SourceColumn[] columns);
 
     /// <summary>Where a row of a range stands, for errors.</summary>

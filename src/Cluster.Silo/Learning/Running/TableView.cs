@@ -23,7 +23,8 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
         var place = Source.Parts[part];
         try
         {
-            if (selected is null) return Make(place.FirstRow, columns, place.Range.Rows, null);
+            if (selected is null)
+                return Make(place.FirstRow, columns, place.Range.Rows, null);
             var (from, to) = (IndexOf(selected, place.FirstRow), IndexOf(selected, place.FirstRow + place.Range.Rows));
             return Make(from, columns, to - from, Array.ConvertAll(selected[from..to], row => (int)(row - place.FirstRow)));
         }
@@ -56,7 +57,9 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
         var column = invalid.Column is { } feature ? Features.SourceOf(feature) : Target!.Index;
         var place = Source.PlaceOf(selected is null ? invalid.Row : selected[invalid.Row]);
         var remedy = invalid.Column is null || !invalid.IsMissing ? "Take away such rows." : FillThem;
-        return new TableException($"Column '{Source.Columns[column].Name}' has {(invalid.IsMissing ? "no value" : "an infinite value")} in {place}. {remedy}", invalid);
+        return new TableException(
+            $"Column '{Source.Columns[column].Name}' has {(invalid.IsMissing ? "no value" : "an infinite value")} in {place}. {remedy}",
+            invalid);
     }
 
     private FeatureBlock Make(long firstRow, double[][] columns, int count, int[]? rows)
@@ -72,7 +75,8 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
     // Where a row stands in the list, or would stand.
     private static int IndexOf(int[] sorted, long row)
     {
-        if (row > int.MaxValue) return sorted.Length;
+        if (row > int.MaxValue)
+            return sorted.Length;
         var index = Array.BinarySearch(sorted, (int)row);
         return index < 0 ? ~index : index;
     }
@@ -85,20 +89,24 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
 /// <param name="IsInOrder">Whether the last rows are tested with, in place of some at random.</param>
 /// <param name="Without">The numbers of rows that are left out, ascending; else null.</param>
 /// <param name="Places">The places, among the rows so far, of those that stay; else null.</param>
-internal sealed record RowPart(uint RandomState, double TestSize, bool IsTest, bool IsInOrder, int[]? Without = null, int[]? Places = null) : IKept
+internal sealed record RowPart(uint RandomState, double TestSize, bool IsTest, bool IsInOrder, int[]? Without = null, int[]? Places = null)
+    : IKept
 {
     /// <summary>The numbers of the selected rows, in the order in which scikit-learn has them; null if there are no selections.</summary>
     public static int[]? Select(long rows, RowPart[] selections)
     {
-        if (selections.Length == 0) return null;
-        if (rows > Array.MaxLength) throw new TableException($"The table has {rows:N0} rows; up to {Array.MaxLength:N0} can be divided at random.");
+        if (selections.Length == 0)
+            return null;
+        if (rows > Array.MaxLength)
+            throw new TableException($"The table has {rows:N0} rows; up to {Array.MaxLength:N0} can be divided at random.");
         var selected = Enumerable.Range(0, (int)rows).ToArray();
         foreach (var part in selections)
         {
             if (part.Without is { } without)
             {
                 selected = Array.FindAll(selected, row => Array.BinarySearch(without, row) < 0);
-                if (selected.Length == 0) throw new TableException("No row has a value in the column.");
+                if (selected.Length == 0)
+                    throw new TableException("No row has a value in the column.");
                 continue;
             }
 
@@ -168,22 +176,30 @@ internal sealed record Preparation(int[] Numbers, CategoryColumn[] Categories)
     {
         double[][] values = [.. Numbers.Select((index, i) => new CategoryColumn(index, NumberCodes?[i]).Read(column(index)))];
         var numbers = new FeatureBlock(firstRow, values, target);
-        if (NumberFill is not null) numbers = NumberFill.Transform(numbers);
-        if (Scaler is not null) numbers = Scaler.Transform(numbers);
-        if (Categories.Length == 0) return numbers;
-        var categories = new FeatureBlock(firstRow, Array.ConvertAll(Categories, category => category.Read(column(category.Index))), target);
-        if (CategoryFill is not null) categories = CategoryFill.Transform(categories);
-        if (Encoder is not null) categories = Encoder.Transform(categories);
+        if (NumberFill is not null)
+            numbers = NumberFill.Transform(numbers);
+        if (Scaler is not null)
+            numbers = Scaler.Transform(numbers);
+        if (Categories.Length == 0)
+            return numbers;
+        var categories = new FeatureBlock(
+            firstRow, Array.ConvertAll(Categories, category => category.Read(column(category.Index))), target);
+        if (CategoryFill is not null)
+            categories = CategoryFill.Transform(categories);
+        if (Encoder is not null)
+            categories = Encoder.Transform(categories);
         return numbers with { Columns = [.. numbers.Columns, .. categories.Columns] };
     }
 
     /// <summary>The place of the column that a feature was made from.</summary>
     public int SourceOf(int feature)
     {
-        if (feature < Numbers.Length) return Numbers[feature];
+        if (feature < Numbers.Length)
+            return Numbers[feature];
         feature -= Numbers.Length;
         var category = 0;
-        while (Encoder is not null && feature >= Encoder.Categories[category].Length) feature -= Encoder.Categories[category++].Length;
+        while (Encoder is not null && feature >= Encoder.Categories[category].Length)
+            feature -= Encoder.Categories[category++].Length;
         return Categories[Encoder is null ? feature : category].Index;
     }
 }

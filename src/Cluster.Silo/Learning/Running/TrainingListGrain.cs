@@ -12,7 +12,10 @@ internal sealed class TrainingListGrain(LearningServices services) : Grain, ITra
     {
         var all = await Task.WhenAll(services.Hosts.Active.Select(ListAsync));
         // A training that another silo went on with is there twice.
-        return [.. all.SelectMany(trainings => trainings).OrderByDescending(training => training.Started).DistinctBy(training => training.Id)];
+        return
+        [
+            .. all.SelectMany(trainings => trainings).OrderByDescending(training => training.Started).DistinctBy(training => training.Id),
+        ];
     }
 
     private async Task<IReadOnlyList<TrainingStatus>> ListAsync(SiloAddress silo)

@@ -14,7 +14,8 @@ internal sealed class TrainingLog(TimeProvider time)
     /// <summary>The trainings, the newest first.</summary>
     public IReadOnlyList<TrainingStatus> List()
     {
-        lock (_gate) return [.. _trainings.AsEnumerable().Reverse()];
+        lock (_gate)
+            return [.. _trainings.AsEnumerable().Reverse()];
     }
 
     public void Begin(string id, FitTask task)
@@ -22,12 +23,21 @@ internal sealed class TrainingLog(TimeProvider time)
         var estimator = task.Estimator is Pipeline pipeline ? pipeline.Steps[^1] : task.Estimator;
         lock (_gate)
         {
-            if (_trainings.Count == MostTrainings) _trainings.RemoveAt(0);
-            _trainings.Add(new TrainingStatus { Id = id, Estimator = estimator.GetType().Name, Table = task.Train.Name, Target = task.Target, Started = time.GetUtcNow() });
+            if (_trainings.Count == MostTrainings)
+                _trainings.RemoveAt(0);
+            _trainings.Add(new TrainingStatus
+            {
+                Id = id,
+                Estimator = estimator.GetType().Name,
+                Table = task.Train.Name,
+                Target = task.Target,
+                Started = time.GetUtcNow(),
+            });
         }
     }
 
-    public void Add(string id, TrainingProgress progress) => Change(id, training => training with { Rounds = [.. training.Rounds.TakeLast(MostRounds - 1), progress] });
+    public void Add(string id, TrainingProgress progress) =>
+        Change(id, training => training with { Rounds = [.. training.Rounds.TakeLast(MostRounds - 1), progress] });
 
     public void End(string id, string? error) => Change(id, training => training with { Ended = time.GetUtcNow(), Error = error });
 
@@ -36,7 +46,8 @@ internal sealed class TrainingLog(TimeProvider time)
         lock (_gate)
         {
             var place = _trainings.FindLastIndex(training => training.Id == id);
-            if (place >= 0) _trainings[place] = change(_trainings[place]);
+            if (place >= 0)
+                _trainings[place] = change(_trainings[place]);
         }
     }
 }

@@ -28,7 +28,8 @@ internal sealed class TrainingMemory(Guid training, BlockCache blocks, NetworkRe
     public int[]? Rows(TableView view) => _rows.GetOrAdd(view.Selections.Length, _ => new Lazy<int[]?>(() =>
     {
         var rows = RowPart.Select(view.Source.Rows, view.Selections);
-        if (rows is not null) Array.Sort(rows);
+        if (rows is not null)
+            Array.Sort(rows);
         return rows;
     })).Value;
 

@@ -6,8 +6,8 @@ using Cluster.Silo.Compute;
 namespace Cluster.Learning.Running;
 
 /// <summary>
-/// The silos that do the work of one training. Each keeps its units from round to round, since it has their blocks in memory. The units of a silo that dies go to the
-/// others, which do its share of the present round again.
+/// The silos that do the work of one training. Each keeps its units from round to round, since it has their blocks in memory. The units of
+/// a silo that dies go to the others, which do its share of the present round again.
 /// </summary>
 internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposable
 {
@@ -69,8 +69,13 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
                 else
                 {
                     _known[share.Key] = count;
-                    if (answer.Result is not { } bytes) continue;
-                    merged = await Task.Run(() => LearningServices.Packer.FromBytes<Partial>(bytes) is var result && merged is not null ? merged.Merge(result) : result, cancellationToken);
+                    if (answer.Result is not { } bytes)
+                        continue;
+                    merged = await Task.Run(
+                        () => LearningServices.Packer.FromBytes<Partial>(bytes) is var result && merged is not null
+                            ? merged.Merge(result)
+                            : result,
+                        cancellationToken);
                 }
             }
         }
@@ -81,18 +86,22 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
     public async ValueTask DisposeAsync()
     {
         _here?.Dispose();
-        await Task.WhenAll(_used.Where(services.Hosts.IsActive).Select(silo => services.Hosts.At(silo).CloseAsync(_training))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_used.Where(services.Hosts.IsActive).Select(silo => services.Hosts.At(silo).CloseAsync(_training)))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     // Neighbouring units go to one silo; those of a lost one to whoever has least.
     private List<IGrouping<SiloAddress, int>> Share(List<int> open, int units)
     {
-        if (_silos.Count == 0 && _gathered++ < MostGatherings) _silos.AddRange(services.Hosts.Active);
-        if (_silos.Count == 0) throw new TableException("No silo is left that takes part in the training. Run it again when the cluster is healthy.");
+        if (_silos.Count == 0 && _gathered++ < MostGatherings)
+            _silos.AddRange(services.Hosts.Active);
+        if (_silos.Count == 0)
+            throw new TableException("No silo is left that takes part in the training. Run it again when the cluster is healthy.");
         var isFirst = !_owners.ContainsKey((units, open[0]));
         foreach (var unit in open)
         {
-            if (_owners.TryGetValue((units, unit), out var owner) && _silos.Contains(owner)) continue;
+            if (_owners.TryGetValue((units, unit), out var owner) && _silos.Contains(owner))
+                continue;
             _owners[(units, unit)] = isFirst
                 ? _silos[(int)((long)unit * _silos.Count / units)]
                 : _silos.MinBy(silo => _owners.Count(owned => owned.Key.Units == units && owned.Value.Equals(silo)))!;
@@ -109,8 +118,10 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
         while (services.Hosts.IsActive(silo)
             && await services.Hosts.AskAsync(silo, RunAsync, Retries, cancellationToken) is { Value: var answer })
         {
-            if (answer.State is WorkState.Done or WorkState.Failed) return answer;
-            if (answer.State == WorkState.OtherVersion) return null;
+            if (answer.State is WorkState.Done or WorkState.Failed)
+                return answer;
+            if (answer.State == WorkState.OtherVersion)
+                return null;
             isKnown = answer.State == WorkState.Running;
             if (answer.State == WorkState.Incomplete)
             {
@@ -126,7 +137,8 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
         async Task<WorkAnswer> RunAsync(ILearningHost host)
         {
             var first = await host.RunAsync(isKnown ? order with { Work = null } : order, Wait);
-            if (first.Length == 0) return first;
+            if (first.Length == 0)
+                return first;
             var result = await Pieces.ReadAsync(first.Length, offset => host.ReadResultAsync(_training, order.Number, offset));
             return result is null ? new WorkAnswer(WorkState.Unknown) : new WorkAnswer(WorkState.Done, result);
         }

@@ -2,7 +2,10 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>Something that silos do in units: the parts of a table, or the trees of a forest. Each unit gives the same on any silo, and may be repeated.</summary>
+/// <summary>
+/// Something that silos do in units: the parts of a table, or the trees of a forest. Each unit gives the same on any silo, and may be
+/// repeated.
+/// </summary>
 internal abstract record Work
 {
     /// <summary>Does one unit; null if there is nothing in it.</summary>
@@ -24,7 +27,8 @@ internal abstract record ViewWork(TableView View) : Work
     public sealed override Partial? Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken)
     {
         var block = memory.Features(View, unit);
-        if (block.Rows == 0) return null;
+        if (block.Rows == 0)
+            return null;
         try
         {
             return Compute(block);
@@ -84,7 +88,8 @@ internal sealed record ScoreWork(TableView View, Predictor Model, int Classes) :
     protected override Partial Compute(FeatureBlock block)
     {
         var missing = ColumnRange.Of(block.Target, block.FirstRow).FirstMissing;
-        if (missing != long.MaxValue) throw new InvalidCellException(null, missing, true);
+        if (missing != long.MaxValue)
+            throw new InvalidCellException(null, missing, true);
         var predicted = Model.Predict(block);
         return Classes == 0
             ? new Comparison(null, new RegressionScore().Add(block.Target, predicted))

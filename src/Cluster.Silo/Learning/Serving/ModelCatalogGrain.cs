@@ -9,7 +9,8 @@ namespace Cluster.Learning.Serving;
 /// <summary>The list of published models, with the places of their files.</summary>
 [GrainType("modelcatalog")]
 internal sealed partial class ModelCatalogGrain(
-    [PersistentState("models", "Default")] IPersistentState<StoredDocument> storage, TimeProvider time, ILogger<ModelCatalogGrain> logger) : Grain, IModelCatalogGrain
+    [PersistentState("models", "Default")] IPersistentState<StoredDocument> storage, TimeProvider time, ILogger<ModelCatalogGrain> logger)
+        : Grain, IModelCatalogGrain
 {
     /// <summary>After so long a file that was begun and not published is taken for given up.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromDays(1);
@@ -24,15 +25,23 @@ internal sealed partial class ModelCatalogGrain(
 
     public async Task BeginAsync(ModelUpload upload, CancellationToken cancellationToken)
     {
-        await ChangeAsync(catalog => catalog with { Unpublished = [.. catalog.Unpublished.Where(other => other.File.Id != upload.Id), new UnpublishedFile(upload, time.GetUtcNow())] }, cancellationToken);
+        await ChangeAsync(
+            catalog => catalog with
+            {
+                Unpublished =
+                    [.. catalog.Unpublished.Where(other => other.File.Id != upload.Id), new UnpublishedFile(upload, time.GetUtcNow())],
+            },
+            cancellationToken);
         var abandoned = _catalog.Unpublished.Where(file => time.GetUtcNow() - file.Begun > Patience).ToList();
-        if (abandoned.Count > 0) await DeleteFilesAsync([.. abandoned.Select(file => file.File)], cancellationToken);
+        if (abandoned.Count > 0)
+            await DeleteFilesAsync([.. abandoned.Select(file => file.File)], cancellationToken);
     }
 
     public async Task<PublishedModel> PublishAsync(string name, ModelUpload upload, CancellationToken cancellationToken)
     {
         // A repeated call.
-        if (_catalog.Find(name) is { } known && known.Versions.Any(version => version.File.Id == upload.Id)) return known.ToPublished();
+        if (_catalog.Find(name) is { } known && known.Versions.Any(version => version.File.Id == upload.Id))
+            return known.ToPublished();
 
         ModelDescription description;
         try
@@ -74,20 +83,24 @@ internal sealed partial class ModelCatalogGrain(
         await ChangeAsync(
             catalog => catalog.Get(name) is var model && model.Versions.Any(other => other.Number == version)
                 ? catalog.With(model with { Current = version })
-                : throw new ModelNotFoundException($"The model '{name}' has no version {version}. Its versions are {string.Join(", ", model.Versions.Select(other => other.Number))}."),
+                : throw new ModelNotFoundException(
+                    $"The model '{name}' has no version {version}. "
+                    + $"Its versions are {string.Join(", ", model.Versions.Select(other => other.Number))}."),
             cancellationToken);
         return _catalog.Get(name).ToPublished();
     }
 
     public async Task DeleteAsync(string name, CancellationToken cancellationToken)
     {
-        if (_catalog.Find(name) is not { } model) return;
+        if (_catalog.Find(name) is not { } model)
+            return;
         // Noted as unpublished first: should this silo die, the files are deleted later.
         await ChangeAsync(
             catalog => catalog with
             {
                 Models = [.. catalog.Models.Where(other => other.Name != name)],
-                Unpublished = [.. catalog.Unpublished, .. model.Versions.Select(version => new UnpublishedFile(version.File, version.Published))],
+                Unpublished =
+                    [.. catalog.Unpublished, .. model.Versions.Select(version => new UnpublishedFile(version.File, version.Published))],
             },
             cancellationToken);
         await DeleteFilesAsync([.. model.Versions.Select(version => version.File)], cancellationToken);
@@ -100,7 +113,10 @@ internal sealed partial class ModelCatalogGrain(
             foreach (var file in files)
                 for (var piece = 0; piece < file.Pieces; piece++)
                     await GrainFactory.GetGrain<IModelPieceGrain>(file.KeyOf(piece)).DeleteAsync(cancellationToken);
-            await ChangeAsync(catalog => catalog with { Unpublished = [.. catalog.Unpublished.Where(other => files.All(file => file.Id != other.File.Id))] }, cancellationToken);
+            await ChangeAsync(
+                catalog =>
+                    catalog with { Unpublished = [.. catalog.Unpublished.Where(other => files.All(file => file.Id != other.File.Id))] },
+                cancellationToken);
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
@@ -130,7 +146,8 @@ internal sealed partial class ModelCatalogGrain(
         }
     }
 
-    private void Read() => _catalog = storage.State.Json is { } json ? JsonSerializer.Deserialize<CatalogRecord>(json)! : new CatalogRecord();
+    private void Read() =>
+        _catalog = storage.State.Json is { } json ? JsonSerializer.Deserialize<CatalogRecord>(json)! : new CatalogRecord();
 
     [LoggerMessage(1, LogLevel.Warning, "The files of a deleted model could not be deleted yet.")]
     private static partial void DeletionFailed(ILogger logger, Exception failure);
@@ -147,10 +164,15 @@ internal sealed record CatalogRecord
     public CatalogModel? Find(string name) => Models.FirstOrDefault(model => model.Name == name);
 
     public CatalogModel Get(string name) => Find(name) ?? throw new ModelNotFoundException(
-        $"There is no model '{name}'. {(Models.Count == 0 ? "None was published yet." : $"Published are {string.Join(", ", Models.Select(model => model.Name))}.")}");
+        $"There is no model '{name}'. "
+        + $"{(Models.Count == 0 ? "None was published yet." : $"Published are {string.Join(", ", Models.Select(model => model.Name))}.")}");
 
     public CatalogRecord With(CatalogModel changed) =>
-        this with { Models = [.. Models.Where(model => model.Name != changed.Name).Append(changed).OrderBy(model => model.Name, StringComparer.Ordinal)] };
+        this with
+        {
+            Models =
+                [.. Models.Where(model => model.Name != changed.Name).Append(changed).OrderBy(model => model.Name, StringComparer.Ordinal)],
+        };
 }
 
 /// <summary>A model in the catalog.</summary>
@@ -161,7 +183,10 @@ internal sealed record CatalogRecord
 internal sealed record CatalogModel(string Name, int Current, int LastNumber, IReadOnlyList<CatalogVersion> Versions)
 {
     public PublishedModel ToPublished() =>
-        new(Name, Current, [.. Versions.Select(version => new ModelVersion(version.Number, version.Kind, version.Published, version.File.Bytes))]);
+        new(
+            Name,
+            Current,
+            [.. Versions.Select(version => new ModelVersion(version.Number, version.Kind, version.Published, version.File.Bytes))]);
 }
 
 /// <summary>A version in the catalog.</summary>

@@ -8,8 +8,8 @@ using Cluster.Learning.Training;
 namespace Cluster.Learning.Serving;
 
 /// <summary>
-/// A trained model as an ONNX file, with its preparation. Any program that runs ONNX can use it. Silos read it back as it was trained, with the same bits: what ONNX does not say
-/// is in its metadata.
+/// A trained model as an ONNX file, with its preparation. Any program that runs ONNX can use it. Silos read it back as it was trained, with
+/// the same bits: what ONNX does not say is in its metadata.
 /// </summary>
 internal static class ModelFile
 {
@@ -31,7 +31,8 @@ internal static class ModelFile
     {
         var graph = new OnnxGraph();
         var features = AddPreparation(graph, model);
-        var document = new ModelDocument { Format = Format, Kind = model.Model.GetType().Name, Report = report, Columns = model.Names }.With(model.Features);
+        var document = new ModelDocument { Format = Format, Kind = model.Model.GetType().Name, Report = report, Columns = model.Names }
+            .With(model.Features);
         switch (model.Model)
         {
             case LinearPredictor linear:
@@ -79,25 +80,33 @@ internal static class ModelFile
             }
 
             var outputs = graph.Cast(network.Network.AddTo(graph, graph.Cast(features, OnnxType.Single), state), OnnxType.Double);
-            if (network.Shape.Classes == 0) AddNumber(outputs);
-            else AddMostProbable(graph.Add("Softmax", [outputs], OnnxAttribute.Of("axis", 1)), network.Shape.Classes);
+            if (network.Shape.Classes == 0)
+                AddNumber(outputs);
+            else
+                AddMostProbable(graph.Add("Softmax", [outputs], OnnxAttribute.Of("axis", 1)), network.Shape.Classes);
         }
 
         void AddMostProbable(string probabilities, int classes) =>
-            AddClasses(graph.Add("ArgMax", [probabilities], OnnxAttribute.Of("axis", 1), OnnxAttribute.Of("keepdims", 0)), probabilities, [.. Enumerable.Range(0, classes)]);
+            AddClasses(
+                graph.Add("ArgMax", [probabilities], OnnxAttribute.Of("axis", 1), OnnxAttribute.Of("keepdims", 0)),
+                probabilities,
+                [.. Enumerable.Range(0, classes)]);
 
         void AddClasses(string places, string? probabilities, int[] present)
         {
             var names = graph.AddConstant([.. present.Select(number => model.Classes[number])]);
             graph.AddOutput("label", graph.Add("Gather", [names, places]), OnnxType.Text, null);
-            if (probabilities is not null) graph.AddOutput("probabilities", probabilities, OnnxType.Double, present.Length);
+            if (probabilities is not null)
+                graph.AddOutput("probabilities", probabilities, OnnxType.Double, present.Length);
         }
     }
 
     /// <summary>Reads a model that was trained here.</summary>
     /// <exception cref="TableException">Another program made the file, it is damaged, or a later version of Cluster wrote it.</exception>
     public static (StoredModel Model, ModelReport Report) Open(byte[] bytes, NetworkRegistry networks) =>
-        Read(bytes, networks) ?? throw new TableException("Another program made this ONNX file. Publish it with cluster.Models.PublishAsync to predict with it.");
+        Read(bytes, networks)
+            ?? throw new TableException(
+                "Another program made this ONNX file. Publish it with cluster.Models.PublishAsync to predict with it.");
 
     /// <summary>Reads a model; null if the file is an ONNX model that another program made.</summary>
     /// <exception cref="TableException">The file is damaged, or a later version of Cluster wrote it.</exception>
@@ -107,11 +116,16 @@ internal static class ModelFile
         {
             var file = OnnxFile.Read(bytes);
             ExternalData.ThrowIfAny(bytes);
-            if (!file.Metadata.TryGetValue(Key, out var json)) return null;
+            if (!file.Metadata.TryGetValue(Key, out var json))
+                return null;
             var document = JsonSerializer.Deserialize<ModelDocument>(json, Options)!;
-            if (document.Format > Format) throw new TableException("A later version of Cluster saved this model. Update the silos to use it.");
+            if (document.Format > Format)
+                throw new TableException("A later version of Cluster saved this model. Update the silos to use it.");
             var report = document.Report;
-            return (new StoredModel(report.Target, [.. report.Classes], document.Columns, document.Preparation(), ReadPredictor(file, document, networks)), report);
+            return (
+                new StoredModel(
+                    report.Target, [.. report.Classes], document.Columns, document.Preparation(), ReadPredictor(file, document, networks)),
+                report);
         }
         catch (Exception e) when (e is InvalidDataException or JsonException)
         {
@@ -123,18 +137,25 @@ internal static class ModelFile
     {
         var report = document.Report;
         var width = report.Features.Count;
-        LinearModel[] functions = [.. report.Coefficients.Zip(report.Intercepts, (coefficients, intercept) => new LinearModel([.. coefficients], intercept))];
+        LinearModel[] functions =
+            [.. report.Coefficients.Zip(report.Intercepts, (coefficients, intercept) => new LinearModel([.. coefficients], intercept))];
         return document.Kind switch
         {
             nameof(LinearPredictor) => new LinearPredictor(functions[0]),
             nameof(LinearClassPredictor) => new LinearClassPredictor(new LinearClassifier(document.Loss, document.Present!, functions)),
             nameof(SupportPredictor) => new SupportPredictor(SupportGraph.ReadRegressor(file, document.Kernel, width)),
-            nameof(SupportClassPredictor) => new SupportClassPredictor(SupportGraph.ReadClassifier(file, document.Kernel, width, document.Rows!, document.Order!)),
+            nameof(SupportClassPredictor) =>
+                new SupportClassPredictor(SupportGraph.ReadClassifier(file, document.Kernel, width, document.Rows!, document.Order!)),
             nameof(TreePredictor) => new TreePredictor(new TreeRegressor(TreeGraph.Read(file, 0), width)),
             nameof(TreeClassPredictor) => new TreeClassPredictor(new TreeClassifier(TreeGraph.Read(file, document.Outputs), width)),
             nameof(NetworkPredictor) when file.Singles(State) is var state =>
-                new NetworkPredictor(networks, document.Network!, new NetworkState(document.Layout!, state[..document.Weights], state[document.Weights..]), [.. report.LossCurve]),
-            _ => throw new TableException($"This version of Cluster does not know models of type {document.Kind}. Update the silos to use it."),
+                new NetworkPredictor(
+                    networks,
+                    document.Network!,
+                    new NetworkState(document.Layout!, state[..document.Weights], state[document.Weights..]),
+                    [.. report.LossCurve]),
+            _ => throw new TableException(
+                $"This version of Cluster does not know models of type {document.Kind}. Update the silos to use it."),
         };
     }
 
@@ -147,7 +168,8 @@ internal static class ModelFile
         if (numbers.Length > 0)
         {
             var all = graph.Add("Concat", numbers, OnnxAttribute.Of("axis", 1));
-            if (features.NumberFill is { } fill) all = graph.Add("Where", [graph.Add("IsNaN", [all]), graph.AddConstant(fill.Values, fill.Values.Length), all]);
+            if (features.NumberFill is { } fill)
+                all = graph.Add("Where", [graph.Add("IsNaN", [all]), graph.AddConstant(fill.Values, fill.Values.Length), all]);
             if (features.Scaler is { } scaler)
             {
                 all = graph.Add("Sub", [all, graph.AddConstant(scaler.Means, scaler.Means.Length)]);
@@ -168,8 +190,10 @@ internal static class ModelFile
                 places.Add(filled);
             }
             var codes = graph.AddLearned(
-                "LabelEncoder", categories[i], 1, OnnxAttribute.Of("keys_strings", texts), OnnxAttribute.Of("values_int64s", places.ToArray()), OnnxAttribute.Of("default_int64", -1));
-            var isOne = graph.Add("Equal", [codes, graph.AddConstant([.. Enumerable.Range(0, known.Length).Select(place => (long)place)], 1, known.Length)]);
+                "LabelEncoder", categories[i], 1, OnnxAttribute.Of("keys_strings", texts),
+                OnnxAttribute.Of("values_int64s", places.ToArray()), OnnxAttribute.Of("default_int64", -1));
+            var isOne = graph.Add(
+                "Equal", [codes, graph.AddConstant([.. Enumerable.Range(0, known.Length).Select(place => (long)place)], 1, known.Length)]);
             parts.Add(graph.Cast(isOne, OnnxType.Double));
         }
         return parts.Count == 1 ? parts[0] : graph.Add("Concat", [.. parts], OnnxAttribute.Of("axis", 1));
@@ -238,7 +262,8 @@ internal sealed record ModelDocument
 
     /// <summary>How features are made of a table that has the model's columns in order.</summary>
     public Preparation Preparation() => new(
-        [.. Enumerable.Range(0, Columns.Numbers.Length)], [.. Enumerable.Range(Columns.Numbers.Length, Columns.Categories.Length).Select(index => new CategoryColumn(index))])
+        [.. Enumerable.Range(0, Columns.Numbers.Length)],
+        [.. Enumerable.Range(Columns.Numbers.Length, Columns.Categories.Length).Select(index => new CategoryColumn(index))])
     {
         NumberFill = NumberFill is null ? null : new FittedImputer(NumberFill),
         Scaler = Means is null ? null : new FittedScaler(Means, Deviations!),

@@ -6,7 +6,10 @@ using Orleans.Concurrency;
 
 namespace Cluster.Learning.Serving;
 
-/// <summary>Answers for a model on this silo, which loads it when it is first asked. The catalog tells the version for each call, so a new one answers at once.</summary>
+/// <summary>
+/// Answers for a model on this silo, which loads it when it is first asked. The catalog tells the version for each call, so a new one
+/// answers at once.
+/// </summary>
 [StatelessWorker(1), Reentrant]
 [GrainType("modelserver")]
 internal sealed class ModelServerGrain(IServiceProvider services, NetworkRegistry networks) : Grain, IModelServerGrain
@@ -22,7 +25,10 @@ internal sealed class ModelServerGrain(IServiceProvider services, NetworkRegistr
             () =>
             {
                 using var document = JsonDocument.Parse(rows);
-                return [.. model.Predict([.. document.RootElement.EnumerateArray()]).Select(prediction => prediction with { Version = version })];
+                return
+                [
+                    .. model.Predict([.. document.RootElement.EnumerateArray()]).Select(prediction => prediction with { Version = version })
+                ];
             },
             cancellationToken);
     }
@@ -33,12 +39,14 @@ internal sealed class ModelServerGrain(IServiceProvider services, NetworkRegistr
         return model.Description with { Version = version };
     }
 
-    public async Task<ModelDescription> CheckAsync(ModelUpload upload, CancellationToken cancellationToken) => (await LoadAsync(upload)).Description;
+    public async Task<ModelDescription> CheckAsync(ModelUpload upload, CancellationToken cancellationToken) =>
+        (await LoadAsync(upload)).Description;
 
     private async Task<(int Version, ServedModel Model)> FindAsync(CancellationToken cancellationToken)
     {
         var current = await FindVersionAsync(cancellationToken);
-        if (_model is null || _model.IsFaulted || _version?.File.Id != current.File.Id) _model = LoadAsync(current.File);
+        if (_model is null || _model.IsFaulted || _version?.File.Id != current.File.Id)
+            _model = LoadAsync(current.File);
         _version = current;
         return (current.Number, await _model);
     }

@@ -30,7 +30,8 @@ internal abstract class ServedModel
 
             return read is { } trained ? new ServedTrainedModel(trained.Model, trained.Report)
                 : runtime?.Load(file, options) ?? throw new TableException(
-                    "Another program made this ONNX model, and this silo has nothing to run it with. Add the package Cluster.Learning.Onnx to the silos' project and call siloBuilder.AddOnnxModels().");
+                    "Another program made this ONNX model, and this silo has nothing to run it with. "
+                    + "Add the package Cluster.Learning.Onnx to the silos' project and call siloBuilder.AddOnnxModels().");
         }
         catch (TableException e)
         {

@@ -26,9 +26,11 @@ internal sealed class ServedTrainedModel : ServedModel
         _ignored = new([model.Target, .. report.EmptyColumns], StringComparer.OrdinalIgnoreCase);
         var (numbers, categories) = (model.Names.Numbers, model.Names.Categories);
         string[] names = [.. numbers, .. categories.Select(category => category.Name)];
-        foreach (var (index, name) in names.Index()) _columns[name] = index;
+        foreach (var (index, name) in names.Index())
+            _columns[name] = index;
         // As in tables, upper and lower case count only where names differ in nothing else.
-        foreach (var group in names.Index().GroupBy(column => column.Item, StringComparer.OrdinalIgnoreCase).Where(group => group.Count() == 1))
+        foreach (var group in names.Index().GroupBy(column => column.Item, StringComparer.OrdinalIgnoreCase)
+            .Where(group => group.Count() == 1))
             _columns.TryAdd(group.Key.ToUpperInvariant(), group.First().Index);
         string[][] known = [.. categories.Select((category, i) =>
             Array.ConvertAll(model.Features.Encoder!.Categories[i], code => category.Categories[(int)code]))];
@@ -62,13 +64,18 @@ internal sealed class ServedTrainedModel : ServedModel
         for (var row = 0; row < rows.Length; row++)
         {
             if (rows[row].ValueKind != JsonValueKind.Object)
-                throw new LearningFailedException($"Row {row + 1} is no object with the model's columns by name: {string.Join(", ", Description.Inputs.Select(input => input.Name))}.");
+                throw new LearningFailedException(
+                    $"Row {row + 1} is no object with the model's columns by name: "
+                    + $"{string.Join(", ", Description.Inputs.Select(input => input.Name))}.");
             foreach (var field in rows[row].EnumerateObject())
             {
                 if (!_columns.TryGetValue(field.Name, out var column) && !_columns.TryGetValue(field.Name.ToUpperInvariant(), out column))
                 {
-                    if (_ignored.Contains(field.Name)) continue;
-                    throw new LearningFailedException($"The model has no column '{field.Name}'. Its columns are {string.Join(", ", Description.Inputs.Select(input => input.Name))}.");
+                    if (_ignored.Contains(field.Name))
+                        continue;
+                    throw new LearningFailedException(
+                        $"The model has no column '{field.Name}'. "
+                        + $"Its columns are {string.Join(", ", Description.Inputs.Select(input => input.Name))}.");
                 }
                 columns[column][row] = column < numbers ? Number(field) : Category(field, column - numbers, ref warnings[row]);
             }
@@ -134,8 +141,10 @@ internal sealed class ServedTrainedModel : ServedModel
     private double Category(JsonProperty field, int index, ref List<string>? warnings)
     {
         var text = field.Value.ValueKind == JsonValueKind.String ? field.Value.GetString()! : field.Value.GetRawText();
-        if (field.Value.ValueKind == JsonValueKind.Null || text.Length == 0) return double.NaN;
-        if (_categories[index].IndexOf(text) is var place and >= 0) return _model.Features.Encoder!.Categories[index][place];
+        if (field.Value.ValueKind == JsonValueKind.Null || text.Length == 0)
+            return double.NaN;
+        if (_categories[index].IndexOf(text) is var place and >= 0)
+            return _model.Features.Encoder!.Categories[index][place];
         var unknown = $"'{text}' did not occur in column '{field.Name}' during the training.";
         if (_model.Features.Encoder!.IgnoreUnknown)
         {
@@ -153,10 +162,15 @@ internal sealed class ServedTrainedModel : ServedModel
         var numbers = _model.Names.Numbers.Length;
         for (var column = 0; column < columns.Length; column++)
         {
-            if ((column < numbers ? _model.Features.NumberFill?.Values[column] : _model.Features.CategoryFill?.Values[column - numbers]) is not (null or double.NaN)) continue;
+            if ((column < numbers
+                ? _model.Features.NumberFill?.Values[column]
+                : _model.Features.CategoryFill?.Values[column - numbers]) is not (null or double.NaN))
+                continue;
             var row = Array.FindIndex(columns[column], double.IsNaN);
             if (row >= 0)
-                throw new LearningFailedException($"Row {row + 1} has no value in column '{Description.Inputs[column].Name}'. Give one, or train with a SimpleImputer, which fills it.");
+                throw new LearningFailedException(
+                    $"Row {row + 1} has no value in column '{Description.Inputs[column].Name}'. "
+                    + $"Give one, or train with a SimpleImputer, which fills it.");
         }
     }
 }

@@ -11,7 +11,8 @@ namespace Cluster.Silo.Locks.Deadlocks;
 /// <param name="Contender">The claim.</param>
 /// <param name="Holds">See <see cref="GraphEntry"/>.</param>
 /// <param name="Place">See <see cref="GraphEntry"/>.</param>
-internal sealed record ClaimEntry(int Shard, long Epoch, LockKey Lock, Contender Contender, bool Holds, int Place) : GraphEntry(Holds, Place)
+internal sealed record ClaimEntry(int Shard, long Epoch, LockKey Lock, Contender Contender, bool Holds, int Place)
+    : GraphEntry(Holds, Place)
 {
     /// <summary>The transaction is over, and its code goes on alone: whoever ran it does not wait for that.</summary>
     public bool IsTransactionOver { get; init; }

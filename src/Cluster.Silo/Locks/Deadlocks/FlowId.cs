@@ -3,7 +3,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Locks.Deadlocks;
 
 /// <summary>
-/// One who does one thing at a time, holds and waits: a node of the graph of who waits for whom. An owner of locks, an attempt at a transaction, or a claim that is on its own.
+/// One who does one thing at a time, holds and waits: a node of the graph of who waits for whom. An owner of locks, an attempt at a
+/// transaction, or a claim that is on its own.
 /// </summary>
 internal readonly record struct FlowId(Guid Session, long Owner, long Claim, TransactionId Transaction)
 {

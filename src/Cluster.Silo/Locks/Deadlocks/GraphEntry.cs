@@ -12,7 +12,8 @@ internal abstract record GraphEntry(bool Holds, int Place)
     public abstract Resource Resource { get; }
 
     /// <summary>
-    /// What does not change for as long as it holds, or waits, and is never used again: one that is seen twice has held, or waited, all the time between.
+    /// What does not change for as long as it holds, or waits, and is never used again: one that is seen twice has held, or waited, all the
+    /// time between.
     /// </summary>
     public abstract object Identity { get; }
 
@@ -36,7 +37,8 @@ internal abstract record GraphEntry(bool Holds, int Place)
 
     public static IEnumerable<GraphEntry> Of(ShardWaits waits) => waits.Locks.SelectMany(contended =>
         contended.Holders.Select((holder, place) => new ClaimEntry(waits.Shard, waits.Epoch, contended.Key, holder, true, place))
-            .Concat(contended.Waiters.Select((waiter, place) => new ClaimEntry(waits.Shard, waits.Epoch, contended.Key, waiter, false, place))));
+            .Concat(contended.Waiters.Select(
+                (waiter, place) => new ClaimEntry(waits.Shard, waits.Epoch, contended.Key, waiter, false, place))));
 
     public static IEnumerable<GraphEntry> Of(ParticipantWaits waits) => waits.Items.SelectMany(contended =>
         contended.Holders.Select((holder, place) => new ItemEntry(waits.Participant, contended.Item, holder, true, place))

@@ -3,7 +3,10 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Locks.Deadlocks;
 
-/// <summary>A transaction at one item of a participant. Where it waits, that is for an older transaction, or for a prepared one (wound-wait): so no circle is of such waits alone.</summary>
+/// <summary>
+/// A transaction at one item of a participant. Where it waits, that is for an older transaction, or for a prepared one (wound-wait): so no
+/// circle is of such waits alone.
+/// </summary>
 /// <param name="Participant">The participant.</param>
 /// <param name="Item">The item.</param>
 /// <param name="Contender">The transaction's session.</param>

@@ -3,9 +3,9 @@ using System.Text;
 namespace Cluster.Silo.Locks.Deadlocks;
 
 /// <summary>
-/// Who waits for whom at one moment, and who of them can wait for ever. One who waits for nothing will let go of all it holds; who is granted by
-/// that waits for one thing less, and so on. Whoever is never granted is deadlocked: the reduction of R. C. Holt, "Some Deadlock Properties
-/// of Computer Systems" (1972), which is right for semaphores as well, where no circle alone tells a deadlock.
+/// Who waits for whom at one moment, and who of them can wait for ever. One who waits for nothing will let go of all it holds; who is
+/// granted by that waits for one thing less, and so on. Whoever is never granted is deadlocked: the reduction of R. C. Holt, "Some Deadlock
+/// Properties of Computer Systems" (1972), which is right for semaphores as well, where no circle alone tells a deadlock.
 /// </summary>
 internal sealed class WaitGraph
 {
@@ -43,8 +43,8 @@ internal sealed class WaitGraph
     }
 
     /// <summary>
-    /// Picks a victim of each circle until nobody is deadlocked: of those that wait for a lock and hold what others wait for, who has waited for the shortest time. There is one in each circle: it
-    /// is not of waits for items alone, nor within one queue.
+    /// Picks a victim of each circle until nobody is deadlocked: of those that wait for a lock and hold what others wait for, who has
+    /// waited for the shortest time. There is one in each circle: it is not of waits for items alone, nor within one queue.
     /// </summary>
     public IReadOnlyList<Deadlock> BreakAll()
     {
@@ -52,7 +52,9 @@ internal sealed class WaitGraph
         for (Reduce(); !IsEmpty; Reduce())
         {
             var cycle = FindCycle();
-            var victim = cycle.Where((_, i) => cycle[(i + cycle.Count - 1) % cycle.Count].WaitsFor.Holds).Select(step => step.Wait).OfType<ClaimEntry>()
+            var victim = cycle.Where((_, i) => cycle[(i + cycle.Count - 1) % cycle.Count].WaitsFor.Holds)
+                .Select(step => step.Wait)
+                .OfType<ClaimEntry>()
                 .MinBy(wait => (wait.Contender.Age, wait.Contender.Session, -wait.Contender.Claim));
             if (victim is not null)
                 found.Add(new Deadlock(victim, Describe(cycle)));
@@ -119,10 +121,13 @@ internal sealed class WaitGraph
         held.Add(entry);
     }
 
-    /// <summary>Walks from wait to wait until it comes to one that it has been at. After a reduction nobody waits for one that can get on.</summary>
+    /// <summary>
+    /// Walks from wait to wait until it comes to one that it has been at. After a reduction nobody waits for one that can get on.
+    /// </summary>
     private List<Step> FindCycle()
     {
-        var waits = _queues.Values.SelectMany(queue => queue.Waiters).SelectMany(wait => wait.Halts.Select(flow => (flow, wait))).ToLookup(pair => pair.flow, pair => pair.wait);
+        var waits = _queues.Values.SelectMany(queue => queue.Waiters).SelectMany(wait => wait.Halts.Select(flow => (flow, wait)))
+            .ToLookup(pair => pair.flow, pair => pair.wait);
         var walked = new List<Step>();
         var wait = waits.SelectMany(ofFlow => ofFlow).MinBy(first => (first.Resource.Name, first.Place))!;
         while (true)
@@ -167,7 +172,9 @@ internal sealed class WaitGraph
 
         public List<GraphEntry> Waiters { get; } = [];
 
-        /// <summary>One that has to let go, or to be granted, before this one is granted: a holder that keeps it out, or else who is just before it.</summary>
+        /// <summary>
+        /// One that has to let go, or to be granted, before this one is granted: a holder that keeps it out, or else who is just before it.
+        /// </summary>
         public GraphEntry WaitsFor(GraphEntry wait) =>
             Holders.Find(wait.IsKeptOutBy) ?? Waiters[Waiters.IndexOf(wait) - 1];
     }

@@ -16,13 +16,14 @@ internal interface ILockShardHost
 
     /// <summary>
     /// Writes the record over this activation's last one, and answers <see cref="LockShard.Saved"/> with the time at which the write
-    /// began, <see cref="LockShard.Stop"/> when another activation has written, <see cref="LockShard.SaveFailed"/> when it is not known to be written.
+    /// began, <see cref="LockShard.Stop"/> when another activation has written, <see cref="LockShard.SaveFailed"/> when it is not known to
+    /// be written.
     /// </summary>
     void Save(LockShardRecord record);
 
     /// <summary>
-    /// Asks that somebody who sees all shards look whether owners wait for each other in a circle: one who waits here has begun to wait a while ago.
-    /// The request may get lost.
+    /// Asks that somebody who sees all shards look whether owners wait for each other in a circle: one who waits here has begun to wait a
+    /// while ago. The request may get lost.
     /// </summary>
     void Suspect();
 

@@ -65,5 +65,6 @@ internal sealed class LockClaim(ShardSession session, long id, LockTerms terms)
     /// <summary>Its place in the list of waiters, so that a cancelled wait is removed without a search.</summary>
     public LinkedListNode<LockClaim>? Waiting { get; set; }
 
-    public override string ToString() => $"{Session.Label}/{Id} {Mode} {(Holds ? LockToken.Format(Token) : $"waits at {LockToken.Format(Ticket)}")}";
+    public override string ToString() =>
+        $"{Session.Label}/{Id} {Mode} {(Holds ? LockToken.Format(Token) : $"waits at {LockToken.Format(Ticket)}")}";
 }

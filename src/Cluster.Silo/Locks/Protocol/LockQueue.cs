@@ -5,7 +5,8 @@ namespace Cluster.Silo.Locks.Protocol;
 
 /// <summary>
 /// Who holds one lock or semaphore and who waits for it, in strict order of arrival: nobody is granted while somebody who came earlier
-/// waits, readers included. The one exception is a holder that upgrades: it goes before all waiters, who could not get the lock before it anyway.
+/// waits, readers included. The one exception is a holder that upgrades: it goes before all waiters, who could not get the lock before it
+/// anyway.
 /// </summary>
 internal sealed class LockQueue(LockKey key, LockRules rules)
 {
@@ -45,7 +46,9 @@ internal sealed class LockQueue(LockKey key, LockRules rules)
         return rules.NextWaiter(_waiters) is { } next && rules.Admits(this, next) ? next : null;
     }
 
-    /// <summary>Puts a claim in the place that its ticket gives it: the end, but for one that was claimed back from an earlier epoch.</summary>
+    /// <summary>
+    /// Puts a claim in the place that its ticket gives it: the end, but for one that was claimed back from an earlier epoch.
+    /// </summary>
     public void Enqueue(LockClaim claim)
     {
         var before = _waiters.Last;

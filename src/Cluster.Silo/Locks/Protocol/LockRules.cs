@@ -40,7 +40,9 @@ internal abstract class LockRules
     /// has seen must not turn away a reader because another reader came later.
     /// </summary>
     public virtual long Token(LockQueue queue, LockClaim claim, long fresh) =>
-        claim.Mode is LockMode.Shared or LockMode.Upgradeable && claim != queue.Upgrading && queue.SharedToken != 0 ? queue.SharedToken : fresh;
+        claim.Mode is LockMode.Shared or LockMode.Upgradeable && claim != queue.Upgrading && queue.SharedToken != 0
+            ? queue.SharedToken
+            : fresh;
 
     /// <summary>
     /// Whether a new activation may grant from a queue. While clients of the one before have still to check in, one of them may hold
@@ -50,7 +52,8 @@ internal abstract class LockRules
     public virtual bool MayGrant(LockQueue queue, int awaited, bool windowOver) => awaited == 0 || (queue.IsSettled && windowOver);
 
     /// <summary>
-    /// Whether a waiter may be told its place in the queue. Not while an earlier activation may still grant: whoever asked there could come before one who had been told its place here before.
+    /// Whether a waiter may be told its place in the queue. Not while an earlier activation may still grant: whoever asked there could come
+    /// before one who had been told its place here before.
     /// </summary>
     public virtual bool MayTellPlace(bool isAlone) => isAlone;
 

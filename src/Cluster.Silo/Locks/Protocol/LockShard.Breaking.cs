@@ -10,15 +10,17 @@ internal sealed partial class LockShard
     private readonly List<(LockBreakRecord Break, Action<LockBreakRecord> Done)> _pendingBreaks = [];
 
     /// <summary>
-    /// Puts out everyone who holds the lock now, once that is written down, and tells <paramref name="done"/>; gives null when nobody holds it.
-    /// A holder that is put out learns of it with the next message; until then only its token, which is older than any to come, keeps it out.
+    /// Puts out everyone who holds the lock now, once that is written down, and tells <paramref name="done"/>; gives null when nobody holds
+    /// it. A holder that is put out learns of it with the next message; until then only its token, which is older than any to come, keeps
+    /// it out.
     /// </summary>
     public LockBreakRecord? Break(LockKey key, string by, string reason, DateTimeOffset at, Action<LockBreakRecord> done, TimeSpan now)
     {
         if (_stopped || !_queues.TryGetValue(key, out var queue) || queue.Holders.Count == 0)
             return null;
 
-        var broken = new LockBreakRecord(key.Name, key.IsSemaphore, queue.Holders.Max(h => h.Token), at, by, reason, [.. queue.Holders.Select(h => h.Session.Label)]);
+        var broken = new LockBreakRecord(
+            key.Name, key.IsSemaphore, queue.Holders.Max(h => h.Token), at, by, reason, [.. queue.Holders.Select(h => h.Session.Label)]);
         _breaks.Add(broken);
         if (_breaks.Count > _settings.BreaksKept)
             _breaks.RemoveAt(0);
@@ -53,5 +55,6 @@ internal sealed partial class LockShard
         _pendingBreaks.Clear();
     }
 
-    private bool WasBroken(LockKey key, long token) => _breaks.Exists(b => b.Name == key.Name && b.IsSemaphore == key.IsSemaphore && token <= b.Through);
+    private bool WasBroken(LockKey key, long token) =>
+        _breaks.Exists(b => b.Name == key.Name && b.IsSemaphore == key.IsSemaphore && token <= b.Through);
 }

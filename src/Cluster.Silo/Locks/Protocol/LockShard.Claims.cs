@@ -120,8 +120,9 @@ internal sealed partial class LockShard
     }
 
     /// <summary>
-    /// Who knows its place finds it again after a crash. While the activation before this one may not have noticed that it was replaced, who asks there comes before those who came here first: so
-    /// those hear of their places when that is over, and who has lost an earlier place hears just that.
+    /// Who knows its place finds it again after a crash. While the activation before this one may not have noticed that it was replaced,
+    /// who asks there comes before those who came here first: so those hear of their places when that is over, and who has lost an earlier
+    /// place hears just that.
     /// </summary>
     private void TellPlace(LockClaim claim, long known, TimeSpan now)
     {
@@ -192,7 +193,9 @@ internal sealed partial class LockShard
         Forget(claim.Queue);
     }
 
-    /// <summary>A name in no use takes no memory; but until all clients of the last epoch are back, it matters whether it is settled.</summary>
+    /// <summary>
+    /// A name in no use takes no memory; but until all clients of the last epoch are back, it matters whether it is settled.
+    /// </summary>
     private void Forget(LockQueue queue)
     {
         if (queue.IsEmpty && _awaited == 0)

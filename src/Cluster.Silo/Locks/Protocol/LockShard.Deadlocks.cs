@@ -4,8 +4,8 @@ using Cluster.Locks.Protocol;
 namespace Cluster.Silo.Locks.Protocol;
 
 /// <summary>
-/// The shard's part in finding deadlocks: it tells when an owner has waited for a while, shows who waits for whom, and refuses whom the finder picks.
-/// Where no owner waits, nothing is done.
+/// The shard's part in finding deadlocks: it tells when an owner has waited for a while, shows who waits for whom, and refuses whom the
+/// finder picks. Where no owner waits, nothing is done.
 /// </summary>
 internal sealed partial class LockShard
 {
@@ -25,7 +25,9 @@ internal sealed partial class LockShard
         return new ShardWaits(Index, Epoch, [.. queues.Select(q => Contended(q, now))]);
     }
 
-    /// <summary>Refuses a claim that waits in this epoch, because it could wait for ever. False when there is no such wait any more.</summary>
+    /// <summary>
+    /// Refuses a claim that waits in this epoch, because it could wait for ever. False when there is no such wait any more.
+    /// </summary>
     public bool RefuseDeadlocked(Guid sessionId, long claimId, long upgradeAttempt, string cycle, TimeSpan now)
     {
         if (_stopped

@@ -17,12 +17,14 @@ internal sealed partial class LockShard
     /// <summary>The locks that were forced open, oldest first.</summary>
     public IReadOnlyList<LockBreakRecord> Breaks => _breaks;
 
-    /// <summary>The locks in use, as far as this activation knows: until all clients of the last have checked in, there may be more.</summary>
+    /// <summary>
+    /// The locks in use, as far as this activation knows: until all clients of the last have checked in, there may be more.
+    /// </summary>
     public IEnumerable<LockQueue> Locks() => _queues.Values.Where(q => !q.IsEmpty);
 
     /// <summary>
-    /// Who holds a lock exclusively, or null for nobody; false while that is not known, because clients of the activation before, one of which may hold it,
-    /// have not checked in.
+    /// Who holds a lock exclusively, or null for nobody; false while that is not known, because clients of the activation before, one of
+    /// which may hold it, have not checked in.
     /// </summary>
     public bool TryGetHolder(LockKey key, out LockClaim? holder)
     {
@@ -30,32 +32,40 @@ internal sealed partial class LockShard
         return holder is not null || _awaited == 0;
     }
 
-    /// <summary>Describes the locks in use whose names begin with <paramref name="prefix"/>, in order of names, at most <paramref name="limit"/>.</summary>
+    /// <summary>
+    /// Describes the locks in use whose names begin with <paramref name="prefix"/>, in order of names, at most <paramref name="limit"/>.
+    /// </summary>
     public IEnumerable<LockStatus> Describe(string prefix, int limit, TimeSpan now) => Locks()
         .Where(q => q.Key.Name.StartsWith(prefix, StringComparison.Ordinal))
         .OrderBy(q => q.Key.Name, StringComparer.Ordinal)
         .Take(limit)
         .Select(q => Describe(q, now));
 
-    /// <summary>The locks in use that a filter asks for: the first <paramref name="limit"/> in order of names, and how many there are.</summary>
+    /// <summary>
+    /// The locks in use that a filter asks for: the first <paramref name="limit"/> in order of names, and how many there are.
+    /// </summary>
     public LockList Find(LockFilter filter, int limit, TimeSpan now)
     {
         var found = Locks().Where(q => IsAskedFor(q, filter)).ToList();
-        return new LockList([.. found.OrderBy(q => q.Key.Name, StringComparer.Ordinal).Take(limit).Select(q => Describe(q, now))], found.Count);
+        return new LockList(
+            [.. found.OrderBy(q => q.Key.Name, StringComparer.Ordinal).Take(limit).Select(q => Describe(q, now))], found.Count);
     }
 
     /// <summary>Counts what there is and what has happened in this activation. Takes time for each name in use.</summary>
     public LockStatistics Count() => new(
-        _queues.Values.Sum(q => (long)q.Holders.Count), _queues.Values.Sum(q => (long)q.Waiters.Count), _grants, _handOffs, _expired, _broken);
+        _queues.Values.Sum(q => (long)q.Holders.Count), _queues.Values.Sum(q => (long)q.Waiters.Count), _grants, _handOffs, _expired,
+        _broken);
 
     public override string ToString() =>
-        $"shard {Index} in epoch {Epoch}{(_stopped ? ", stopped" : "")}, {_sessions.Count} clients, {_awaited} awaited, [{string.Join("; ", Locks())}]";
+        $"shard {Index} in epoch {Epoch}{(_stopped ? ", stopped" : "")}, {_sessions.Count} clients, {_awaited} awaited, "
+        + $"[{string.Join("; ", Locks())}]";
 
     private static bool IsAskedFor(LockQueue queue, LockFilter filter) =>
         queue.Key.Name.StartsWith(filter.Prefix ?? "", StringComparison.Ordinal)
         && (filter.IsSemaphore is null || queue.Key.IsSemaphore == filter.IsSemaphore)
         && (filter.IsWaitedFor is null || (queue.Waiters.Count > 0 || queue.Upgrading is not null) == filter.IsWaitedFor)
-        && (string.IsNullOrEmpty(filter.Text) || Has(queue.Key.Name, filter.Text) || queue.Holders.Concat(queue.Waiters).Any(c => Has(c.Session.Label, filter.Text) || Has(c.OwnerName, filter.Text)));
+        && (string.IsNullOrEmpty(filter.Text) || Has(queue.Key.Name, filter.Text)
+            || queue.Holders.Concat(queue.Waiters).Any(c => Has(c.Session.Label, filter.Text) || Has(c.OwnerName, filter.Text)));
 
     private static bool Has(string? text, string sought) => text is not null && text.Contains(sought, StringComparison.OrdinalIgnoreCase);
 
@@ -63,8 +73,10 @@ internal sealed partial class LockShard
         queue.Key.Name,
         queue.Key.IsSemaphore,
         [.. queue.Holders.Select(h => new LockHolderStatus(
-            h.Session.Label, h.Mode, h.Terms.Permits, h.Token, now - h.Since, h.Session.LeaseEnd > now ? h.Session.LeaseEnd - now : TimeSpan.Zero, h.OwnerName))],
-        [.. queue.Waiters.Select((w, i) => new LockWaiterStatus(w.Session.Label, w.Mode, w.Terms.Permits, i + 1, now - w.Since, w.OwnerName))
+            h.Session.Label, h.Mode, h.Terms.Permits, h.Token, now - h.Since,
+            h.Session.LeaseEnd > now ? h.Session.LeaseEnd - now : TimeSpan.Zero, h.OwnerName))],
+        [.. queue.Waiters
+            .Select((w, i) => new LockWaiterStatus(w.Session.Label, w.Mode, w.Terms.Permits, i + 1, now - w.Since, w.OwnerName))
             .Concat(queue.Upgrading is { } u
                 ? [new LockWaiterStatus(u.Session.Label, LockMode.Exclusive, 1, 0, now - u.UpgradingSince, u.OwnerName)]
                 : Array.Empty<LockWaiterStatus>())

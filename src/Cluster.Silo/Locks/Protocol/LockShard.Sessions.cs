@@ -66,7 +66,8 @@ internal sealed partial class LockShard
             if (request.Ops[i].Kind == LockOpKind.Close)
             {
                 EndSession(session, now);
-                _host.Send(session.Route!, Reply(session, LockReplyKind.Stream) with { OpsThrough = number, FirstEvent = session.Events.First });
+                _host.Send(
+                    session.Route!, Reply(session, LockReplyKind.Stream) with { OpsThrough = number, FirstEvent = session.Events.First });
                 return;
             }
 

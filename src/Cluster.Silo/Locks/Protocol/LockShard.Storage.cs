@@ -37,7 +37,9 @@ internal sealed partial class LockShard
         RetryStorage(now);
     }
 
-    /// <summary>The record whose write began at <paramref name="beganAt"/> is written; that no other was in its place is a check as well.</summary>
+    /// <summary>
+    /// The record whose write began at <paramref name="beganAt"/> is written; that no other was in its place is a check as well.
+    /// </summary>
     public void Saved(TimeSpan beganAt, TimeSpan now)
     {
         _saving = false;
@@ -136,7 +138,9 @@ internal sealed partial class LockShard
             (_heardEpoch, _heardAt) = (epoch, now);
     }
 
-    /// <summary>Whether the shard may grant and renew just now. Renews the authority in the background, before it ends, while there is work.</summary>
+    /// <summary>
+    /// Whether the shard may grant and renew just now. Renews the authority in the background, before it ends, while there is work.
+    /// </summary>
     private bool HasAuthority(TimeSpan now)
     {
         if (now >= _checkedAt + (_times.Authority / 2))
@@ -154,7 +158,9 @@ internal sealed partial class LockShard
         return false;
     }
 
-    /// <summary>Keeps a message until the check has come back. A later message of the same client says all that an earlier one did.</summary>
+    /// <summary>
+    /// Keeps a message until the check has come back. A later message of the same client says all that an earlier one did.
+    /// </summary>
     private void Defer(LockRequest request)
     {
         _deferred.RemoveAll(r => r.Session == request.Session && r.Link == request.Link && r.Beat <= request.Beat);

@@ -4,8 +4,8 @@ namespace Cluster.Silo.Locks.Protocol;
 
 /// <summary>
 /// One activation of a shard: the locks whose names fall into it, who holds them and who waits. A plain state machine: messages, answers of
-/// storage and the time of the silo's own monotonic clock go in; messages and requests to storage go out through its <see cref="ILockShardHost"/>.
-/// Not safe for use by two threads at once.
+/// storage and the time of the silo's own monotonic clock go in; messages and requests to storage go out through its
+/// <see cref="ILockShardHost"/>. Not safe for use by two threads at once.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -13,16 +13,16 @@ namespace Cluster.Silo.Locks.Protocol;
 /// </para>
 /// <para>
 /// <b>What holds under any failure</b>: no two exclusive grants of a name ever have the same token, and later epochs have greater ones.
-/// <b>What holds while clocks drift within <see cref="LockTimes.MaxDrift"/></b>: of two clients whose modes exclude each other, at most one takes
-/// a lock as held at any time, even with several activations at once. It rests on four rules: an activation grants and renews only for a
-/// while after it has seen that the epoch is still its own; it takes a lease away only after a check that began when the lease had ended; a
-/// new activation grants nothing that a client of an earlier one could hold until all of those have checked in or their leases have surely ended; and
-/// a client claims back only what it held at a moment after the new epoch was taken.
+/// <b>What holds while clocks drift within <see cref="LockTimes.MaxDrift"/></b>: of two clients whose modes exclude each other, at most one
+/// takes a lock as held at any time, even with several activations at once. It rests on four rules: an activation grants and renews only
+/// for a while after it has seen that the epoch is still its own; it takes a lease away only after a check that began when the lease had
+/// ended; a new activation grants nothing that a client of an earlier one could hold until all of those have checked in or their leases
+/// have surely ended; and a client claims back only what it held at a moment after the new epoch was taken.
 /// </para>
 /// <para>
 /// Sources: M. Burrows, "The Chubby Lock Service for Loosely-Coupled Distributed Systems" (OSDI 2006) for sessions, sequencers and the
-/// fail-over in which clients tell a new master what they hold; Hazelcast's FencedLock and M. Kleppmann, "How to do distributed locking" (2016)
-/// for fencing tokens; ZooKeeper's lock recipe for queueing without a herd.
+/// fail-over in which clients tell a new master what they hold; Hazelcast's FencedLock and M. Kleppmann, "How to do distributed locking"
+/// (2016) for fencing tokens; ZooKeeper's lock recipe for queueing without a herd.
 /// </para>
 /// </remarks>
 internal sealed partial class LockShard
@@ -41,7 +41,9 @@ internal sealed partial class LockShard
     private long _keys;
     private bool _stopped;
 
-    /// <summary>Begins an activation whose epoch has just been taken: <paramref name="mine"/> is the record as it was written for it.</summary>
+    /// <summary>
+    /// Begins an activation whose epoch has just been taken: <paramref name="mine"/> is the record as it was written for it.
+    /// </summary>
     /// <param name="index">The number of the shard.</param>
     /// <param name="mine">The record that <see cref="TakeOver"/> gave and that storage now holds.</param>
     /// <param name="last">The record that it replaced, or null for a shard that was never used.</param>
@@ -85,7 +87,9 @@ internal sealed partial class LockShard
     /// <summary>When, by the silo's clock, <see cref="Tick"/> is to be called next, if nothing happens before.</summary>
     public TimeSpan NextDeadline { get; private set; } = TimeSpan.MaxValue;
 
-    /// <summary>The record with which a new activation takes over from <paramref name="last"/>: to be written over it, naming its ETag.</summary>
+    /// <summary>
+    /// The record with which a new activation takes over from <paramref name="last"/>: to be written over it, naming its ETag.
+    /// </summary>
     public static LockShardRecord TakeOver(LockShardRecord? last, Guid owner, LockTimes times)
     {
         var epoch = (last?.Epoch ?? 0) + 1;

@@ -5,8 +5,8 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Registers.Configuration;
 
 /// <summary>
-/// Decides what becomes of the record of the map when it is gone, is older than what silos know, or is not the map that their registers belong to. What was acknowledged must never read as
-/// absent, whichever silos answer first: docs/decisions/0032 has the cases.
+/// Decides what becomes of the record of the map when it is gone, is older than what silos know, or is not the map that their registers
+/// belong to. What was acknowledged must never read as absent, whichever silos answer first: docs/decisions/0032 has the cases.
 /// </summary>
 /// <param name="record">The record; null when the store has none.</param>
 /// <param name="present">The silos that have answered since the record was read.</param>
@@ -14,19 +14,23 @@ namespace Cluster.Silo.Registers.Configuration;
 /// <param name="missing">Other silos that may hold registers.</param>
 /// <param name="givenUp">Silos for which nobody waits when they are away.</param>
 internal sealed class MapSettlement(
-    RegisterMap? record, IReadOnlyList<ReplicaHostStatus> present, IReadOnlyList<RegisterMap> kept, IReadOnlyCollection<string> missing, IReadOnlyCollection<string> givenUp)
+    RegisterMap? record, IReadOnlyList<ReplicaHostStatus> present, IReadOnlyList<RegisterMap> kept, IReadOnlyCollection<string> missing,
+    IReadOnlyCollection<string> givenUp)
 {
     /// <summary>Whether there is anything to decide.</summary>
     /// <param name="record">The record, read after the silos had answered.</param>
     /// <param name="present">The silos that answered.</param>
     public static bool IsNeeded(RegisterMap? record, IReadOnlyList<ReplicaHostStatus> present) =>
-        record is null || record.IsDisputed || present.Any(silo => !IsFor(silo, record) || (silo.Identity == record.Identity && silo.Revision > record.Revision));
+        record is null || record.IsDisputed
+            || present.Any(silo => !IsFor(silo, record) || (silo.Identity == record.Identity && silo.Revision > record.Revision));
 
     /// <summary>Whether a silo can take part in a map.</summary>
-    public static bool IsFor(ReplicaHostStatus silo, RegisterMap map) => map.IsFor(silo.IsVacant, silo.Identity, silo.Epochs.Take(RegisterShards.Durable));
+    public static bool IsFor(ReplicaHostStatus silo, RegisterMap map) =>
+        map.IsFor(silo.IsVacant, silo.Identity, silo.Epochs.Take(RegisterShards.Durable));
 
     /// <summary>The remedy where other silos hold copies of the same registers.</summary>
-    public static string StartOthers(RegisterMap? map) => map is null ? "Start the other silos that hold them" : $"Start the other silos that hold them ({Join(map.MemberNames)})";
+    public static string StartOthers(RegisterMap? map) =>
+        map is null ? "Start the other silos that hold them" : $"Start the other silos that hold them ({Join(map.MemberNames)})";
 
     public MapVerdict Settle()
     {
@@ -37,9 +41,12 @@ internal sealed class MapSettlement(
         if (kept.FirstOrDefault(map => map.Identity == record.Identity && map.Revision > record.Revision) is { } newer)
             return Continue(newer);
 
-        // A map without registers gives way even to a minority of another one's silos. A map with registers gives way to none that can't be read: a stray disk must not stop a cluster.
+        // A map without registers gives way even to a minority of another one's silos. A map with registers gives way to none that can't be
+        // read: a stray disk must not stop a cluster.
         var rivals = present.Where(silo => !IsFor(silo, record)).Select(silo => silo.Name).ToList();
-        return rivals.Count > 0 && (!record.MemberNames.Any(name => MayHold(name, record)) || Held.Any(map => map.Identity != record.Identity && TryContinue(map) is not null))
+        return rivals.Count > 0
+            && (!record.MemberNames.Any(name => MayHold(name, record))
+                || Held.Any(map => map.Identity != record.Identity && TryContinue(map) is not null))
             ? MapVerdict.Store(record.Dispute(rivals))
             : MapVerdict.Serve;
     }
@@ -47,7 +54,8 @@ internal sealed class MapSettlement(
     /// <summary>The maps to which registers of the silos belong.</summary>
     private List<RegisterMap> Held => [.. kept.Where(map => present.Any(silo => HoldsRegisters(silo) && IsFor(silo, map)))];
 
-    private static bool HoldsRegisters(ReplicaHostStatus silo) => !silo.IsVacant && silo.Epochs.Take(RegisterShards.Durable).Any(epoch => epoch > 0);
+    private static bool HoldsRegisters(ReplicaHostStatus silo) =>
+        !silo.IsVacant && silo.Epochs.Take(RegisterShards.Durable).Any(epoch => epoch > 0);
 
     private MapVerdict SettleWithoutRecord()
     {
@@ -63,7 +71,8 @@ internal sealed class MapSettlement(
             if (strangers.Count > 0)
             {
                 return MapVerdict.Wait(
-                    $"The cluster has no record of which silos hold which registers, and {Join(strangers)} may hold some. Start them; if they hold none, or are gone for good, set Cluster:Registers:GivenUp to {Join(strangers)}.",
+                    $"The cluster has no record of which silos hold which registers, and {Join(strangers)} may hold some. Start them; "
+                        + $"if they hold none, or are gone for good, set Cluster:Registers:GivenUp to {Join(strangers)}.",
                     isLasting: false);
             }
 
@@ -75,7 +84,8 @@ internal sealed class MapSettlement(
 
     private MapVerdict SettleDispute(RegisterMap disputed)
     {
-        var rivals = disputed.Rivals.Concat(present.Where(silo => !IsFor(silo, disputed)).Select(silo => silo.Name)).Distinct(StringComparer.Ordinal)
+        var rivals = disputed.Rivals.Concat(present.Where(silo => !IsFor(silo, disputed)).Select(silo => silo.Name))
+            .Distinct(StringComparer.Ordinal)
             .Where(name => Find(name) is { } rival ? !IsFor(rival, disputed) : !givenUp.Contains(name)).ToList();
         if (rivals.Count == 0)
             return MapVerdict.Store(disputed.Settle());
@@ -84,7 +94,8 @@ internal sealed class MapSettlement(
         if (users.Count > 0 && users.TrueForAll(name => Find(name) is null))
         {
             return MapVerdict.Wait(
-                $"{Join(rivals)} hold registers of a map whose record was lost, and {Join(users)} may hold registers of the one that took its place. Start {Join(users)}; if they are gone for good, set Cluster:Registers:GivenUp to {Join(users)}.",
+                $"{Join(rivals)} hold registers of a map whose record was lost, and {Join(users)} may hold registers of the one that took "
+                    + $"its place. Start {Join(users)}; if they are gone for good, set Cluster:Registers:GivenUp to {Join(users)}.",
                 isLasting: false);
         }
 
@@ -104,13 +115,19 @@ internal sealed class MapSettlement(
 
     private ReplicaHostStatus? Find(string name) => present.FirstOrDefault(silo => silo.Name == name);
 
-    private List<string> HoldersOf(RegisterMap map) => [.. present.Where(silo => HoldsRegisters(silo) && IsFor(silo, map)).Select(silo => silo.Name)];
+    private List<string> HoldersOf(RegisterMap map) =>
+        [.. present.Where(silo => HoldsRegisters(silo) && IsFor(silo, map)).Select(silo => silo.Name)];
 
-    /// <summary>Whether a member of a map may hold a register of it: not if it says so, has lost the disk that it was a member with, or is given up.</summary>
-    private bool MayHold(string name, RegisterMap map) => Find(name) is { } silo ? !silo.IsVacant && IsFor(silo, map) && IsMember(silo, map) : !givenUp.Contains(name);
+    /// <summary>
+    /// Whether a member of a map may hold a register of it: not if it says so, has lost the disk that it was a member with, or is given up.
+    /// </summary>
+    private bool MayHold(string name, RegisterMap map) =>
+        Find(name) is { } silo ? !silo.IsVacant && IsFor(silo, map) && IsMember(silo, map) : !givenUp.Contains(name);
 
-    private static bool IsMember(ReplicaHostStatus silo, RegisterMap map) => map.Shards.Where((_, shard) => !RegisterShards.IsInMemory(shard)).Any(configuration =>
-        configuration.Members.Concat(configuration.Sources).Any(member => member.Name == silo.Name && member.Incarnation == silo.Incarnation));
+    private static bool IsMember(ReplicaHostStatus silo, RegisterMap map) =>
+        map.Shards.Where((_, shard) => !RegisterShards.IsInMemory(shard)).Any(configuration =>
+            configuration.Members.Concat(configuration.Sources)
+                .Any(member => member.Name == silo.Name && member.Incarnation == silo.Incarnation));
 
     /// <summary>Whether the members refuse what they served before the dispute, so that what they say of themselves stays true.</summary>
     private bool IsSealed(RegisterMap map) => present.Where(silo => IsFor(silo, map)).All(silo => !map.Shards
@@ -123,7 +140,8 @@ internal sealed class MapSettlement(
             return MapVerdict.Store(continued);
         var away = map.MemberNames.Except(present.Select(silo => silo.Name), StringComparer.Ordinal).ToList();
         return MapVerdict.Wait(
-            $"The record of which silos hold which registers was lost. It is restored from the silos' copies when a majority of the replicas of each register is there: start {Join(away)}.",
+            $"The record of which silos hold which registers was lost. "
+                + $"It is restored from the silos' copies when a majority of the replicas of each register is there: start {Join(away)}.",
             isLasting: false);
     }
 
@@ -134,22 +152,27 @@ internal sealed class MapSettlement(
         {
             var shard = shards.Count;
             var found = present.Select(silo => new FoundReplica(silo.Member(shard), silo.Epochs[shard], silo.Complete[shard])).ToList();
-            if (ConfigurationRecovery.TryContinue(configuration, found, isEverySiloHere: missing.Count == 0, RegisterShards.IsInMemory(shard)) is not { } continued)
+            if (ConfigurationRecovery.TryContinue(
+                configuration, found, isEverySiloHere: missing.Count == 0, RegisterShards.IsInMemory(shard)) is not { } continued)
                 return null;
             shards.Add(continued);
         }
 
         // Above all that silos have seen, so that each of them takes it.
-        var revision = present.Select(silo => silo.Revision).Append(map.Revision).Append(record?.Revision ?? 0).Max() + ConfigurationRecovery.Ahead;
+        var revision = present.Select(silo => silo.Revision).Append(map.Revision).Append(record?.Revision ?? 0).Max()
+            + ConfigurationRecovery.Ahead;
         return (map with { Revision = revision, Shards = shards }).Undisputed();
     }
 
     private static MapVerdict NoCopy(IEnumerable<string> holders) => MapVerdict.Wait(
-        $"{Join(holders)} have registers on their disks, but the record of which silos hold which is gone, and they have no copy of it. Restore the database of the grain storage named Default; or, to give the registers up, stop the silos, delete their register folders and start them again.",
+        $"{Join(holders)} have registers on their disks, but the record of which silos hold which is gone, and they have no copy of it. "
+            + $"Restore the database of the grain storage named Default; "
+            + $"or, to give the registers up, stop the silos, delete their register folders and start them again.",
         isLasting: true);
 
     private static MapVerdict Conflict(IEnumerable<IEnumerable<string>> holders) => MapVerdict.Wait(
-        $"These silos hold registers of different maps, since the record of one was lost: {string.Join("; ", holders.Select(Join))}. Decide whose registers to give up, stop these silos, delete their register folders and start them again.",
+        $"These silos hold registers of different maps, since the record of one was lost: {string.Join("; ", holders.Select(Join))}. "
+            + $"Decide whose registers to give up, stop these silos, delete their register folders and start them again.",
         isLasting: true);
 
     private static string Join(IEnumerable<string> names) => string.Join(", ", names);

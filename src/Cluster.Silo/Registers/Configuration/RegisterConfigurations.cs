@@ -6,9 +6,11 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Registers.Configuration;
 
 /// <summary>
-/// What this silo knows of the record of configurations. It may lag behind the record; replicas refuse who acts on an old one. A silo that holds registers takes no map but the one that they belong to.
+/// What this silo knows of the record of configurations. It may lag behind the record; replicas refuse who acts on an old one. A silo that
+/// holds registers takes no map but the one that they belong to.
 /// </summary>
-internal sealed class RegisterConfigurations(RegisterMapStorage storage, ReplicaStorage replicas, TimeProvider time, ILogger<RegisterConfigurations> logger)
+internal sealed class RegisterConfigurations(
+    RegisterMapStorage storage, ReplicaStorage replicas, TimeProvider time, ILogger<RegisterConfigurations> logger)
 {
     private static readonly TimeSpan ReadAtMostEvery = TimeSpan.FromMilliseconds(100);
     private readonly Lock _gate = new();
@@ -23,7 +25,9 @@ internal sealed class RegisterConfigurations(RegisterMapStorage storage, Replica
 
     public RegisterMap? Latest { get; private set; }
 
-    /// <summary>Ends once there is a map by which registers are served. Until then nobody can tell an absent register from one that is elsewhere.</summary>
+    /// <summary>
+    /// Ends once there is a map by which registers are served. Until then nobody can tell an absent register from one that is elsewhere.
+    /// </summary>
     public Task Serving => _serving.Task;
 
     /// <summary>Why registers are not served here, where that is known.</summary>
@@ -56,7 +60,10 @@ internal sealed class RegisterConfigurations(RegisterMapStorage storage, Replica
             if (map.IsDisputed)
             {
                 Stop();
-                Note(new RegisterProblem($"{string.Join(", ", map.Rivals)} came with registers of another map. Registers are served again when it is settled which map holds.", IsLasting: false));
+                Note(new RegisterProblem(
+                    $"{string.Join(", ", map.Rivals)} came with registers of another map. "
+                        + $"Registers are served again when it is settled which map holds.",
+                    IsLasting: false));
             }
 
             Changed?.Invoke(map);
@@ -129,12 +136,16 @@ internal sealed class RegisterConfigurations(RegisterMapStorage storage, Replica
         if (!map.IsFor(IsVacant(), kept?.Identity, replicas.Replicas.Epochs))
         {
             return new RegisterProblem(
-                $"This silo holds registers of another map than the cluster's, which was founded without them. {MapSettlement.StartOthers(kept)}, or give its registers up: stop it, delete {replicas.Folder} and start it again.",
+                $"This silo holds registers of another map than the cluster's, which was founded without them. "
+                    + $"{MapSettlement.StartOthers(kept)}, or give its registers up: stop it, delete {replicas.Folder} and start it again.",
                 IsLasting: !map.IsDisputed);
         }
 
         return kept is not null && kept.Identity == map.Identity && map.Revision < kept.Revision
-            ? new RegisterProblem($"The record of which silos hold which registers is older than what this silo knows: its store lost data. {MapSettlement.StartOthers(kept)}: together they restore it.", IsLasting: false)
+            ? new RegisterProblem(
+                $"The record of which silos hold which registers is older than what this silo knows: its store lost data. "
+                    + $"{MapSettlement.StartOthers(kept)}: together they restore it.",
+                IsLasting: false)
             : null;
     }
 

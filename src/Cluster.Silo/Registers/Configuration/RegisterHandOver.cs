@@ -38,7 +38,9 @@ internal sealed class RegisterHandOver(
     }
 
     private int Held() => configurations.Latest?.Shards.Count(configuration =>
-        configuration.Members.Any(member => member.Name == hosts.Local) || (!configuration.IsActive && configuration.Sources.Any(member => member.Name == hosts.Local))) ?? 0;
+        configuration.Members.Any(member => member.Name == hosts.Local)
+            || (!configuration.IsActive && configuration.Sources.Any(member => member.Name == hosts.Local)))
+            ?? 0;
 
     private async Task<bool> IsSomebodyStayingAsync() =>
         (await Task.WhenAll(hosts.Names.Where(name => name != hosts.Local).Select(MayStayAsync))).Contains(true);

@@ -21,7 +21,10 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
     [JsonIgnore]
     public MapIdentity? Identity => Zones.TryGetValue(IdentityKey, out var text) ? MapIdentity.Parse(text) : null;
 
-    /// <summary>Silos that came with registers of another map. Until it is settled which map holds, nothing is served. Empty when there is no such dispute.</summary>
+    /// <summary>
+    /// Silos that came with registers of another map. Until it is settled which map holds, nothing is served. Empty when there is no such
+    /// dispute.
+    /// </summary>
     [JsonIgnore]
     public IReadOnlyList<string> Rivals => Zones.TryGetValue(RivalsKey, out var names) ? names.Split(',') : [];
 
@@ -31,16 +34,23 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
     /// <summary>The names of all silos that have replicas.</summary>
     [JsonIgnore]
     public IEnumerable<string> MemberNames =>
-        Shards.SelectMany(configuration => configuration.Members.Concat(configuration.Sources)).Select(member => member.Name).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
+        Shards.SelectMany(configuration => configuration.Members.Concat(configuration.Sources)).Select(member => member.Name)
+            .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
 
     /// <summary>The first map of a cluster.</summary>
     /// <param name="members">The members of each shard.</param>
     /// <param name="zones">The zones of silos.</param>
     /// <param name="now">When.</param>
-    public static RegisterMap Found(IReadOnlyList<IReadOnlyList<ReplicaMember>> members, IReadOnlyDictionary<string, string> zones, DateTimeOffset now)
+    public static RegisterMap Found(
+        IReadOnlyList<IReadOnlyList<ReplicaMember>> members, IReadOnlyDictionary<string, string> zones, DateTimeOffset now)
     {
         var epoch = now.ToUnixTimeMilliseconds();
-        return new RegisterMap(1, [.. members.Select((shard, number) => ReplicaConfiguration.First(shard) with { Epoch = epoch, Origin = RegisterShards.IsInMemory(number) ? epoch : 0 })])
+        return new RegisterMap(
+            1,
+            [
+                .. members.Select((shard, number) =>
+                    ReplicaConfiguration.First(shard) with { Epoch = epoch, Origin = RegisterShards.IsInMemory(number) ? epoch : 0 }),
+            ])
         {
             Zones = Set(zones, IdentityKey, new MapIdentity(epoch, Guid.NewGuid()).ToString()),
         };
@@ -48,23 +58,30 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
 
     public static RegisterMap Parse(string json)
     {
-        var map = JsonSerializer.Deserialize<RegisterMap>(json) ?? throw new JsonException("The record of register configurations is empty.");
+        var map = JsonSerializer.Deserialize<RegisterMap>(json)
+            ?? throw new JsonException("The record of register configurations is empty.");
         return map.Shards.Count switch
         {
             RegisterShards.Count => map,
 
             // From before there were shards in memory: as if they had never got under way.
-            RegisterShards.Durable => map with { Shards = [.. map.Shards, .. map.Shards.Select(durable => ReplicaConfiguration.First(durable.Members))] },
-            _ => throw new JsonException($"The record of register configurations has {map.Shards.Count} shards and should have {RegisterShards.Count}."),
+            RegisterShards.Durable =>
+                map with { Shards = [.. map.Shards, .. map.Shards.Select(durable => ReplicaConfiguration.First(durable.Members))] },
+            _ => throw new JsonException(
+                $"The record of register configurations has {map.Shards.Count} shards and should have {RegisterShards.Count}."),
         };
     }
 
     public override string ToString() => JsonSerializer.Serialize(this);
 
     /// <summary>The map with some shards changed; this map itself when none is.</summary>
-    public RegisterMap With(IReadOnlyDictionary<int, ReplicaConfiguration> changes, IReadOnlyDictionary<string, string> zones) => changes.Count == 0
-        ? this
-        : new RegisterMap(Revision + 1, [.. Shards.Select((configuration, shard) => changes.GetValueOrDefault(shard, configuration))]) { Zones = zones };
+    public RegisterMap With(IReadOnlyDictionary<int, ReplicaConfiguration> changes, IReadOnlyDictionary<string, string> zones) =>
+        changes.Count == 0
+            ? this
+            : new RegisterMap(Revision + 1, [.. Shards.Select((configuration, shard) => changes.GetValueOrDefault(shard, configuration))])
+            {
+                Zones = zones,
+            };
 
     /// <summary>Whether a silo can take part: it holds nothing, or what it holds belongs to this map.</summary>
     /// <param name="isVacant">Whether the silo surely holds no register.</param>
@@ -74,16 +91,24 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
         isVacant || (kept is null ? Identity is not { } identity || identity.CanHave(epochs) : kept == Identity);
 
     /// <summary>The map with an identity, which one of silos of 0.1.0 lacks.</summary>
-    public RegisterMap Identify() => this with { Revision = Revision + 1, Zones = Set(Zones, IdentityKey, new MapIdentity(1, Guid.NewGuid()).ToString()) };
+    public RegisterMap Identify() =>
+        this with { Revision = Revision + 1, Zones = Set(Zones, IdentityKey, new MapIdentity(1, Guid.NewGuid()).ToString()) };
 
-    /// <summary>Ends service until it is settled which map holds: its replicas refuse what they served until now, and nothing is activated.</summary>
+    /// <summary>
+    /// Ends service until it is settled which map holds: its replicas refuse what they served until now, and nothing is activated.
+    /// </summary>
     public RegisterMap Dispute(IEnumerable<string> rivals) =>
-        new(Revision + 1, [.. Shards.Select(configuration => configuration.Next(configuration.Members))]) { Zones = Set(Zones, RivalsKey, string.Join(',', rivals)) };
+        new(Revision + 1, [.. Shards.Select(configuration => configuration.Next(configuration.Members))])
+        {
+            Zones = Set(Zones, RivalsKey, string.Join(',', rivals)),
+        };
 
     /// <summary>The map goes on: the rivals have given up their registers.</summary>
     public RegisterMap Settle() => Undisputed() with { Revision = Revision + 1 };
 
-    public RegisterMap Undisputed() => this with { Zones = Zones.Where(zone => zone.Key != RivalsKey).ToDictionary(StringComparer.Ordinal) };
+    public RegisterMap Undisputed() =>
+        this with { Zones = Zones.Where(zone => zone.Key != RivalsKey).ToDictionary(StringComparer.Ordinal) };
 
-    private static Dictionary<string, string> Set(IReadOnlyDictionary<string, string> zones, string key, string value) => new(zones, StringComparer.Ordinal) { [key] = value };
+    private static Dictionary<string, string> Set(IReadOnlyDictionary<string, string> zones, string key, string value) =>
+        new(zones, StringComparer.Ordinal) { [key] = value };
 }

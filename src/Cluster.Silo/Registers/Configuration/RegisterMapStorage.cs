@@ -5,7 +5,10 @@ using Orleans.Storage;
 
 namespace Cluster.Silo.Registers.Configuration;
 
-/// <summary>Reads and writes the record of all configurations in the grain storage named <c>Default</c>, each write naming the ETag of what was read.</summary>
+/// <summary>
+/// Reads and writes the record of all configurations in the grain storage named <c>Default</c>, each write naming the ETag of what was
+/// read.
+/// </summary>
 internal sealed class RegisterMapStorage(IServiceProvider services)
 {
     public const string StateName = "registers";
@@ -21,7 +24,9 @@ internal sealed class RegisterMapStorage(IServiceProvider services)
     public async Task<(RegisterMap? Map, string? ETag)> ReadAsync()
     {
         var (json, eTag) = await Row.ReadAsync();
-        return (json is null ? null : (_last is { } last && last.Json == json ? last : _last = new Parsed(json, RegisterMap.Parse(json))).Map, eTag);
+        return (
+            json is null ? null : (_last is { } last && last.Json == json ? last : _last = new Parsed(json, RegisterMap.Parse(json))).Map,
+            eTag);
     }
 
     /// <summary>Replaces the record that was read, and gives the new ETag.</summary>

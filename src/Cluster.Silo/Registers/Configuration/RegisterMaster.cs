@@ -11,8 +11,8 @@ using Orleans.Storage;
 namespace Cluster.Silo.Registers.Configuration;
 
 /// <summary>
-/// Looks after the configurations of all shards: one silo does so at a time, the first by name, and if two do, the record lets one of them through.
-/// Nothing that is safe rests on who it is.
+/// Looks after the configurations of all shards: one silo does so at a time, the first by name, and if two do, the record lets one of them
+/// through. Nothing that is safe rests on who it is.
 /// </summary>
 internal sealed partial class RegisterMaster(
     ReplicaHosts hosts,
@@ -35,7 +35,10 @@ internal sealed partial class RegisterMaster(
     /// <summary>A configuration that does not get under way for so long is given up for another.</summary>
     private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(5);
 
-    /// <summary>What keeps registers from being served is told when it has lasted so long: silos that start together need a moment to answer each other.</summary>
+    /// <summary>
+    /// What keeps registers from being served is told when it has lasted so long: silos that start together need a moment to answer each
+    /// other.
+    /// </summary>
     private static readonly TimeSpan ToldAfter = TimeSpan.FromSeconds(2);
 
     private readonly SemaphoreSlim _wake = new(0, 1);
@@ -111,7 +114,8 @@ internal sealed partial class RegisterMaster(
 
     private async Task<bool> LookAfterAsync(IList<string> names)
     {
-        // The silos first: what they know of maps was stored before, so a record that is read afterwards is no older unless its store lost data.
+        // The silos first: what they know of maps was stored before, so a record that is read afterwards is no older unless its store lost
+        // data.
         var present = await DescribeAsync(names);
         var (map, eTag) = await storage.ReadAsync();
         if (MapSettlement.IsNeeded(map, present))
@@ -144,22 +148,31 @@ internal sealed partial class RegisterMaster(
 
     private async Task<MapVerdict> SettleAsync(RegisterMap? map, IReadOnlyList<ReplicaHostStatus> present)
     {
-        var newest = present.Where(silo => silo.Revision > 0).GroupBy(silo => silo.Map).Select(known => known.MaxBy(silo => silo.Revision)!.Name).ToList();
-        var kept = (await Task.WhenAll(newest.Select(name => AskAsync(name, host => host.ReadKeptMapAsync())))).OfType<string>().Select(RegisterMap.Parse).ToList();
+        var newest = present.Where(silo => silo.Revision > 0).GroupBy(silo => silo.Map)
+            .Select(known => known.MaxBy(silo => silo.Revision)!.Name).ToList();
+        var kept = (await Task.WhenAll(newest.Select(name => AskAsync(name, host => host.ReadKeptMapAsync())))).OfType<string>()
+            .Select(RegisterMap.Parse).ToList();
         if (kept.Count < newest.Count)
-            return MapVerdict.Wait($"One of the silos {string.Join(", ", newest)} does not tell which map of registers it has kept.", isLasting: false);
+            return MapVerdict.Wait(
+                $"One of the silos {string.Join(", ", newest)} does not tell which map of registers it has kept.", isLasting: false);
         var givenUp = GivenUp(options.Value);
         return new MapSettlement(map, present, kept, FindMissing(present, givenUp), givenUp).Settle();
     }
 
-    /// <summary>The silos that may hold registers and have not answered: all that membership lists, and those with a log beside another one's.</summary>
+    /// <summary>
+    /// The silos that may hold registers and have not answered: all that membership lists, and those with a log beside another one's.
+    /// </summary>
     private List<string> FindMissing(IReadOnlyList<ReplicaHostStatus> present, string[] givenUp)
     {
         var members = membership.CurrentSnapshot.Members.Values.ToLookup(member => member.Status == SiloStatus.Dead, member => member.Name);
 
         // Orleans draws a name for a silo that was given none. Once that silo has ended, none comes back under the name.
         var former = members[true].Concat(present.SelectMany(silo => silo.Neighbours ?? [])).Where(name => !IsDrawn().IsMatch(name));
-        return [.. members[false].Concat(former).Except(present.Select(silo => silo.Name).Concat(givenUp), StringComparer.Ordinal).Order(StringComparer.Ordinal)];
+        return
+        [
+            .. members[false].Concat(former).Except(present.Select(silo => silo.Name).Concat(givenUp), StringComparer.Ordinal)
+                .Order(StringComparer.Ordinal),
+        ];
     }
 
     private async Task<bool> CarryOutAsync(MapVerdict verdict, RegisterMap? map, string? eTag, List<ReplicaHostStatus> present)
@@ -182,7 +195,8 @@ internal sealed partial class RegisterMaster(
                 if (map is { IsDisputed: true })
                 {
                     configurations.Take(map);
-                    await JoinAsync(map, new RegisterPlanner(options.Value.Replicas, present.FindAll(silo => MapSettlement.IsFor(silo, map)), new HashSet<string>(), map.Zones));
+                    await JoinAsync(map, new RegisterPlanner(
+                        options.Value.Replicas, present.FindAll(silo => MapSettlement.IsFor(silo, map)), new HashSet<string>(), map.Zones));
                 }
 
                 return false;
@@ -219,11 +233,13 @@ internal sealed partial class RegisterMaster(
         for (var shard = 0; shard < map.Shards.Count; shard++)
         {
             var configuration = map.Shards[shard];
-            if (!configuration.IsActive && configuration.Members.Count(member => planner.HasCaughtUp(member, shard, configuration.Epoch)) >= configuration.Quorum)
+            if (!configuration.IsActive
+                && configuration.Members.Count(member => planner.HasCaughtUp(member, shard, configuration.Epoch)) >= configuration.Quorum)
             {
                 changes.Add(shard, configuration.Activate());
             }
-            else if (RegisterShards.IsInMemory(shard) && planner.IsLost(shard, configuration.IsActive ? configuration.Members : configuration.Sources))
+            else if (RegisterShards.IsInMemory(shard)
+                && planner.IsLost(shard, configuration.IsActive ? configuration.Members : configuration.Sources))
             {
                 if (planner.Plan(shard, configuration.Members) is { } anew)
                     changes.Add(shard, configuration.BeginAnew(anew));
@@ -274,7 +290,8 @@ internal sealed partial class RegisterMaster(
         var stored = await storage.WriteAsync(map, eTag);
         configurations.Take(map);
         var record = map.ToString();
-        await Task.WhenAll(hosts.Names.Where(name => name != hosts.Local).Select(name => TellAsync(name, host => host.AnnounceAsync(record))));
+        await Task.WhenAll(
+            hosts.Names.Where(name => name != hosts.Local).Select(name => TellAsync(name, host => host.AnnounceAsync(record))));
         return stored;
     }
 
@@ -306,9 +323,11 @@ internal sealed partial class RegisterMaster(
     {
         foreach (var name in names)
             _goneSince.Remove(name);
-        foreach (var name in map.Shards.SelectMany(configuration => configuration.Members).Select(member => member.Name).Distinct().Except(names))
+        foreach (var name in map.Shards.SelectMany(configuration => configuration.Members).Select(member => member.Name).Distinct()
+            .Except(names))
             _goneSince.TryAdd(name, time.GetTimestamp());
-        return _goneSince.Where(gone => time.GetElapsedTime(gone.Value) > options.Value.ReplaceAfter).Select(gone => gone.Key).ToHashSet(StringComparer.Ordinal);
+        return _goneSince.Where(gone => time.GetElapsedTime(gone.Value) > options.Value.ReplaceAfter).Select(gone => gone.Key)
+            .ToHashSet(StringComparer.Ordinal);
     }
 
     [GeneratedRegex("^Silo_[0-9a-f]{5}$")]
@@ -321,7 +340,8 @@ internal sealed partial class RegisterMaster(
             if (change.Key)
                 logger.Activated(change.Count());
             else
-                logger.Reconfiguring(change.Count(), string.Join(", ", change.SelectMany(configuration => configuration.Members).Select(member => member.Name).Distinct().Order(StringComparer.Ordinal)));
+                logger.Reconfiguring(change.Count(), string.Join(", ", change.SelectMany(configuration => configuration.Members)
+                    .Select(member => member.Name).Distinct().Order(StringComparer.Ordinal)));
         }
     }
 }

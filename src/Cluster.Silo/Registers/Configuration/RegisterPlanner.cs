@@ -5,15 +5,18 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Registers.Configuration;
 
 /// <summary>
-/// Decides who should hold each shard: the best silos by rank, those that are gone for a short time included. Whoever leaves hands over; whoever is gone
-/// for long, or came back without its disk, is replaced where there is another silo.
+/// Decides who should hold each shard: the best silos by rank, those that are gone for a short time included. Whoever leaves hands over;
+/// whoever is gone for long, or came back without its disk, is replaced where there is another silo.
 /// </summary>
 /// <param name="Replicas">How many silos hold each shard.</param>
 /// <param name="Present">The silos that answer.</param>
 /// <param name="GoneForLong">The names of silos that have been gone for so long that they are to be replaced.</param>
 /// <param name="KnownZones">The zones of silos as they were when they were there last.</param>
 internal sealed record RegisterPlanner(
-    int Replicas, IReadOnlyList<ReplicaHostStatus> Present, IReadOnlySet<string> GoneForLong, IReadOnlyDictionary<string, string> KnownZones)
+    int Replicas,
+    IReadOnlyList<ReplicaHostStatus> Present,
+    IReadOnlySet<string> GoneForLong,
+    IReadOnlyDictionary<string, string> KnownZones)
 {
     private readonly Dictionary<string, ReplicaHostStatus> _present = Present.ToDictionary(host => host.Name, StringComparer.Ordinal);
 
@@ -44,7 +47,8 @@ internal sealed record RegisterPlanner(
 
         var absent = members.Where(member => !_present.ContainsKey(member.Name)).ToList();
         var waitedFor = absent.Where(member => !GoneForLong.Contains(member.Name));
-        var candidates = staying.Select(host => new ReplicaCandidate(host.Name, host.Zone)).Concat(waitedFor.Select(member => new ReplicaCandidate(member.Name, KnownZones.GetValueOrDefault(member.Name))));
+        var candidates = staying.Select(host => new ReplicaCandidate(host.Name, host.Zone))
+            .Concat(waitedFor.Select(member => new ReplicaCandidate(member.Name, KnownZones.GetValueOrDefault(member.Name))));
         var chosen = ReplicaPlacement.Choose($"register shard {shard}", candidates, Replicas).Select(candidate => candidate.Name).ToList();
 
         // Fewer members than wanted: a silo that is gone may come back, and as a member it does no harm until then, for its
@@ -69,9 +73,13 @@ internal sealed record RegisterPlanner(
         IsOutdated(shard, configuration)
         && configuration.Members.Count(member => Votes(member, shard, configuration.Epoch)) < configuration.Quorum;
 
-    /// <summary>Whether so many members are there anew, and what they were kept in is gone, that no majority of them will ever be there again.</summary>
+    /// <summary>
+    /// Whether so many members are there anew, and what they were kept in is gone, that no majority of them will ever be there again.
+    /// </summary>
     public bool IsLost(int shard, IReadOnlyList<ReplicaMember> members) =>
-        members.Count > 0 && members.Count(member => _present.ContainsKey(member.Name) && !IsThere(member, shard)) > members.Count - ReplicaConfiguration.QuorumOf(members.Count);
+        members.Count > 0
+            && members.Count(member => _present.ContainsKey(member.Name) && !IsThere(member, shard)) > members.Count
+                - ReplicaConfiguration.QuorumOf(members.Count);
 
     /// <summary>Whether a member that is there has not caught up with the configuration.</summary>
     public bool IsBehind(ReplicaMember member, int shard, long epoch) =>

@@ -35,7 +35,8 @@ internal sealed class CausalContext
         }
     }
 
-    public static CausalContext Of(IEnumerable<KeyValuePair<long, long>> upTo, IEnumerable<Dot> beyond) => new(upTo.ToImmutableDictionary(), [.. beyond]);
+    public static CausalContext Of(IEnumerable<KeyValuePair<long, long>> upTo, IEnumerable<Dot> beyond) =>
+        new(upTo.ToImmutableDictionary(), [.. beyond]);
 
     public static CausalContext Of(IEnumerable<Dot> dots) => Empty.With(dots);
 

@@ -3,12 +3,13 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Registers.Convergent;
 
 /// <summary>
-/// The state of a register of any convergent type, so that replicas of all types share their messages, hints and trees. A register is of one type for ever:
-/// the types live under names of their own.
+/// The state of a register of any convergent type, so that replicas of all types share their messages, hints and trees. A register is of
+/// one type for ever: the types live under names of their own.
 /// </summary>
 internal sealed class ConvergentState : IConvergent<ConvergentState>
 {
-    private ConvergentState(LastWriterWins? value, Counter? counter, ObservedRemoveMap<string, byte[]>? map) => (Value, Counter, Map) = (value, counter, map);
+    private ConvergentState(LastWriterWins? value, Counter? counter, ObservedRemoveMap<string, byte[]>? map) =>
+        (Value, Counter, Map) = (value, counter, map);
 
     public static ConvergentState Empty { get; } = new(null, null, null);
 
@@ -36,7 +37,9 @@ internal sealed class ConvergentState : IConvergent<ConvergentState>
     public ConvergentState Merge(ConvergentState other)
     {
         var (value, counter, map) = (Merge(Value, other.Value), Merge(Counter, other.Counter), Merge(Map, other.Map));
-        return ReferenceEquals(value, Value) && ReferenceEquals(counter, Counter) && ReferenceEquals(map, Map) ? this : new ConvergentState(value, counter, map);
+        return ReferenceEquals(value, Value) && ReferenceEquals(counter, Counter) && ReferenceEquals(map, Map)
+            ? this
+            : new ConvergentState(value, counter, map);
     }
 
     private static T? Merge<T>(T? mine, T? theirs)

@@ -20,7 +20,9 @@ internal sealed class Counter : IConvergent<Counter>
 
     public static Counter Of(GrowOnlyCounter up, GrowOnlyCounter down) => new(up, down);
 
-    /// <summary>The delta that adds an amount, which may be negative and must not be 0. Only the actor itself may ask, of its own copy.</summary>
+    /// <summary>
+    /// The delta that adds an amount, which may be negative and must not be 0. Only the actor itself may ask, of its own copy.
+    /// </summary>
     public Counter Add(long actor, long amount) => amount > 0
         ? new Counter(_up.Add(actor, amount), GrowOnlyCounter.Empty)
         : new Counter(GrowOnlyCounter.Empty, _down.Add(actor, checked(-amount)));

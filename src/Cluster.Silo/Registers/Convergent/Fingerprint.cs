@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 
 namespace Cluster.Silo.Registers.Convergent;
 
-/// <summary>64-bit hashes that are the same in every process, unlike <see cref="object.GetHashCode"/>. Not meant against attackers.</summary>
+/// <summary>
+/// 64-bit hashes that are the same in every process, unlike <see cref="object.GetHashCode"/>. Not meant against attackers.
+/// </summary>
 internal static class Fingerprint
 {
     private const ulong Offset = 14695981039346656037;

@@ -8,7 +8,8 @@ namespace Cluster.Silo.Registers.Convergent;
 /// <param name="Actor">Who made it; makes times of different makers distinct.</param>
 internal readonly record struct HybridTime(long Physical, int Logical, long Actor) : IComparable<HybridTime>
 {
-    public ulong Digest => Fingerprint.Combine(Fingerprint.Combine(Fingerprint.Of(Physical), Fingerprint.Of(Logical)), Fingerprint.Of(Actor));
+    public ulong Digest =>
+        Fingerprint.Combine(Fingerprint.Combine(Fingerprint.Of(Physical), Fingerprint.Of(Logical)), Fingerprint.Of(Actor));
 
     public int CompareTo(HybridTime other)
     {

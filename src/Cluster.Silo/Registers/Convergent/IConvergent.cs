@@ -5,8 +5,8 @@ namespace Cluster.Silo.Registers.Convergent;
 /// (Shapiro et al., Conflict-free Replicated Data Types, 2011).
 /// </summary>
 /// <remarks>
-/// Changes are made as deltas, small states of the same type that any copy merges (Almeida et al., Delta State Replicated Data Types, 2018).
-/// A lost delta is no harm: the whole state merges just as well.
+/// Changes are made as deltas, small states of the same type that any copy merges (Almeida et al., Delta State Replicated Data Types,
+/// 2018). A lost delta is no harm: the whole state merges just as well.
 /// </remarks>
 internal interface IConvergent<TSelf>
     where TSelf : class, IConvergent<TSelf>

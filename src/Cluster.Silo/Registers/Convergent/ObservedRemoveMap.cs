@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Cluster.Silo.Registers.Convergent;
 
 /// <summary>
-/// A map. A put replaces the values of its key that it has seen, and a removal removes those that it has seen; so of a put and a removal that
-/// did not know of each other the put wins, and of two such puts both values stay until a later put.
+/// A map. A put replaces the values of its key that it has seen, and a removal removes those that it has seen; so of a put and a removal
+/// that did not know of each other the put wins, and of two such puts both values stay until a later put.
 /// </summary>
 internal sealed class ObservedRemoveMap<TKey, TValue> : IConvergent<ObservedRemoveMap<TKey, TValue>>
     where TKey : notnull
@@ -15,13 +15,15 @@ internal sealed class ObservedRemoveMap<TKey, TValue> : IConvergent<ObservedRemo
     private ObservedRemoveMap(ImmutableDictionary<TKey, ImmutableDictionary<Dot, TValue>> entries, CausalContext context) =>
         (_entries, _context) = (entries, context);
 
-    public static ObservedRemoveMap<TKey, TValue> Empty { get; } = new(ImmutableDictionary<TKey, ImmutableDictionary<Dot, TValue>>.Empty, CausalContext.Empty);
+    public static ObservedRemoveMap<TKey, TValue> Empty { get; } = new(
+        ImmutableDictionary<TKey, ImmutableDictionary<Dot, TValue>>.Empty, CausalContext.Empty);
 
     /// <summary>The changes that this state has seen.</summary>
     public CausalContext Context => _context;
 
     /// <summary>Each value with its key and the change that put it.</summary>
-    public IEnumerable<(TKey Key, Dot Dot, TValue Value)> Entries => _entries.SelectMany(entry => entry.Value.Select(value => (entry.Key, value.Key, value.Value)));
+    public IEnumerable<(TKey Key, Dot Dot, TValue Value)> Entries =>
+        _entries.SelectMany(entry => entry.Value.Select(value => (entry.Key, value.Key, value.Value)));
 
     public IEnumerable<TKey> Keys => _entries.Keys;
 
@@ -42,20 +44,23 @@ internal sealed class ObservedRemoveMap<TKey, TValue> : IConvergent<ObservedRemo
     }
 
     public static ObservedRemoveMap<TKey, TValue> Of(IEnumerable<(TKey Key, Dot Dot, TValue Value)> entries, CausalContext context) => new(
-        entries.GroupBy(entry => entry.Key).ToImmutableDictionary(key => key.Key, key => key.ToImmutableDictionary(entry => entry.Dot, entry => entry.Value)),
+        entries.GroupBy(entry => entry.Key)
+            .ToImmutableDictionary(key => key.Key, key => key.ToImmutableDictionary(entry => entry.Dot, entry => entry.Value)),
         context);
 
     public bool Contains(TKey key) => _entries.ContainsKey(key);
 
     /// <summary>The values of a key; more than one when puts did not know of each other.</summary>
-    public IEnumerable<TValue> Values(TKey key) => _entries.TryGetValue(key, out var values) ? values.OrderBy(v => v.Key.Actor).Select(v => v.Value) : [];
+    public IEnumerable<TValue> Values(TKey key) =>
+        _entries.TryGetValue(key, out var values) ? values.OrderBy(v => v.Key.Actor).Select(v => v.Value) : [];
 
     /// <summary>The delta that puts a value.</summary>
     public ObservedRemoveMap<TKey, TValue> Put(long actor, TKey key, TValue value)
     {
         var dot = _context.Next(actor);
         return new(
-            ImmutableDictionary<TKey, ImmutableDictionary<Dot, TValue>>.Empty.Add(key, ImmutableDictionary<Dot, TValue>.Empty.Add(dot, value)),
+            ImmutableDictionary<TKey, ImmutableDictionary<Dot, TValue>>.Empty.Add(
+                key, ImmutableDictionary<Dot, TValue>.Empty.Add(dot, value)),
             CausalContext.Of(Seen(key).Append(dot)));
     }
 

@@ -2,7 +2,9 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Convergent;
 
-/// <summary>The version of a weaker write: the strong version it was made over, then its own time. A strong write has no time of its own.</summary>
+/// <summary>
+/// The version of a weaker write: the strong version it was made over, then its own time. A strong write has no time of its own.
+/// </summary>
 internal readonly record struct WeakVersion(Carstamp Over, HybridTime At) : IComparable<WeakVersion>
 {
     public ulong Digest => Fingerprint.Combine(

@@ -10,7 +10,8 @@ namespace Cluster.Silo.Registers.Drills;
 /// <summary>Carries out partition drills. Two at once, after two activations, would do no harm: each cut ends by itself.</summary>
 [Reentrant]
 [GrainType("partitiondrill")]
-internal sealed class PartitionDrillGrain(ReplicaHosts hosts, DrillCuts cuts, Serializer serializer, TimeProvider time, ILogger<PartitionDrillGrain> logger)
+internal sealed class PartitionDrillGrain(
+    ReplicaHosts hosts, DrillCuts cuts, Serializer serializer, TimeProvider time, ILogger<PartitionDrillGrain> logger)
     : Grain, IPartitionDrillGrain, IDisposable
 {
     private static readonly TimeSpan RememberFor = TimeSpan.FromMinutes(30);
@@ -25,7 +26,8 @@ internal sealed class PartitionDrillGrain(ReplicaHosts hosts, DrillCuts cuts, Se
         var refusal = Refusal(sides, silos.Keys);
         if (refusal is null)
         {
-            _run = new PartitionRun(silos.ToDictionary(silo => silo.Key, silo => silo.Value!, StringComparer.Ordinal), sides, cutFor, serializer, time, logger);
+            _run = new PartitionRun(
+                silos.ToDictionary(silo => silo.Key, silo => silo.Value!, StringComparer.Ordinal), sides, cutFor, serializer, time, logger);
             var run = _run;
             _running = Task.Run(() => run.RunAsync(_stopping.Token));
             DelayDeactivation(RememberFor);

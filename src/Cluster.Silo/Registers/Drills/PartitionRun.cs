@@ -9,11 +9,12 @@ using Orleans.Serialization;
 namespace Cluster.Silo.Registers.Drills;
 
 /// <summary>
-/// One partition drill: asks each silo, as a client of that silo would, for strong and eventual operations all the time; cuts the links between two sides,
-/// restores them, and goes on until all read the same. Safe for use by many threads at once.
+/// One partition drill: asks each silo, as a client of that silo would, for strong and eventual operations all the time; cuts the links
+/// between two sides, restores them, and goes on until all read the same. Safe for use by many threads at once.
 /// </summary>
 internal sealed class PartitionRun(
-    IReadOnlyDictionary<string, IReplicaHost> hosts, IReadOnlyList<string> cutOff, TimeSpan cutFor, Serializer serializer, TimeProvider time, ILogger logger)
+    IReadOnlyDictionary<string, IReplicaHost> hosts, IReadOnlyList<string> cutOff, TimeSpan cutFor, Serializer serializer,
+    TimeProvider time, ILogger logger)
 {
     /// <summary>The register of the strong operations and that of the eventual ones.</summary>
     public const string StrongName = "partition drill/strong";
@@ -29,7 +30,10 @@ internal sealed class PartitionRun(
     private static readonly TimeSpan AgreeWithin = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan GoOnFor = TimeSpan.FromSeconds(2);
 
-    /// <summary>How much longer than the drill needs a silo stays cut off that is not told of the healing: silos learn of the cut at different times, and none may be back before the others are healed.</summary>
+    /// <summary>
+    /// How much longer than the drill needs a silo stays cut off that is not told of the healing: silos learn of the cut at different
+    /// times, and none may be back before the others are healed.
+    /// </summary>
     private static readonly TimeSpan Untold = TimeSpan.FromSeconds(5);
 
     /// <summary>What the drill has written is gone after so long.</summary>
@@ -128,7 +132,8 @@ internal sealed class PartitionRun(
     private async Task CutAsync()
     {
         var others = hosts.Keys.Except(cutOff).ToArray();
-        var allowed = await Task.WhenAll(hosts.Select(host => host.Value.CutAsync(cutOff.Contains(host.Key) ? others : [.. cutOff], cutFor + Untold)));
+        var allowed = await Task.WhenAll(
+            hosts.Select(host => host.Value.CutAsync(cutOff.Contains(host.Key) ? others : [.. cutOff], cutFor + Untold)));
         if (allowed.Contains(false))
             throw new InvalidOperationException("A silo does not allow drills: Cluster:Registers:AllowDrills has to be true for all.");
     }
@@ -154,7 +159,8 @@ internal sealed class PartitionRun(
         while (!Agree())
         {
             if (Now - _healedAt > AgreeWithin)
-                throw new TimeoutException($"The silos did not come to read the same within {AgreeWithin.TotalSeconds:0} s of the healing.");
+                throw new TimeoutException(
+                    $"The silos did not come to read the same within {AgreeWithin.TotalSeconds:0} s of the healing.");
             await Task.Delay(Pace / 5, time, stopping);
         }
     }
@@ -194,7 +200,9 @@ internal sealed class PartitionRun(
             var call = new RegisterCall(Op(level, written), began + OpTimeout);
             route.Sender.Send(call);
             var reply = await call.Reply;
-            var value = isRead && reply is { Kind: RegisterReplyKind.Done, Value: { } bytes } ? serializer.Deserialize<string>(bytes) : written;
+            var value = isRead && reply is { Kind: RegisterReplyKind.Done, Value: { } bytes }
+                ? serializer.Deserialize<string>(bytes)
+                : written;
             Add(new PartitionSample(began, silo, level, isRead, OutcomeOf(reply), Now - began, value));
         }
     }
@@ -211,11 +219,15 @@ internal sealed class PartitionRun(
         }
     }
 
-    /// <summary>Eventual values are written while the silos are cut off, and before by the larger side only; afterwards nobody writes, so that they can come to agree.</summary>
+    /// <summary>
+    /// Eventual values are written while the silos are cut off, and before by the larger side only; afterwards nobody writes, so that they
+    /// can come to agree.
+    /// </summary>
     private bool MayNotWrite(string silo)
     {
         lock (_gate)
-            return _phase > PartitionPhase.Cut || (_phase == PartitionPhase.Whole && cutOff.Contains(silo) == cutOff.Count <= hosts.Count / 2);
+            return _phase > PartitionPhase.Cut
+                || (_phase == PartitionPhase.Whole && cutOff.Contains(silo) == cutOff.Count <= hosts.Count / 2);
     }
 
     private RegisterOp Op(ConsistencyKind level, string? value) => new()

@@ -97,7 +97,8 @@ internal static class ConvergentCodec
         MessageKind.Delta => new DeltaMessage<ConvergentState>(reader.Read7BitEncodedInt64(), reader.ReadString(), ReadState(reader)),
         MessageKind.Received => (ConvergentMessage)new ReceivedMessage(reader.Read7BitEncodedInt64()),
         MessageKind.Tree => new TreeMessage(new TreeDigest(
-            reader.Read7BitEncodedInt(), ReadAll(reader, () => KeyValuePair.Create(reader.Read7BitEncodedInt(), reader.ReadUInt64())).ToDictionary())),
+            reader.Read7BitEncodedInt(),
+            ReadAll(reader, () => KeyValuePair.Create(reader.Read7BitEncodedInt(), reader.ReadUInt64())).ToDictionary())),
         MessageKind.Leaves => new LeavesMessage(
             ReadAll(reader, reader.Read7BitEncodedInt),
             ReadAll(reader, () => KeyValuePair.Create(reader.ReadString(), reader.ReadUInt64())).ToDictionary(StringComparer.Ordinal)),
@@ -109,7 +110,8 @@ internal static class ConvergentCodec
 
     private static void Write(BinaryWriter writer, ConvergentState state)
     {
-        var parts = (state.Value is null ? Parts.None : Parts.Value) | (state.Counter is null ? Parts.None : Parts.Counter) | (state.Map is null ? Parts.None : Parts.Map);
+        var parts = (state.Value is null ? Parts.None : Parts.Value) | (state.Counter is null ? Parts.None : Parts.Counter)
+            | (state.Map is null ? Parts.None : Parts.Map);
         writer.Write((byte)parts);
         if (state.Value is { } value)
         {
@@ -143,7 +145,8 @@ internal static class ConvergentCodec
         if (parts.HasFlag(Parts.Value))
             state = state.Merge(ConvergentState.Of(new LastWriterWins(ReadVersion(reader), ReadBytes(reader))));
         if (parts.HasFlag(Parts.Counter))
-            state = state.Merge(ConvergentState.Of(Counter.Of(GrowOnlyCounter.Of(ReadCounts(reader)), GrowOnlyCounter.Of(ReadCounts(reader)))));
+            state = state.Merge(
+                ConvergentState.Of(Counter.Of(GrowOnlyCounter.Of(ReadCounts(reader)), GrowOnlyCounter.Of(ReadCounts(reader)))));
         if (parts.HasFlag(Parts.Map))
         {
             var entries = ReadAll(reader, () => (reader.ReadString(), ReadDot(reader), ReadBytes(reader)!));
@@ -237,7 +240,9 @@ internal static class ConvergentCodec
             using var stream = new MemoryStream(bytes);
             using var reader = new BinaryReader(stream, Encoding.UTF8);
             var result = read(reader);
-            return stream.Position == stream.Length ? result : throw new FormatException("There are bytes behind the end of a convergent state.");
+            return stream.Position == stream.Length
+                ? result
+                : throw new FormatException("There are bytes behind the end of a convergent state.");
         }
         catch (EndOfStreamException exception)
         {

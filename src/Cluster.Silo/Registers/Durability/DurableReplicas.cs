@@ -13,8 +13,8 @@ namespace Cluster.Silo.Registers.Durability;
 /// tells of is on the disk. Answers of all shards share the syncs.
 /// </summary>
 /// <remarks>
-/// When an append fails, memory is ahead of the disk and nothing that the replicas would say can be trusted: from then on everything fails, and the
-/// log has to be opened again. A full disk is no such failure if the log waits for room.
+/// When an append fails, memory is ahead of the disk and nothing that the replicas would say can be trusted: from then on everything fails,
+/// and the log has to be opened again. A full disk is no such failure if the log waits for room.
 /// Shards that are kept in memory are in no log: their disk is the process, and is lost with it.
 /// Safe for use by many threads; each shard handles one message at a time.
 /// </remarks>
@@ -73,10 +73,12 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
     /// <summary>Handles a proposer's request; the task completes when the answer may leave.</summary>
     /// <exception cref="LogFullException">The disk is full.</exception>
     /// <exception cref="LogFailedException">The log failed.</exception>
-    public Task<ReplicaResponse> HandleAsync(int shard, ReplicaRequest request) => Shard(shard).RunAsync(replica => replica.Handle(request));
+    public Task<ReplicaResponse> HandleAsync(int shard, ReplicaRequest request) =>
+        Shard(shard).RunAsync(replica => replica.Handle(request));
 
     /// <summary>
-    /// Handles requests in their order, with one sync for all changes that they lead to; the task completes when all answers may leave. There is none for commits, and for what failed.
+    /// Handles requests in their order, with one sync for all changes that they lead to; the task completes when all answers may leave.
+    /// There is none for commits, and for what failed.
     /// </summary>
     /// <param name="calls">The requests and the shards that they are for.</param>
     /// <param name="failed">Told what failed.</param>

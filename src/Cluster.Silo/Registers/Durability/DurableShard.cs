@@ -47,8 +47,8 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
     }
 
     /// <summary>
-    /// Has the replica handle a message and appends what that leads to. The response may leave when the task, if there is one, has completed and <see cref="Verify"/> finds
-    /// nothing wrong; the log is not hurried, so that more may be appended first.
+    /// Has the replica handle a message and appends what that leads to. The response may leave when the task, if there is one, has
+    /// completed and <see cref="Verify"/> finds nothing wrong; the log is not hurried, so that more may be appended first.
     /// </summary>
     /// <exception cref="IOException">A change could not be appended, now or before.</exception>
     public (TResponse Response, Task? Durable) Run<TResponse>(Func<RegisterReplica, ReplicaResult<TResponse>> step)
@@ -64,7 +64,10 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
             return Respond(Usable().Handle(request));
     }
 
-    /// <summary>Makes sure that no change was lost so far: one that was appended before another may have been refused by the log, and the other one taken.</summary>
+    /// <summary>
+    /// Makes sure that no change was lost so far: one that was appended before another may have been refused by the log, and the other one
+    /// taken.
+    /// </summary>
     /// <exception cref="IOException">A change could not be written.</exception>
     public void Verify()
     {
@@ -151,7 +154,8 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
 
         return _failure is null
             ? replica
-            : throw new IOException($"The replica of shard {shard} has stopped, because a change could not be written: {_failure.Message}", _failure);
+            : throw new IOException(
+                $"The replica of shard {shard} has stopped, because a change could not be written: {_failure.Message}", _failure);
     }
 
     private void Tell(JournalEntry[] entries)
@@ -221,6 +225,7 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
                 return append.Durable.IsCompletedSuccessfully ? null : append.Durable;
         }
 
-        throw new InvalidOperationException($"The replica of shard {shard} speaks of change {through}, and only {_appended} were appended.");
+        throw new InvalidOperationException(
+            $"The replica of shard {shard} speaks of change {through}, and only {_appended} were appended.");
     }
 }

@@ -3,7 +3,10 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Durability;
 
-/// <summary>The bytes of journal entries, each with the number of the shard it belongs to. Kinds and layouts are part of the files on disk: new ones get new numbers.</summary>
+/// <summary>
+/// The bytes of journal entries, each with the number of the shard it belongs to. Kinds and layouts are part of the files on disk: new ones
+/// get new numbers.
+/// </summary>
 internal static class JournalCodec
 {
     private enum Kind : byte

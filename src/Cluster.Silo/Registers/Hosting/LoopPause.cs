@@ -1,8 +1,8 @@
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// The pauses of a loop that has something to do now and then: they last until it is told, and never less than a pace, so that what comes close together is done together. An idle loop wakes nobody up. One waits;
-/// telling is safe for many threads at once.
+/// The pauses of a loop that has something to do now and then: they last until it is told, and never less than a pace, so that what comes
+/// close together is done together. An idle loop wakes nobody up. One waits; telling is safe for many threads at once.
 /// </summary>
 /// <param name="pace">The shortest pause.</param>
 /// <param name="time">The clock.</param>

@@ -14,7 +14,8 @@ internal static class RegisterFolder
         Path.GetFullPath(Path.Combine(options.Folder ?? Path.Combine(DataFolder(configuration), "registers"), silo));
 
     /// <summary>The folder whose file tells the format of what silos keep below it.</summary>
-    public static string Root(ClusterRegistersOptions options, IConfiguration configuration) => Path.GetFullPath(options.Folder ?? DataFolder(configuration));
+    public static string Root(ClusterRegistersOptions options, IConfiguration configuration) =>
+        Path.GetFullPath(options.Folder ?? DataFolder(configuration));
 
     /// <summary>The silos that have written to logs beside a silo's own.</summary>
     public static string[] Neighbours(string folder) =>
@@ -26,7 +27,8 @@ internal static class RegisterFolder
 
     /// <summary>Another process may be writing there.</summary>
     private static bool HasRecords(string folder) => new DirectoryInfo(folder).EnumerateFiles("*", new EnumerationOptions())
-        .Any(file => LogFileNames.SnapshotThrough(file.Name) is not null || (LogFileNames.SegmentFirst(file.Name) is not null && file.Length > LogHeader.Bytes));
+        .Any(file => LogFileNames.SnapshotThrough(file.Name) is not null
+            || (LogFileNames.SegmentFirst(file.Name) is not null && file.Length > LogHeader.Bytes));
 
     private static string DataFolder(IConfiguration configuration) => ConfiguredDataFolder(configuration) ?? DefaultFolder.Name;
 

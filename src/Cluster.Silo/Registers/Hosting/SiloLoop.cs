@@ -2,7 +2,8 @@ namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
 /// Work that goes on while a silo is active: begun once it has joined, stopped before it leaves. A hosted service would be stopped
-/// before the silo is, and nobody would hand over. A silo whose loop fails is of no use to others, who go on counting on it: it ends, and is started anew by whoever started it.
+/// before the silo is, and nobody would hand over. A silo whose loop fails is of no use to others, who go on counting on it: it ends, and
+/// is started anew by whoever started it.
 /// </summary>
 /// <param name="fatal">Ends the silo.</param>
 internal abstract class SiloLoop(IFatalErrorHandler fatal) : ILifecycleParticipant<ISiloLifecycle>, IDisposable

@@ -4,7 +4,10 @@ using System.Text;
 
 namespace Cluster.Silo.Registers.Layout;
 
-/// <summary>Lays out values one behind the other in a buffer that grows and is used again, as <see cref="BinaryWriter"/> would in UTF-8. Not safe for concurrent calls.</summary>
+/// <summary>
+/// Lays out values one behind the other in a buffer that grows and is used again, as <see cref="BinaryWriter"/> would in UTF-8. Not safe
+/// for concurrent calls.
+/// </summary>
 internal sealed class ByteWriter(int capacity = ByteWriter.AtFirst)
 {
     private const int AtFirst = 1 << 10;

@@ -50,14 +50,16 @@ internal static class ProtocolLayout
         writer.Write(state.Recent);
     }
 
-    public static Carstamp ReadCarstamp(this ref ByteReader reader) => new(reader.ReadCompactInt64(), reader.ReadInt64(), reader.ReadCompactInt64());
+    public static Carstamp ReadCarstamp(this ref ByteReader reader) =>
+        new(reader.ReadCompactInt64(), reader.ReadInt64(), reader.ReadCompactInt64());
 
     public static Ballot ReadBallot(this ref ByteReader reader) => new(reader.ReadCompactInt64(), reader.ReadInt64());
 
     public static Versioned ReadVersioned(this ref ByteReader reader) =>
         new(reader.ReadCarstamp(), new OperationId(reader.ReadInt64(), reader.ReadCompactInt64()), reader.ReadBytes());
 
-    public static Proposal ReadProposal(this ref ByteReader reader) => new(reader.ReadBallot(), reader.ReadCarstamp(), reader.ReadVersioned(), reader.ReadBoolean());
+    public static Proposal ReadProposal(this ref ByteReader reader) =>
+        new(reader.ReadBallot(), reader.ReadCarstamp(), reader.ReadVersioned(), reader.ReadBoolean());
 
     public static RecentProposals ReadRecent(this ref ByteReader reader) => new(reader.ReadMark(), reader.ReadMark());
 

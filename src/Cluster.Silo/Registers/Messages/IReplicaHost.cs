@@ -8,14 +8,15 @@ using Orleans.Services;
 namespace Cluster.Silo.Registers.Messages;
 
 /// <summary>
-/// A silo's replicas of registers, and its proposers, as other silos reach them: one for each silo, addressed by the silo's address, so a call goes to that
-/// incarnation or fails. Many operations go in one message.
+/// A silo's replicas of registers, and its proposers, as other silos reach them: one for each silo, addressed by the silo's address, so a
+/// call goes to that incarnation or fails. Many operations go in one message.
 /// </summary>
 [Alias("Cluster.Registers.IReplicaHost")]
 internal interface IReplicaHost : IGrainService
 {
     /// <summary>
-    /// Hands requests to replicas. Answers come in their order, when all that they tell of is durable; none for what failed and for commits. <see cref="ReplicaMessages"/> says what the bytes are.
+    /// Hands requests to replicas. Answers come in their order, when all that they tell of is durable; none for what failed and for
+    /// commits. <see cref="ReplicaMessages"/> says what the bytes are.
     /// </summary>
     [Alias("HandleMany"), ResponseTimeout("00:00:02")]
     Task<byte[]> HandleAsync(byte[] requests);
@@ -28,7 +29,9 @@ internal interface IReplicaHost : IGrainService
     [Alias("Collect"), ResponseTimeout("00:00:10")]
     Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops);
 
-    /// <summary>Whether a change of a register was chosen, as far as this silo's replica remembers, see <see cref="RecentChanges.Find"/>.</summary>
+    /// <summary>
+    /// Whether a change of a register was chosen, as far as this silo's replica remembers, see <see cref="RecentChanges.Find"/>.
+    /// </summary>
     [Alias("Trace"), ResponseTimeout("00:00:02")]
     Task<bool?> TraceAsync(int shard, string register, ProposedChange change);
 
@@ -92,7 +95,10 @@ internal interface IReplicaHost : IGrainService
     [Alias("Enter"), ResponseTimeout("00:00:01")]
     Task<RegisterBatchReply> EnterAsync(RegisterOp[] ops);
 
-    /// <summary>Drops messages about registers to these silos from now on, for a time at most; to none when there are no names. False: drills are not allowed here.</summary>
+    /// <summary>
+    /// Drops messages about registers to these silos from now on, for a time at most; to none when there are no names. False: drills are
+    /// not allowed here.
+    /// </summary>
     [Alias("Cut"), ResponseTimeout("00:00:02")]
     Task<bool> CutAsync(string[] silos, TimeSpan cutFor);
 }

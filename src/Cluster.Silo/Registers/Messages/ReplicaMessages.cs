@@ -4,7 +4,10 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Messages;
 
-/// <summary>The bytes of messages between proposers and replicas, many requests or answers in each: they are small, there are many, and most of what they cost would be their envelopes.</summary>
+/// <summary>
+/// The bytes of messages between proposers and replicas, many requests or answers in each: they are small, there are many, and most of what
+/// they cost would be their envelopes.
+/// </summary>
 internal static class ReplicaMessages
 {
     private const byte Version = 1;
@@ -86,7 +89,9 @@ internal static class ReplicaMessages
         if (reader.ReadByte() is var version and not Version)
             throw new FormatException($"The message between replicas has layout {version}, which this version does not know.");
         count = reader.ReadCompactInt32();
-        return count >= 0 && count <= message.Length ? reader : throw new FormatException($"The message of {message.Length} bytes cannot hold {count} parts.");
+        return count >= 0 && count <= message.Length
+            ? reader
+            : throw new FormatException($"The message of {message.Length} bytes cannot hold {count} parts.");
     }
 
     private static void Write(ByteWriter writer, ReplicaShardRequest call)
@@ -138,7 +143,9 @@ internal static class ReplicaMessages
             Kind.Store => new StoreRequest(epoch, register, reader.ReadVersioned()),
             Kind.Prepare => new PrepareRequest(epoch, register, reader.ReadBallot()),
             Kind.Propose => new ProposeRequest(
-                epoch, register, reader.ReadProposal(), reader.ReadBoolean() ? reader.ReadBallot() : null, reader.ReadBoolean() ? reader.ReadVersioned() : null),
+                epoch, register, reader.ReadProposal(), reader.ReadBoolean() ? reader.ReadBallot() : null, reader.ReadBoolean()
+                    ? reader.ReadVersioned()
+                    : null),
             Kind.Commit => new CommitRequest(epoch, register, reader.ReadBallot(), reader.ReadCarstamp()),
             _ => throw new FormatException($"The request has the kind {(byte)kind}, which this version does not know."),
         });

@@ -1,6 +1,9 @@
 namespace Cluster.Silo.Registers.Promises;
 
-/// <summary>The rules for promises in registers, apart from what obeys them so that the simulation can break each in turn and see that it is noticed.</summary>
+/// <summary>
+/// The rules for promises in registers, apart from what obeys them so that the simulation can break each in turn and see that it is
+/// noticed.
+/// </summary>
 internal abstract class PromiseRules
 {
     /// <summary>The rules as they are.</summary>
@@ -19,7 +22,8 @@ internal abstract class PromiseRules
     public virtual bool DecidesBeforeItBreaks => true;
 
     /// <summary>
-    /// Whether who learned a decision ends the promise, and so sees that it still stood when the question was asked, before it goes on: a decision that is not found may have been forgotten.
+    /// Whether who learned a decision ends the promise, and so sees that it still stood when the question was asked, before it goes on: a
+    /// decision that is not found may have been forgotten.
     /// </summary>
     public virtual bool SettlesBeforeItAnswers => true;
 

@@ -3,11 +3,12 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Silo.Registers.Promises;
 
 /// <summary>
-/// What somebody does about a promise that stands in the way: wait for its decision, for a while; then make it, and obey whichever was first. Whoever
-/// keeps promises may be slow or dead; after the patience nobody can tell, and nothing rests on it.
+/// What somebody does about a promise that stands in the way: wait for its decision, for a while; then make it, and obey whichever was
+/// first. Whoever keeps promises may be slow or dead; after the patience nobody can tell, and nothing rests on it.
 /// </summary>
 /// <remarks>
-/// Of two who promise at once the older breaks the promise of the younger at once, and the younger waits: so they never wait for each other in a circle.
+/// Of two who promise at once the older breaks the promise of the younger at once, and the younger waits: so they never wait for each other
+/// in a circle.
 /// </remarks>
 internal sealed class PromiseSettling
 {

@@ -12,7 +12,8 @@ internal sealed class PromisedRegister(PromiseRules rules)
     /// <param name="found">What it found.</param>
     /// <param name="isRead">Whether it reads.</param>
     /// <param name="own">The promise on whose behalf it is done: that one does not stand in its way.</param>
-    public bool IsInTheWay(RegisterContent found, bool isRead, RegisterPromise? own) => found.Pending is { } pending && pending.Promise != own && (!isRead || rules.ReadsWait);
+    public bool IsInTheWay(RegisterContent found, bool isRead, RegisterPromise? own) =>
+        found.Pending is { } pending && pending.Promise != own && (!isRead || rules.ReadsWait);
 
     /// <summary>Puts a value, given what is there.</summary>
     public RegisterChange? Write(Versioned current, Func<RegisterContent, byte[]?> stored)

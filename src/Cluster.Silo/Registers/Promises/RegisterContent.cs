@@ -5,15 +5,16 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Registers.Promises;
 
 /// <summary>
-/// What a register holds as its users see it: a value, its version, and perhaps a promise beside it. The version is that of the last change that
-/// took effect, so a promise that comes to nothing leaves no trace.
+/// What a register holds as its users see it: a value, its version, and perhaps a promise beside it. The version is that of the last change
+/// that took effect, so a promise that comes to nothing leaves no trace.
 /// </summary>
 /// <param name="Version">The version of the value.</param>
 /// <param name="Stored">The value as it is stored; null when the register is absent.</param>
 /// <param name="Pending">A change that may take effect.</param>
 /// <remarks>
-/// The first byte of what is stored tells the layout. Most values stand alone. A promise is stored with its name, the value before and its version, and the value promised; a
-/// value that comes back after a promise was broken is stored with its version, since the register's own has moved on.
+/// The first byte of what is stored tells the layout. Most values stand alone. A promise is stored with its name, the value before and its
+/// version, and the value promised; a value that comes back after a promise was broken is stored with its version, since the register's own
+/// has moved on.
 /// </remarks>
 internal sealed record RegisterContent(Carstamp Version, byte[]? Stored, PendingChange? Pending)
 {
@@ -34,9 +35,11 @@ internal sealed record RegisterContent(Carstamp Version, byte[]? Stored, Pending
     /// <exception cref="FormatException">It was written by a version that knows more than this one.</exception>
     public static RegisterContent Of(Versioned held) => held.Value switch
     {
-        [RestoredLayout, ..] when held.Value.Length >= RestoredHeader => new RegisterContent(ReadVersion(held.Value.AsSpan(1)), Rest(held.Value, RestoredHeader), null),
+        [RestoredLayout, ..] when held.Value.Length >= RestoredHeader =>
+            new RegisterContent(ReadVersion(held.Value.AsSpan(1)), Rest(held.Value, RestoredHeader), null),
         [PromiseLayout, ..] when held.Value.Length >= PromiseHeader => OfPromise(held.Version, held.Value),
-        [PromiseLayout or RestoredLayout, ..] => throw new FormatException($"A register holds only {held.Value.Length} bytes of a promise."),
+        [PromiseLayout or RestoredLayout, ..] =>
+            throw new FormatException($"A register holds only {held.Value.Length} bytes of a promise."),
         _ => new RegisterContent(held.Version, held.Value, null),
     };
 
@@ -82,7 +85,9 @@ internal sealed record RegisterContent(Carstamp Version, byte[]? Stored, Pending
     private static byte[]? Rest(byte[] held, int from) => held.Length == from ? null : held[from..];
 
     private static Carstamp ReadVersion(ReadOnlySpan<byte> from) => new(
-        BinaryPrimitives.ReadInt64LittleEndian(from), BinaryPrimitives.ReadInt64LittleEndian(from[8..]), BinaryPrimitives.ReadInt64LittleEndian(from[16..]));
+        BinaryPrimitives.ReadInt64LittleEndian(from),
+        BinaryPrimitives.ReadInt64LittleEndian(from[8..]),
+        BinaryPrimitives.ReadInt64LittleEndian(from[16..]));
 
     private static void WriteVersion(Span<byte> to, Carstamp version)
     {

@@ -9,7 +9,8 @@ namespace Cluster.Silo.Registers.Protocol;
 /// <param name="Writer">Makes times of different proposers distinct.</param>
 /// <param name="Step">How many read-modify-writes were built on the plain write.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.Carstamp")]
-internal readonly record struct Carstamp([property: Id(0)] long Time, [property: Id(1)] long Writer, [property: Id(2)] long Step) : IComparable<Carstamp>
+internal readonly record struct Carstamp([property: Id(0)] long Time, [property: Id(1)] long Writer, [property: Id(2)] long Step)
+    : IComparable<Carstamp>
 {
     public static Carstamp Zero => default;
 

@@ -3,8 +3,8 @@ using Cluster.Silo.Registers.Convergent;
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
-/// A change of a replica's state. State is only ever changed by applying entries, so that replaying them rebuilds it. Replaying the last of them
-/// once more over the result changes nothing, so a snapshot may be taken while entries are being made.
+/// A change of a replica's state. State is only ever changed by applying entries, so that replaying them rebuilds it. Replaying the last of
+/// them once more over the result changes nothing, so a snapshot may be taken while entries are being made.
 /// </summary>
 internal abstract record JournalEntry;
 
@@ -23,7 +23,9 @@ internal sealed record ChosenEntry(string Register, Carstamp Version) : JournalE
 /// <summary>The state that a quorum of the last configuration gave for a register; the initial state removes it.</summary>
 internal sealed record InstalledEntry(string Register, RegisterState State) : JournalEntry;
 
-/// <summary>The replica refuses epochs before <paramref name="Epoch"/>; its registers are complete as of <paramref name="Complete"/>.</summary>
+/// <summary>
+/// The replica refuses epochs before <paramref name="Epoch"/>; its registers are complete as of <paramref name="Complete"/>.
+/// </summary>
 internal sealed record EpochEntry(long Epoch, long Complete) : JournalEntry;
 
 /// <summary>A weaker value, counter, set or map was merged into a register of the <see cref="Repair.WeakStore"/>.</summary>

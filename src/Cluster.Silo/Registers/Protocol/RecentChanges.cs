@@ -7,8 +7,8 @@ namespace Cluster.Silo.Registers.Protocol;
 internal readonly record struct ProposedChange([property: Id(0)] OperationId Author, [property: Id(1)] Carstamp Base);
 
 /// <summary>
-/// The changes of a shard's registers that a replica took over last. A proposer that another one has overtaken learns from them what became of its own change. They are in memory only: what is forgotten
-/// leaves the question open, and never answers it wrongly.
+/// The changes of a shard's registers that a replica took over last. A proposer that another one has overtaken learns from them what became
+/// of its own change. They are in memory only: what is forgotten leaves the question open, and never answers it wrongly.
 /// </summary>
 internal sealed class RecentChanges
 {
@@ -19,7 +19,9 @@ internal sealed class RecentChanges
 
     /// <summary>A decided value becomes current.</summary>
     /// <param name="register">The register.</param>
-    /// <param name="accepted">The last proposal that the replica has accepted: where it is the value's own, it tells what the value follows.</param>
+    /// <param name="accepted">
+    /// The last proposal that the replica has accepted: where it is the value's own, it tells what the value follows.
+    /// </param>
     /// <param name="author">Who made the value.</param>
     public void Add(string register, Proposal? accepted, OperationId author)
     {
@@ -27,7 +29,10 @@ internal sealed class RecentChanges
         _next = (_next + 1) % Length;
     }
 
-    /// <summary>True: the change was chosen. False: another one was chosen in its place, so that it never was and never will be. Null: not known here.</summary>
+    /// <summary>
+    /// True: the change was chosen. False: another one was chosen in its place, so that it never was and never will be. Null: not known
+    /// here.
+    /// </summary>
     public bool? Find(string register, ProposedChange change)
     {
         bool? found = null;

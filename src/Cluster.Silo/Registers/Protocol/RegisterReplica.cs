@@ -33,7 +33,9 @@ internal sealed partial class RegisterReplica
     /// <summary>The shard's registers as weaker readers see them.</summary>
     public WeakStore Weak => _table.Weak;
 
-    /// <summary>How many entries were replayed and made so far; <see cref="ReplicaResult{TResponse}.DurableThrough"/> counts the same.</summary>
+    /// <summary>
+    /// How many entries were replayed and made so far; <see cref="ReplicaResult{TResponse}.DurableThrough"/> counts the same.
+    /// </summary>
     public long EntryCount { get; private set; }
 
     /// <summary>Requests of earlier epochs are refused.</summary>

@@ -3,15 +3,22 @@ namespace Cluster.Silo.Registers.Protocol;
 /// <summary>What a replica knows of one register.</summary>
 /// <param name="Current">The newest decided value: written by a plain write, or chosen as a successor.</param>
 /// <param name="Promised">Proposals of lower ballots are refused.</param>
-/// <param name="Accepted">The last proposal accepted. It counts only while it builds on the current version, see <see cref="Open"/>.</param>
-/// <param name="Recent">Which proposals were accepted last, kept when they are over, so that a proposer can learn that its own was not.</param>
+/// <param name="Accepted">
+/// The last proposal accepted. It counts only while it builds on the current version, see <see cref="Open"/>.
+/// </param>
+/// <param name="Recent">
+/// Which proposals were accepted last, kept when they are over, so that a proposer can learn that its own was not.
+/// </param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.RegisterState")]
 internal sealed record RegisterState(
-    [property: Id(0)] Versioned Current, [property: Id(1)] Ballot Promised, [property: Id(2)] Proposal? Accepted, [property: Id(3)] RecentProposals Recent)
+    [property: Id(0)] Versioned Current, [property: Id(1)] Ballot Promised, [property: Id(2)] Proposal? Accepted, [property: Id(
+        3)] RecentProposals Recent)
 {
     public static RegisterState Initial { get; } = new(Versioned.Nothing, Ballot.Zero, null, default);
 
-    /// <summary>The accepted proposal for the successor of the current version, which may have been chosen; null when there is none.</summary>
+    /// <summary>
+    /// The accepted proposal for the successor of the current version, which may have been chosen; null when there is none.
+    /// </summary>
     public Proposal? Open => Accepted is not null && Accepted.Base == Current.Version ? Accepted : null;
 
     /// <summary>Whether both say the same. No two values have one version, so their bytes are not compared.</summary>

@@ -42,7 +42,8 @@ internal sealed record ReplicaConfiguration(
         : new ReplicaConfiguration(Epoch + 1, members, false, SourceEpoch, Sources, Origin);
 
     /// <summary>
-    /// A configuration that has nothing to catch up from. Only for a shard of which no quorum can ever be had again: all that it held is given up.
+    /// A configuration that has nothing to catch up from. Only for a shard of which no quorum can ever be had again: all that it held is
+    /// given up.
     /// </summary>
     public ReplicaConfiguration BeginAnew(IReadOnlyList<ReplicaMember> members) => new(Epoch + 1, members, false, 0, [], Epoch + 1);
 

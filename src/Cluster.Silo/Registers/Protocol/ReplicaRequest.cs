@@ -19,7 +19,9 @@ internal sealed record PrepareRequest(long Epoch, string Register, Ballot Ballot
 /// <param name="Register">See <see cref="ReplicaRequest"/>.</param>
 /// <param name="Proposal">What to accept.</param>
 /// <param name="BaseBallot">The ballot that chose the base, by which a replica that had accepted it knows that it was chosen.</param>
-/// <param name="BaseValue">The base itself, for replicas that may not have it. A replica never accepts a successor of what it does not hold.</param>
+/// <param name="BaseValue">
+/// The base itself, for replicas that may not have it. A replica never accepts a successor of what it does not hold.
+/// </param>
 internal sealed record ProposeRequest(long Epoch, string Register, Proposal Proposal, Ballot? BaseBallot, Versioned? BaseValue)
     : ReplicaRequest(Epoch, Register);
 
@@ -31,7 +33,8 @@ internal sealed record ReplicaCall(string Replica, long Attempt, ReplicaRequest 
 
 /// <summary>A replica's answer, with its epoch and the register's state after the request.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.ReplicaResponse")]
-internal sealed record ReplicaResponse([property: Id(0)] ReplicaAnswer Answer, [property: Id(1)] long Epoch, [property: Id(2)] RegisterState State);
+internal sealed record ReplicaResponse(
+    [property: Id(0)] ReplicaAnswer Answer, [property: Id(1)] long Epoch, [property: Id(2)] RegisterState State);
 
 /// <summary>What a replica made of a request.</summary>
 internal enum ReplicaAnswer

@@ -3,8 +3,9 @@ using Cluster.Silo.Registers.Convergent;
 namespace Cluster.Silo.Registers.Repair;
 
 /// <summary>
-/// One replica of the registers of one convergent type. Changes go to all other replicas, those that are made within a while together; who does not confirm is owed a hint;
-/// whatever is still missed is found by comparing trees. Takes messages and ticks in and gives messages out; not safe for concurrent calls.
+/// One replica of the registers of one convergent type. Changes go to all other replicas, those that are made within a while together; who
+/// does not confirm is owed a hint; whatever is still missed is found by comparing trees. Takes messages and ticks in and gives messages
+/// out; not safe for concurrent calls.
 /// </summary>
 /// <remarks>
 /// What is given out may leave only after every merge up to then is durable: an actor that forgot a change that others have seen would make
@@ -53,7 +54,10 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
         _others = others;
     }
 
-    /// <summary>Merges a change made here, which goes to the other replicas with the next <see cref="Take"/> of news; changes of one register go as one.</summary>
+    /// <summary>
+    /// Merges a change made here, which goes to the other replicas with the next <see cref="Take"/> of news; changes of one register go as
+    /// one.
+    /// </summary>
     public void Write(string register, T delta)
     {
         Merge(register, delta);
@@ -85,7 +89,8 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
                 foreach (var (register, state) in states.States)
                     Merge(register, state);
                 if (states.Wanted.Count > 0)
-                    _out.Add((from, new StatesMessage<T>(states.Wanted.ToDictionary(register => register, register => Store[register], StringComparer.Ordinal), [])));
+                    _out.Add((from, new StatesMessage<T>(
+                        states.Wanted.ToDictionary(register => register, register => Store[register], StringComparer.Ordinal), [])));
                 break;
             default:
                 throw new ArgumentException($"A replica does not know the message {message.GetType().Name}.", nameof(message));
@@ -108,8 +113,11 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
     }
 
     /// <summary>The messages to send, each once, and the merges to write to the log before they leave.</summary>
-    /// <param name="withNews">Whether changes made here leave, too. If not, they go on waiting for others to go with, while what answers other replicas leaves.</param>
-    public (IReadOnlyList<(string Register, T State)> Merged, IReadOnlyList<(string To, ConvergentMessage Message)> Messages) Take(bool withNews)
+    /// <param name="withNews">
+    /// Whether changes made here leave, too. If not, they go on waiting for others to go with, while what answers other replicas leaves.
+    /// </param>
+    public (IReadOnlyList<(string Register, T State)> Merged, IReadOnlyList<(string To, ConvergentMessage Message)> Messages) Take(
+        bool withNews)
     {
         if (withNews)
         {
@@ -122,7 +130,8 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
             _news.Clear();
         }
 
-        (IReadOnlyList<(string, T)>, IReadOnlyList<(string, ConvergentMessage)>) taken = ([.. _merged.Select(merged => (merged.Key, merged.Value))], [.. _out]);
+        (IReadOnlyList<(string, T)>, IReadOnlyList<(string, ConvergentMessage)>) taken =
+            ([.. _merged.Select(merged => (merged.Key, merged.Value))], [.. _out]);
         _merged.Clear();
         _out.Clear();
         return taken;
@@ -162,7 +171,8 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
         if (theirs.Level == MerkleTree.LeafLevel)
         {
             // A replica that has nothing yet differs in every leaf: it gets them a part at a time, in messages of a bearable size.
-            var differing = theirs.Nodes.Where(node => Store.Tree.Node(theirs.Level, node.Key) != node.Value).Take(LeavesAtOnce).ToDictionary();
+            var differing = theirs.Nodes.Where(node => Store.Tree.Node(theirs.Level, node.Key) != node.Value).Take(LeavesAtOnce)
+                .ToDictionary();
             var registers = AntiEntropy.DifferingLeaves(Store, theirs with { Nodes = differing });
             if (differing.Count > 0)
                 _out.Add((from, new LeavesMessage([.. differing.Keys], registers)));
@@ -176,7 +186,10 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
     private void Answer(string from, LeavesMessage theirs)
     {
         var ours = theirs.Leaves.SelectMany(Store.Leaf).ToDictionary(StringComparer.Ordinal);
-        string[] wanted = [.. theirs.Registers.Where(register => ours.GetValueOrDefault(register.Key) != register.Value).Select(register => register.Key)];
+        string[] wanted =
+        [
+            .. theirs.Registers.Where(register => ours.GetValueOrDefault(register.Key) != register.Value).Select(register => register.Key),
+        ];
         _out.Add((from, new StatesMessage<T>(Store.Missing(theirs.Registers, ours), wanted)));
     }
 }

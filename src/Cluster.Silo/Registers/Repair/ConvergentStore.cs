@@ -19,7 +19,9 @@ internal abstract class ConvergentStore<T>(T empty)
 
     public T this[string register] => Table.Find(register)?.Value ?? Underlying(register) ?? empty;
 
-    /// <summary>Merges a delta or a whole state; false if it brought nothing new, and then there is nothing to write to the log either.</summary>
+    /// <summary>
+    /// Merges a delta or a whole state; false if it brought nothing new, and then there is nothing to write to the log either.
+    /// </summary>
     public bool Merge(string register, T state)
     {
         var cell = Table.Find(register);
@@ -36,9 +38,12 @@ internal abstract class ConvergentStore<T>(T empty)
     public IEnumerable<KeyValuePair<string, ulong>> Leaf(int leaf) =>
         NamesIn(leaf).Select(register => KeyValuePair.Create(register, this[register].Digest));
 
-    /// <summary>The states that a replica with these digests lacks in part; those it has beyond ours come back by its own comparison.</summary>
+    /// <summary>
+    /// The states that a replica with these digests lacks in part; those it has beyond ours come back by its own comparison.
+    /// </summary>
     public IReadOnlyDictionary<string, T> Missing(IReadOnlyDictionary<string, ulong> theirs, IReadOnlyDictionary<string, ulong> ours) =>
-        ours.Where(register => theirs.GetValueOrDefault(register.Key) != register.Value).ToDictionary(register => register.Key, register => this[register.Key], StringComparer.Ordinal);
+        ours.Where(register => theirs.GetValueOrDefault(register.Key) != register.Value)
+            .ToDictionary(register => register.Key, register => this[register.Key], StringComparer.Ordinal);
 
     /// <summary>The state of a register that is kept elsewhere, and is part of the tree; null when there is none.</summary>
     protected virtual T? Underlying(string register) => null;

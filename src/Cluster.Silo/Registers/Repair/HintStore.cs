@@ -4,7 +4,9 @@ namespace Cluster.Silo.Registers.Repair;
 /// Remembers which registers a replica missed while it could not be reached, to hand them over when it is back. It holds names, not states:
 /// what is handed over is the state of that moment, so many missed writes to one register are one hint.
 /// </summary>
-/// <param name="limit">How many hints are kept for one replica. More are dropped and left to anti-entropy, see <see cref="Dropped"/>.</param>
+/// <param name="limit">
+/// How many hints are kept for one replica. More are dropped and left to anti-entropy, see <see cref="Dropped"/>.
+/// </param>
 internal sealed class HintStore(int limit)
 {
     private readonly Dictionary<string, Dictionary<string, long>> _hints = new(StringComparer.Ordinal);

@@ -32,7 +32,10 @@ internal sealed class RegisterCensus(ReplicaHosts hosts, ReplicaStorage storage,
     public async Task<ReplicaViews> LookAsync(string[] keys)
     {
         var standings = await Task.WhenAll(Enumerable.Range(0, RegisterShards.Count).Select(storage.Replicas.StandAsync));
-        return new ReplicaViews(hosts.Local, [.. keys.Select(Look)], [.. standings.Select(standing => standing.Epoch > 0 && standing.Epoch == standing.Complete)]);
+        return new ReplicaViews(
+            hosts.Local,
+            [.. keys.Select(Look)],
+            [.. standings.Select(standing => standing.Epoch > 0 && standing.Epoch == standing.Complete)]);
     }
 
     private static bool Exists(ConvergentState state, DateTimeOffset now) => state.Value is { } value
@@ -52,7 +55,9 @@ internal sealed class RegisterCensus(ReplicaHosts hosts, ReplicaStorage storage,
             return null;
         return new ReplicaView(
             state.Value?.Version.ToVersion() ?? default,
-            key[0] is ConvergentShard.ValuePrefix or ConvergentShard.InMemoryPrefix ? storage.Replicas.Peek(shard, name).Current.Version.ToVersion() : default,
+            key[0] is ConvergentShard.ValuePrefix or ConvergentShard.InMemoryPrefix
+                ? storage.Replicas.Peek(shard, name).Current.Version.ToVersion()
+                : default,
             Exists(state, time.GetUtcNow()),
             state.Value is { } value ? StoredValue.LengthOf(Stored(value)) : ConvergentCodec.EncodeState(state).Length,
             state.Digest,

@@ -43,7 +43,8 @@ internal sealed class RegisterInspector(
         var (found, isCertain, _) = await LookAsync(RegisterKeys.Of(name));
         return found.Length > 0 || isCertain
             ? found
-            : throw new QuorumUnreachableException($"Too few replicas answered to tell whether there is a register '{name}'.", mayHaveTakenEffect: false);
+            : throw new QuorumUnreachableException(
+                $"Too few replicas answered to tell whether there is a register '{name}'.", mayHaveTakenEffect: false);
     }
 
     public async Task<RegisterStatistics> StatisticsAsync() =>
@@ -57,7 +58,8 @@ internal sealed class RegisterInspector(
         if (!configurations.Serving.IsCompleted)
         {
             throw new QuorumUnreachableException(
-                $"Registers cannot be looked at now. {configurations.Problem?.Reason ?? "It is not known yet which silos hold them."}", mayHaveTakenEffect: false);
+                $"Registers cannot be looked at now. {configurations.Problem?.Reason ?? "It is not known yet which silos hold them."}",
+                mayHaveTakenEffect: false);
         }
     }
 
@@ -96,7 +98,8 @@ internal sealed class RegisterInspector(
     {
         if (keys.Length == 0)
             return ([], true, []);
-        var views = (await AskAllAsync(host => host.LookAsync(keys))).ToDictionary(silo => silo.Name, silo => silo.Answer, StringComparer.Ordinal);
+        var views = (await AskAllAsync(host => host.LookAsync(keys)))
+            .ToDictionary(silo => silo.Name, silo => silo.Answer, StringComparer.Ordinal);
         var (map, home) = (configurations.Latest, homes.All());
         var (found, isCertain, deleting) = (new List<RegisterStatus>(), true, new List<RegisterStatus>());
         for (var index = 0; index < keys.Length; index++)
@@ -116,7 +119,11 @@ internal sealed class RegisterInspector(
                 Shard = shard,
                 Epoch = map?.Shards[shard].Epoch ?? 0,
                 Home = home[shard],
-                Replicas = ReplicaComparison.Compare([.. members.Select(member => (member, views.GetValueOrDefault(member)?.Registers[index], views.GetValueOrDefault(member)?.Votes[shard]))]),
+                Replicas = ReplicaComparison.Compare(
+                [
+                    .. members.Select(member =>
+                        (member, views.GetValueOrDefault(member)?.Registers[index], views.GetValueOrDefault(member)?.Votes[shard])),
+                ]),
             });
             if (found[^1].Exists && views.Values.Any(silo => silo.Registers[index]?.Deletion > found[^1].Version))
                 deleting.Add(found[^1]);
@@ -131,7 +138,8 @@ internal sealed class RegisterInspector(
         return [.. answers.Where(silo => silo.IsAnswered).Select(silo => (silo.Name, silo.Answer!))];
     }
 
-    private async Task<(string Name, bool IsAnswered, TAnswer? Answer)> AskAsync<TAnswer>(string name, Func<IReplicaHost, Task<TAnswer>> ask)
+    private async Task<(string Name, bool IsAnswered, TAnswer? Answer)> AskAsync<TAnswer>(
+        string name, Func<IReplicaHost, Task<TAnswer>> ask)
     {
         try
         {

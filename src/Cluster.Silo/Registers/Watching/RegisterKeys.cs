@@ -25,7 +25,8 @@ internal static class RegisterKeys
 
     public static string NameOf(string key) => key[1..];
 
-    public static int ShardOf(string key) => RegisterShards.Of(NameOf(key), TypeOf(key) == RegisterType.Replicated ? RegisterDurability.Replicated : RegisterDurability.Durable);
+    public static int ShardOf(string key) =>
+        RegisterShards.Of(NameOf(key), TypeOf(key) == RegisterType.Replicated ? RegisterDurability.Replicated : RegisterDurability.Durable);
 
     public static RegisterType TypeOf(string key) => Types.First(type => type.Letter == key[0]).Type;
 

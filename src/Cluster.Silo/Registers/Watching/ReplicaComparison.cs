@@ -7,7 +7,9 @@ namespace Cluster.Silo.Registers.Watching;
 /// <summary>Says of replicas which of them are behind the others.</summary>
 internal static class ReplicaComparison
 {
-    /// <param name="replicas">For each silo what it told, null when nothing ever came there, and whether its replica votes, null when it was not reached.</param>
+    /// <param name="replicas">
+    /// For each silo what it told, null when nothing ever came there, and whether its replica votes, null when it was not reached.
+    /// </param>
     public static RegisterReplicaStatus[] Compare(IReadOnlyList<(string Silo, ReplicaView? View, bool? Votes)> replicas)
     {
         var reached = replicas.Where(replica => replica.Votes is not null).Select(replica => replica.View ?? default).ToList();
@@ -16,7 +18,12 @@ internal static class ReplicaComparison
         var newestStrong = reached.Count == 0 ? default : reached.Max(view => view.StrongVersion);
         var agree = reached.Select(view => view.Digest).Distinct().Count() <= 1;
         var newestFor = reached.Where(view => view.Version == newest).Max(view => view.Since);
-        return [.. replicas.Select(replica => replica.Votes is { } votes ? Reached(replica.Silo, replica.View ?? default, votes) : new RegisterReplicaStatus { Silo = replica.Silo })];
+        return
+        [
+            .. replicas.Select(replica => replica.Votes is { } votes
+                ? Reached(replica.Silo, replica.View ?? default, votes)
+                : new RegisterReplicaStatus { Silo = replica.Silo }),
+        ];
 
         RegisterReplicaStatus Reached(string silo, ReplicaView view, bool votes)
         {

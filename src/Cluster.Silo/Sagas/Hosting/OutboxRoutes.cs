@@ -17,7 +17,9 @@ internal sealed class OutboxRoutes
         foreach (var route in routes.DistinctBy(route => (route.Message, route.Handler)))
         {
             if (!_routes.TryAdd(route.Message, route))
-                throw new ClusterException($"Messages of type {route.Message.FullName} have two handlers, {_routes[route.Message].Handler.FullName} and {route.Handler.FullName}; they can have one.");
+                throw new ClusterException(
+                    $"Messages of type {route.Message.FullName} have two handlers, {_routes[route.Message].Handler.FullName} and "
+                    + $"{route.Handler.FullName}; they can have one.");
         }
     }
 
@@ -27,6 +29,8 @@ internal sealed class OutboxRoutes
         var message = _serializer.Deserialize<object>(content)!;
         return _routes.TryGetValue(message.GetType(), out var route)
             ? route.HandleAsync(_services, message, key, cancellationToken)
-            : throw new ClusterException($"Nobody takes messages of type {message.GetType().FullName} at this silo: register a handler with siloBuilder.AddOutboxHandler<{message.GetType().Name}, ...>().");
+            : throw new ClusterException(
+                $"Nobody takes messages of type {message.GetType().FullName} at this silo: "
+                + $"register a handler with siloBuilder.AddOutboxHandler<{message.GetType().Name}, ...>().");
     }
 }

@@ -10,7 +10,9 @@ internal sealed class SagaCatalog
 {
     private readonly Dictionary<string, SortedDictionary<int, SagaDefinition>> _sagas = new(StringComparer.Ordinal);
 
-    /// <exception cref="ClusterException">A saga cannot be made, its definition is wrong, or two have the same name and version.</exception>
+    /// <exception cref="ClusterException">
+    /// A saga cannot be made, its definition is wrong, or two have the same name and version.
+    /// </exception>
     public SagaCatalog(IEnumerable<SagaRegistration> registrations, IServiceProvider services)
     {
         foreach (var type in registrations.Select(registration => registration.Type).Distinct())
@@ -18,7 +20,9 @@ internal sealed class SagaCatalog
             var definition = Define(type, services);
             var versions = _sagas.TryGetValue(definition.Name, out var known) ? known : _sagas[definition.Name] = [];
             if (!versions.TryAdd(definition.Version, definition))
-                throw new ClusterException($"Two sagas are named '{definition.Name}' with version {definition.Version}; one of them is {type.FullName}. Give one another Name or Version.");
+                throw new ClusterException(
+                    $"Two sagas are named '{definition.Name}' with version {definition.Version}; one of them is {type.FullName}. "
+                    + $"Give one another Name or Version.");
         }
 
         Kinds = [.. _sagas.OrderBy(saga => saga.Key, StringComparer.Ordinal).Select(saga => KindOf(saga.Value))];
@@ -34,23 +38,30 @@ internal sealed class SagaCatalog
             $"No saga '{kind}' is registered at this silo. {Registered()}: register it with siloBuilder.AddSaga<...>().", nameof(kind));
 
     private string Registered() =>
-        _sagas.Count == 0 ? "None is" : $"There are {string.Join(", ", _sagas.Keys.Order(StringComparer.Ordinal).Select(name => $"'{name}'"))}";
+        _sagas.Count == 0
+            ? "None is"
+            : $"There are {string.Join(", ", _sagas.Keys.Order(StringComparer.Ordinal).Select(name => $"'{name}'"))}";
 
     /// <summary>The definition that a saga runs under, or what is wrong.</summary>
     public (SagaDefinition? Definition, string? Problem) Find(SagaRecord record)
     {
         if (!_sagas.TryGetValue(record.Kind, out var versions))
-            return (null, $"No saga '{record.Kind}' is registered at the silo that is to drive it. Register it with siloBuilder.AddSaga<...>().");
+            return (null,
+                $"No saga '{record.Kind}' is registered at the silo that is to drive it. Register it with siloBuilder.AddSaga<...>().");
         if (!versions.TryGetValue(record.Version, out var definition))
         {
-            return (null, $"The saga runs under version {record.Version} of '{record.Kind}', and the silo that is to drive it knows version {string.Join(", ", versions.Keys)} only. "
-                + "Register the class of that version as well, until its last saga has ended.");
+            return (null,
+                $"The saga runs under version {record.Version} of '{record.Kind}', and the silo that is to drive it knows version "
+                + $"{string.Join(", ", versions.Keys)} only. "
+                    + "Register the class of that version as well, until its last saga has ended.");
         }
 
         return record.Steps.Select(step => (step.Name, step.Kind)).SequenceEqual(definition.Steps.Select(step => (step.Name, step.Kind)))
             ? (definition, null)
-            : (null, $"The steps of version {record.Version} of '{record.Kind}' are not those that the saga was started with ({string.Join(", ", record.Steps.Select(step => step.Name))}). "
-                + "Give changed steps a new Version, and register the class of the old one as well.");
+            : (null,
+                $"The steps of version {record.Version} of '{record.Kind}' are not those that the saga was started with "
+                + $"({string.Join(", ", record.Steps.Select(step => step.Name))}). "
+                    + "Give changed steps a new Version, and register the class of the old one as well.");
     }
 
     public static SagaPlan PlanOf(SagaDefinition definition, Serializer serializer) => new(
@@ -67,7 +78,11 @@ internal sealed class SagaCatalog
     {
         var last = versions.Last().Value;
         var (example, schema) = SagaStateForm.Of(last.State);
-        return new SagaKind(last.Name, [.. versions.Keys], [.. last.Steps.Select(step => step.Name)]) { StateExample = example, StateSchema = schema };
+        return new SagaKind(last.Name, [.. versions.Keys], [.. last.Steps.Select(step => step.Name)])
+        {
+            StateExample = example,
+            StateSchema = schema,
+        };
     }
 
     private static SagaDefinition Define(Type type, IServiceProvider services)

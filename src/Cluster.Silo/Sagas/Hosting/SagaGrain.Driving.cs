@@ -84,8 +84,8 @@ internal sealed partial class SagaGrain
             return;
         }
 
-        // From here on the saga is durable, but nothing of it may happen, nor anybody be told, before the index lists it: else nobody would take it up.
-        // The same holds when it wakes up: its shard has stopped calling it.
+        // From here on the saga is durable, but nothing of it may happen, nor anybody be told, before the index lists it: else nobody would
+        // take it up. The same holds when it wakes up: its shard has stopped calling it.
         if (!_isListed || driver.Durable is { IsIdle: true })
             await RecordInIndexAsync(record);
         _isListed = true;

@@ -11,7 +11,8 @@ internal static partial class SagaGrainLog
     public static partial void Ended(this ILogger logger, string sagaId, string kind, string state, string? failure);
 
     [LoggerMessage(3, LogLevel.Warning, "Saga {SagaId}: attempt {Attempt} of {Operation} '{Step}' failed: {Error}")]
-    public static partial void AttemptFailed(this ILogger logger, Exception? exception, string sagaId, int attempt, string operation, string step, string error);
+    public static partial void AttemptFailed(
+        this ILogger logger, Exception? exception, string sagaId, int attempt, string operation, string step, string error);
 
     [LoggerMessage(4, LogLevel.Warning, "Saga {SagaId}: its record cannot be written or read; trying again.")]
     public static partial void StorageFailed(this ILogger logger, Exception exception, string sagaId);

@@ -73,7 +73,8 @@ internal sealed partial class SagaGrain
     }
 
     private async Task<AttemptResult> AttemptAsync(
-        SagaDriver driver, int step, DefinedStep defined, SagaStepIdentity identity, StepRun run, bool mustSucceed, CancellationToken cancellationToken)
+        SagaDriver driver, int step, DefinedStep defined, SagaStepIdentity identity, StepRun run, bool mustSucceed,
+        CancellationToken cancellationToken)
     {
         var began = services.Time.GetTimestamp();
         using var activity = services.Telemetry.StartAttempt(driver.Wanted, Id, defined, identity.Operation, run.Attempts);
@@ -81,13 +82,16 @@ internal sealed partial class SagaGrain
         var error = end is null ? null : await PostAsync(() => TryFinish(driver, step, end));
         var result = await JudgeAsync(driver, step, run, mustSucceed, failure, error);
         activity?.SetStatus(result == AttemptResult.Done ? ActivityStatusCode.Ok : ActivityStatusCode.Error, run.LastError);
-        services.Telemetry.Attempted(driver.Wanted.Kind, defined, identity.Operation, result.ToString(), services.Time.GetElapsedTime(began));
+        services.Telemetry.Attempted(
+            driver.Wanted.Kind, defined, identity.Operation, result.ToString(), services.Time.GetElapsedTime(began));
         if (result != AttemptResult.Done)
             logger.AttemptFailed(failure, Id, run.Attempts, identity.Operation.ToString(), defined.Name, run.LastError!);
         return result;
     }
 
-    /// <summary>Runs the user's code for as long as an attempt may take. What is still running then goes on without anybody who listens.</summary>
+    /// <summary>
+    /// Runs the user's code for as long as an attempt may take. What is still running then goes on without anybody who listens.
+    /// </summary>
     private async Task<(StepEnd? End, Exception? Failure)> CallAsync(
         SagaDriver driver, DefinedStep defined, SagaStepIdentity identity, StepRun run, CancellationToken cancellationToken)
     {
@@ -107,7 +111,8 @@ internal sealed partial class SagaGrain
             }
 
             await attempt.CancelAsync();
-            _ = running.ContinueWith(static late => _ = late.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            _ = running.ContinueWith(
+                static late => _ = late.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
             return (null, new TimeoutException($"No answer within {defined.Options.Timeout.TotalSeconds:0.###} s: it may have happened."));
         }
         catch (Exception e)
@@ -133,11 +138,14 @@ internal sealed partial class SagaGrain
             return $"The update of the state failed: {e.GetType().Name}: {e.Message}";
         }
 
-        var bytes = TypedValue.LengthOf(data) + end.Messages.Sum(message => message.Content.Length) + driver.Wanted.Outbox.Sum(message => message.Content.Length);
+        var bytes = TypedValue.LengthOf(data) + end.Messages.Sum(message => message.Content.Length)
+            + driver.Wanted.Outbox.Sum(message => message.Content.Length);
         if (bytes > MostBytes)
             return $"The saga's state and messages have at most {MostBytes:N0} bytes when they are serialized; these have {bytes:N0}.";
         var (delta, hasLostChange) = Difference(driver.Wanted, data);
-        driver.Succeeded(step, _ => data, [.. end.Messages.Select(message => new OutboxMessage(message.Key, message.Content))], Now, delta, hasLostChange);
+        driver.Succeeded(
+            step, _ => data, [.. end.Messages.Select(message => new OutboxMessage(message.Key, message.Content))], Now, delta,
+            hasLostChange);
         return null;
     }
 
@@ -161,7 +169,8 @@ internal sealed partial class SagaGrain
             return PostAsync(() =>
             {
                 // What must succeed is tried on; of a pivot a refusal ends it, if it is sure that none of its attempts has happened.
-                if (!isCompensationOrBeyond && (!mustSucceed || (driver.Wanted.State == SagaState.Running && driver.IsSure(step, run.HadUnknown, run.IsClosed))))
+                if (!isCompensationOrBeyond
+                    && (!mustSucceed || (driver.Wanted.State == SagaState.Running && driver.IsSure(step, run.HadUnknown, run.IsClosed))))
                     return AttemptResult.Refused;
                 NoteFailure(driver, step, run, text);
                 return AttemptResult.Unknown;
@@ -242,7 +251,8 @@ internal sealed partial class SagaGrain
     });
 
     /// <summary>Does something on the grain's scheduler.</summary>
-    private Task<T> PostAsync<T>(Func<T> action) => Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.None, _scheduler);
+    private Task<T> PostAsync<T>(Func<T> action) =>
+        Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.None, _scheduler);
 
     private static string Text(Exception failure) => failure switch
     {

@@ -11,8 +11,8 @@ using Orleans.Serialization;
 namespace Cluster.Silo.Sagas.Hosting;
 
 /// <summary>
-/// A saga. Its record in a strong register is the truth, and every write of it is a compare-and-set: of two activations that drive the same saga, the one that
-/// took over last goes on and the other stops at its next write.
+/// A saga. Its record in a strong register is the truth, and every write of it is a compare-and-set: of two activations that drive the same
+/// saga, the one that took over last goes on and the other stops at its next write.
 /// </summary>
 [Reentrant]
 [GrainType("saga")]
@@ -64,7 +64,9 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         StopDriving();
     }
 
-    /// <summary>Work that is under way looks at the token for a while yet, so its source is cancelled here and left to the collector.</summary>
+    /// <summary>
+    /// Work that is under way looks at the token for a while yet, so its source is cancelled here and left to the collector.
+    /// </summary>
     public void Dispose()
     {
         _stopping.Cancel();
@@ -137,10 +139,14 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         if (Known is null && _driver is null)
             throw new SagaNotFoundException($"The cluster knows no saga {Id}.");
         if (_driver is null)
-            throw new SagaInterventionException(_problem is null ? $"The saga {Id} has ended: it is {Known!.State.ToString().ToLowerInvariant()}." : $"The saga {Id} does not go on: {_problem}");
+            throw new SagaInterventionException(_problem is null
+                ? $"The saga {Id} has ended: it is {Known!.State.ToString().ToLowerInvariant()}."
+                : $"The saga {Id} does not go on: {_problem}");
         if (_driver.Durable is null)
             await DurableAsync(cancellationToken);
-        var driver = _driver ?? throw new SagaInterventionException($"The saga {Id} is just being taken over by another silo. Nothing was changed; try again.");
+        var driver = _driver
+            ?? throw new SagaInterventionException(
+                $"The saga {Id} is just being taken over by another silo. Nothing was changed; try again.");
         var error = order.Action switch
         {
             SagaAction.Retry => driver.Retry(order.Step, order.By, order.Reason, Now),
@@ -153,7 +159,8 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         var write = driver.NextWrite;
         Pump();
         if (!await DurableAsync(driver, write, cancellationToken))
-            throw new OutcomeUnknownException($"Another silo took over the saga {Id} meanwhile. Whether it was done is to be seen from its interventions.");
+            throw new OutcomeUnknownException(
+                $"Another silo took over the saga {Id} meanwhile. Whether it was done is to be seen from its interventions.");
     }
 
     public async Task<DateTimeOffset?> ResumeAsync(CancellationToken cancellationToken)
@@ -228,7 +235,8 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             var length = TypedValue.LengthOf(data);
             return length <= MostBytes
                 ? data
-                : throw new ArgumentException($"The state of a saga has at most {MostBytes:N0} bytes when it is serialized; this one has {length:N0}.");
+                : throw new ArgumentException(
+                    $"The state of a saga has at most {MostBytes:N0} bytes when it is serialized; this one has {length:N0}.");
         }
         catch (JsonException e)
         {
@@ -236,7 +244,9 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         }
         catch (Exception e) when (e is not ArgumentException)
         {
-            throw new ArgumentException($"The state of the saga '{definition.Name}' cannot be read: {e.Message} Start it with the type of state that the saga has.");
+            throw new ArgumentException(
+                $"The state of the saga '{definition.Name}' cannot be read: "
+                + $"{e.Message} Start it with the type of state that the saga has.");
         }
     }
 
@@ -350,7 +360,8 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         }
         catch (Exception)
         {
-            return null; // as the status says: what cannot be written as JSON is left out, and the user's own properties may throw what they like
+            // as the status says: what cannot be written as JSON is left out, and the user's own properties may throw what they like
+            return null;
         }
     }
 }

@@ -7,8 +7,8 @@ using Orleans.Concurrency;
 namespace Cluster.Silo.Sagas.Hosting;
 
 /// <summary>
-/// The index of a shard's sagas, in strong registers. One round of writes is under way at a time, and whatever is recorded meanwhile shares the next. A write that meets
-/// another activation's is redone upon what that one wrote.
+/// The index of a shard's sagas, in strong registers. One round of writes is under way at a time, and whatever is recorded meanwhile shares
+/// the next. A write that meets another activation's is redone upon what that one wrote.
 /// </summary>
 [Reentrant]
 [GrainType("sagashard")]
@@ -35,9 +35,12 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
 
     private long MembershipVersion => membership.CurrentSnapshot.Version.Value;
 
-    public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken) => await _stopping.CancelAsync();
+    public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken) =>
+        await _stopping.CancelAsync();
 
-    /// <summary>Work that is under way looks at the token for a while yet, so its source is cancelled here and left to the collector.</summary>
+    /// <summary>
+    /// Work that is under way looks at the token for a while yet, so its source is cancelled here and left to the collector.
+    /// </summary>
     public void Dispose() => _stopping.Cancel();
 
     public async Task RecordAsync(SagaEntry entry, CancellationToken cancellationToken)
@@ -61,7 +64,8 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
         var index = await LoadAsync(cancellationToken);
         var forgotten = services.Time.GetUtcNow() - services.KeepFor;
         var found = new List<SagaEntry>();
-        foreach (var entry in index.All.Where(entry => filter.Takes(entry.Id, entry.Kind, entry.StartedAt) && !(entry.IsSettled && entry.EndedAt < forgotten)))
+        foreach (var entry in index.All.Where(
+            entry => filter.Takes(entry.Id, entry.Kind, entry.StartedAt) && !(entry.IsSettled && entry.EndedAt < forgotten)))
         {
             var (state, needsAttention) = !entry.IsSettled && _notes.TryGetValue(entry.Id, out var note) ? note : (entry.State, false);
             if (filter.Takes(state, needsAttention))
@@ -152,7 +156,8 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
     {
         if (_index is { } known)
             return known;
-        var read = await services.Registers.ReadReservedAsync<SagaPage>([.. Enumerable.Range(0, SagaIndex.Pages + 1).Select(Name)], cancellationToken);
+        var read = await services.Registers.ReadReservedAsync<SagaPage>(
+            [.. Enumerable.Range(0, SagaIndex.Pages + 1).Select(Name)], cancellationToken);
         var index = new SagaIndex();
         for (var page = 0; page <= SagaIndex.Pages; page++)
         {
@@ -201,7 +206,8 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
             }
 
             if (_checkAgain)
-                await Task.Delay(Pause, services.Time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Pause, services.Time, _stopping.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -221,5 +227,6 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
 
     private Register<SagaPage> Register(int page) => services.Registers.GetReserved<SagaPage>(Name(page));
 
-    private string Name(int page) => page == SagaIndex.Settled ? $"{ReservedNames.SagaIndex}{Shard}/settled" : $"{ReservedNames.SagaIndex}{Shard}/{page}";
+    private string Name(int page) =>
+        page == SagaIndex.Settled ? $"{ReservedNames.SagaIndex}{Shard}/settled" : $"{ReservedNames.SagaIndex}{Shard}/{page}";
 }

@@ -25,13 +25,18 @@ internal sealed class SagaTelemetry : IDisposable
         _meter = meters.Create(Name);
         _started = _meter.CreateCounter<long>("cluster.sagas.started", "{saga}", "Sagas that were accepted, by kind.");
         _ended = _meter.CreateCounter<long>("cluster.sagas.ended", "{saga}", "Sagas that ended, by kind and outcome.");
-        _attempts = _meter.CreateCounter<long>("cluster.sagas.attempts", "{attempt}", "Attempts of steps, by kind, step, operation and outcome.");
-        _takeovers = _meter.CreateCounter<long>("cluster.sagas.takeovers", "{saga}", "Sagas that this silo took over from another, or from its own past.");
-        _messages = _meter.CreateCounter<long>("cluster.sagas.messages", "{message}", "Messages of sagas that were handed over, by outcome.");
+        _attempts = _meter.CreateCounter<long>(
+            "cluster.sagas.attempts", "{attempt}", "Attempts of steps, by kind, step, operation and outcome.");
+        _takeovers = _meter.CreateCounter<long>(
+            "cluster.sagas.takeovers", "{saga}", "Sagas that this silo took over from another, or from its own past.");
+        _messages = _meter.CreateCounter<long>(
+            "cluster.sagas.messages", "{message}", "Messages of sagas that were handed over, by outcome.");
         _meter.CreateObservableUpDownCounter(
             "cluster.sagas.driven", () => Volatile.Read(ref _driven), "{saga}", "Sagas that this silo drives now.");
-        _duration = _meter.CreateHistogram<double>("cluster.sagas.duration", "s", "How long sagas took, from acceptance to the end, by kind and outcome.");
-        _attemptDuration = _meter.CreateHistogram<double>("cluster.sagas.attempt.duration", "s", "How long attempts of steps took, by kind, step and outcome.");
+        _duration = _meter.CreateHistogram<double>(
+            "cluster.sagas.duration", "s", "How long sagas took, from acceptance to the end, by kind and outcome.");
+        _attemptDuration = _meter.CreateHistogram<double>(
+            "cluster.sagas.attempt.duration", "s", "How long attempts of steps took, by kind, step and outcome.");
     }
 
     public ActivitySource Activities { get; } = new(Name);
@@ -39,7 +44,8 @@ internal sealed class SagaTelemetry : IDisposable
     public Activity? StartAttempt(SagaRecord saga, string id, DefinedStep step, SagaOperation operation, int attempt)
     {
         ActivityContext.TryParse(saga.TraceParent, null, out var parent);
-        var activity = Activities.StartActivity($"saga.{operation.ToString().ToLowerInvariant()} {step.Name}", ActivityKind.Internal, parent);
+        var activity = Activities.StartActivity(
+            $"saga.{operation.ToString().ToLowerInvariant()} {step.Name}", ActivityKind.Internal, parent);
         activity?.SetTag("cluster.saga.id", id);
         activity?.SetTag("cluster.saga.kind", saga.Kind);
         activity?.SetTag("cluster.saga.step", step.Name);

@@ -7,14 +7,20 @@ namespace Cluster.Silo.Sagas.Hosting;
 
 /// <summary>Sees to it that every saga that has not ended has a driver: each shard looks after its own.</summary>
 internal sealed class SagaWatch(
-    IGrainFactory grains, SagaCatalog catalog, IClusterMembershipService membership, TimeProvider time, ILogger<SagaGrain> logger) : DriverWatch<int>(membership, time)
+    IGrainFactory grains, SagaCatalog catalog, IClusterMembershipService membership, TimeProvider time, ILogger<SagaGrain> logger)
+        : DriverWatch<int>(membership, time)
 {
-    /// <summary>Sagas that are defined wrongly fail the silo's start, not the first use: the catalog that was asked for here has made them all.</summary>
-    public override Task StartAsync(CancellationToken cancellationToken) => catalog.Kinds.Count >= 0 ? base.StartAsync(cancellationToken) : Task.CompletedTask;
+    /// <summary>
+    /// Sagas that are defined wrongly fail the silo's start, not the first use: the catalog that was asked for here has made them all.
+    /// </summary>
+    public override Task StartAsync(CancellationToken cancellationToken) =>
+        catalog.Kinds.Count >= 0 ? base.StartAsync(cancellationToken) : Task.CompletedTask;
 
-    protected override Task<IReadOnlyList<int>> ListAsync(CancellationToken cancellationToken) => Task.FromResult<IReadOnlyList<int>>([.. Enumerable.Range(0, SagaShards.Count)]);
+    protected override Task<IReadOnlyList<int>> ListAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<int>>([.. Enumerable.Range(0, SagaShards.Count)]);
 
-    protected override Task CallAsync(int name, CancellationToken cancellationToken) => grains.GetGrain<ISagaShardGrain>(name).CheckAsync(cancellationToken);
+    protected override Task CallAsync(int name, CancellationToken cancellationToken) =>
+        grains.GetGrain<ISagaShardGrain>(name).CheckAsync(cancellationToken);
 
     protected override void ListFailed(Exception exception) => throw new UnreachableException("The shards are always the same.", exception);
 

@@ -6,7 +6,8 @@ using Polly.Retry;
 namespace Cluster.Silo.Sagas.Hosting;
 
 /// <summary>
-/// Tries one step, or one compensation, until it ends or is withdrawn: attempts, pauses that grow, time-outs. Runs off any grain's scheduler, since the code of steps may block.
+/// Tries one step, or one compensation, until it ends or is withdrawn: attempts, pauses that grow, time-outs. Runs off any grain's
+/// scheduler, since the code of steps may block.
 /// </summary>
 internal sealed class StepRun : IDisposable
 {
@@ -31,7 +32,8 @@ internal sealed class StepRun : IDisposable
     /// <param name="time">The clock.</param>
     /// <param name="stopping">Ends everything, with the silo.</param>
     public StepRun(
-        RetryStrategyOptions<AttemptResult> retry, Func<StepRun, CancellationToken, Task<AttemptResult>> attempt, Action changed, TimeProvider time, CancellationToken stopping)
+        RetryStrategyOptions<AttemptResult> retry, Func<StepRun, CancellationToken, Task<AttemptResult>> attempt, Action changed,
+        TimeProvider time, CancellationToken stopping)
     {
         (_attempt, _changed, _time) = (attempt, changed, time);
         _withdrawn = CancellationTokenSource.CreateLinkedTokenSource(stopping);

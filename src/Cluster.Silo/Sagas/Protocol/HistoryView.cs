@@ -10,7 +10,8 @@ internal static class HistoryView
     /// <param name="state">The user's state as JSON, as it is now; null when it cannot be written so.</param>
     /// <param name="operationOf">What a step is to do when it is not compensated.</param>
     /// <param name="traceOf">The attempts of a step that is under way, if it is here.</param>
-    public static IReadOnlyList<SagaStepRun> Of(SagaRecord record, string? state, Func<int, SagaOperation> operationOf, Func<int, StepTrace?> traceOf)
+    public static IReadOnlyList<SagaStepRun> Of(
+        SagaRecord record, string? state, Func<int, SagaOperation> operationOf, Func<int, StepTrace?> traceOf)
     {
         var states = States(record, state);
         var ended = record.Runs.Select(run => new SagaStepRun
@@ -24,33 +25,40 @@ internal static class HistoryView
             LastAttempts = run.Trace.Last,
             Input = run.Trace.Input is { } input ? states.GetValueOrDefault(input) : null,
             Output = Output(run, states.GetValueOrDefault(run.Number)),
-            Error = run.End is SagaStepState.Done or SagaStepState.Compensated ? null : run.Error ?? run.Trace.LastError ?? (IsLast(record, run) ? record.Steps[run.Step].Error : null),
+            Error = run.End is SagaStepState.Done or SagaStepState.Compensated
+                ? null
+                : run.Error ?? run.Trace.LastError ?? (IsLast(record, run) ? record.Steps[run.Step].Error : null),
         });
 
         // What is under way, and what an earlier version of the platform has ended without a note.
-        var others = Enumerable.Range(0, record.Steps.Count).Where(step => record.Steps[step].StartedAt is not null && !record.Runs.Any(run => run.Step == step && IsLast(record, run))).Select(step =>
-        {
-            var (stored, trace) = (record.Steps[step], traceOf(step) ?? StepTrace.None);
-            return new SagaStepRun
+        var others = Enumerable.Range(0, record.Steps.Count)
+            .Where(step => record.Steps[step].StartedAt is not null && !record.Runs.Any(run => run.Step == step && IsLast(record, run)))
+            .Select(step =>
             {
-                Step = stored.Name,
-                Operation = IsCompensation(stored.State) ? SagaOperation.Compensate : operationOf(step),
-                State = stored.State,
-                StartedAt = stored.StartedAt!.Value,
-                EndedAt = stored.EndedAt,
-                Attempts = trace.Attempts,
-                LastAttempts = trace.Last,
-                Input = trace.Input is { } input ? states.GetValueOrDefault(input) : null,
-                Error = stored.State is SagaStepState.Done or SagaStepState.Compensated ? null : trace.Last.LastOrDefault(attempt => attempt.Error is not null)?.Error ?? stored.Error,
-            };
-        });
+                var (stored, trace) = (record.Steps[step], traceOf(step) ?? StepTrace.None);
+                return new SagaStepRun
+                {
+                    Step = stored.Name,
+                    Operation = IsCompensation(stored.State) ? SagaOperation.Compensate : operationOf(step),
+                    State = stored.State,
+                    StartedAt = stored.StartedAt!.Value,
+                    EndedAt = stored.EndedAt,
+                    Attempts = trace.Attempts,
+                    LastAttempts = trace.Last,
+                    Input = trace.Input is { } input ? states.GetValueOrDefault(input) : null,
+                    Error = stored.State is SagaStepState.Done or SagaStepState.Compensated
+                        ? null
+                        : trace.Last.LastOrDefault(attempt => attempt.Error is not null)?.Error ?? stored.Error,
+                };
+            });
         return [.. ended.Concat(others).OrderBy(run => run.StartedAt)];
     }
 
     /// <summary>Whether a run is the one that the step's own record tells of.</summary>
     private static bool IsLast(SagaRecord record, StepRunRecord run) => run.IsCompensation == IsCompensation(record.Steps[run.Step].State);
 
-    private static bool IsCompensation(SagaStepState state) => state is SagaStepState.Compensating or SagaStepState.Compensated or SagaStepState.CompensationSkipped;
+    private static bool IsCompensation(SagaStepState state) =>
+        state is SagaStepState.Compensating or SagaStepState.Compensated or SagaStepState.CompensationSkipped;
 
     private static string? Output(StepRunRecord run, string? after) => run switch
     {
@@ -59,7 +67,10 @@ internal static class HistoryView
         { Change: var change } => after is null ? null : change.Result(after),
     };
 
-    /// <summary>The user's state as it was after each run that has ended, by its number, and at the beginning, 0: found from the last one backwards, as far as it is known what each has changed.</summary>
+    /// <summary>
+    /// The user's state as it was after each run that has ended, by its number, and at the beginning, 0: found from the last one backwards,
+    /// as far as it is known what each has changed.
+    /// </summary>
     private static Dictionary<int, string> States(SagaRecord record, string? state)
     {
         var states = new Dictionary<int, string>();

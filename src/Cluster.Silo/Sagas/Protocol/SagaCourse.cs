@@ -3,8 +3,9 @@ using Cluster.Sagas;
 namespace Cluster.Silo.Sagas.Protocol;
 
 /// <summary>
-/// The course of a saga: what a record becomes when everything that can begin without waiting has begun. A pure function, so what a saga does next
-/// depends on nothing but its plan and what is durable of it (Garcia-Molina and Salem, "Sagas", SIGMOD 1987, section 4: backward and forward recovery).
+/// The course of a saga: what a record becomes when everything that can begin without waiting has begun. A pure function, so what a saga
+/// does next depends on nothing but its plan and what is durable of it (Garcia-Molina and Salem, "Sagas", SIGMOD 1987, section 4: backward
+/// and forward recovery).
 /// </summary>
 internal static class SagaCourse
 {
@@ -17,7 +18,11 @@ internal static class SagaCourse
     public static SagaRecord Advance(SagaPlan plan, SagaRecord record, IAttempts attempts, DateTimeOffset now, SagaRules rules)
     {
         if (record.State == SagaState.Running && Failed(record) is { } failed)
-            record = record with { State = SagaState.Compensating, Failure = record.Failure ?? $"{plan.Steps[failed].Name}: {record.Steps[failed].Error}" };
+            record = record with
+            {
+                State = SagaState.Compensating,
+                Failure = record.Failure ?? $"{plan.Steps[failed].Name}: {record.Steps[failed].Error}",
+            };
 
         if (record.State != SagaState.Running)
             return record.State == SagaState.Compensating ? Backward(plan, record, attempts, now, rules) : record;
@@ -67,7 +72,14 @@ internal static class SagaCourse
         foreach (var step in running)
         {
             record = attempts.MayHaveBegun(step)
-                ? record.End(step, old => old with { State = SagaStepState.Failed, Error = old.Error ?? "The saga turned back before it was known how this step ended." }, now)
+                ? record.End(
+                    step,
+                    old => old with
+                    {
+                        State = SagaStepState.Failed,
+                        Error = old.Error ?? "The saga turned back before it was known how this step ended.",
+                    },
+                    now)
                 : record.With(step, old => old with { State = SagaStepState.Waiting, StartedAt = null });
         }
 
@@ -76,8 +88,10 @@ internal static class SagaCourse
             return record with { State = SagaState.Compensated, EndedAt = now };
 
         var stage = rules.CompensatesInReverse ? undone.Max(step => plan.Steps[step].Stage) : undone.Min(step => plan.Steps[step].Stage);
-        foreach (var step in undone.Where(step => plan.Steps[step].Stage == stage && record.Steps[step].State != SagaStepState.Compensating))
-            record = record.With(step, old => old with { State = SagaStepState.Compensating, StartedAt = now, EndedAt = null, IsStuck = false });
+        foreach (var step in undone.Where(
+            step => plan.Steps[step].Stage == stage && record.Steps[step].State != SagaStepState.Compensating))
+            record = record.With(
+                step, old => old with { State = SagaStepState.Compensating, StartedAt = now, EndedAt = null, IsStuck = false });
         return record;
     }
 

@@ -12,7 +12,9 @@ internal sealed partial class SagaDriver
     /// <param name="now">The time.</param>
     /// <param name="delta">How the new state differs from the one before, for people.</param>
     /// <param name="hasLostChange">Whether it differs, and nobody can say how.</param>
-    public void Succeeded(int step, Func<byte[], byte[]> change, IReadOnlyList<OutboxMessage> messages, DateTimeOffset now, StateDelta? delta = null, bool hasLostChange = false)
+    public void Succeeded(
+        int step, Func<byte[], byte[]> change, IReadOnlyList<OutboxMessage> messages, DateTimeOffset now, StateDelta? delta = null,
+        bool hasLostChange = false)
     {
         if (!_underWay.Remove(step))
             return;
@@ -25,7 +27,9 @@ internal sealed partial class SagaDriver
         if (next is null)
             return; // an operator skipped it meanwhile
 
-        _wanted = _wanted.End(step, old => old with { State = next.Value, Error = next == SagaStepState.Done ? null : old.Error, IsStuck = false }, now, TraceOf(step, now), delta, hasLostChange) with
+        _wanted = _wanted.End(
+            step, old => old with { State = next.Value, Error = next == SagaStepState.Done ? null : old.Error, IsStuck = false }, now,
+            TraceOf(step, now), delta, hasLostChange) with
         {
             Data = change(_wanted.Data),
             Outbox = messages.Count == 0 ? _wanted.Outbox : [.. _wanted.Outbox, .. messages],
@@ -33,13 +37,16 @@ internal sealed partial class SagaDriver
     }
 
     /// <summary>
-    /// Whether a participant's refusal means that nothing of the step has happened. That this attempt did nothing is not enough: one before it, by this driver
-    /// (<paramref name="hadUnknown"/>) or by those that it took over from, may have arrived, or may yet; unless the participant has closed the step.
+    /// Whether a participant's refusal means that nothing of the step has happened. That this attempt did nothing is not enough: one before
+    /// it, by this driver (<paramref name="hadUnknown"/>) or by those that it took over from, may have arrived, or may yet; unless the
+    /// participant has closed the step.
     /// </summary>
-    public bool IsSure(int step, bool hadUnknown, bool isClosed) => isClosed || !_rules.DoubtsRefusals || !(hadUnknown || _inherited.Contains(step));
+    public bool IsSure(int step, bool hadUnknown, bool isClosed) =>
+        isClosed || !_rules.DoubtsRefusals || !(hadUnknown || _inherited.Contains(step));
 
     /// <summary>
-    /// The participant refused, and the step is not tried again. Not to be said of a pivot when that is not sure, nor beyond the point of no return: those must go on being tried.
+    /// The participant refused, and the step is not tried again. Not to be said of a pivot when that is not sure, nor beyond the point of
+    /// no return: those must go on being tried.
     /// </summary>
     public void Refused(int step, string error, bool hadUnknown, bool isClosed, DateTimeOffset now) =>
         Fail(step, IsSure(step, hadUnknown, isClosed) ? SagaStepState.Refused : SagaStepState.Failed, error, now);
@@ -49,12 +56,17 @@ internal sealed partial class SagaDriver
 
     /// <summary>The step was withdrawn before its first attempt.</summary>
     public void NotBegun(int step, DateTimeOffset now) =>
-        Fail(step, _inherited.Contains(step) ? SagaStepState.Failed : SagaStepState.Refused, "It was withdrawn before its first attempt.", now);
+        Fail(
+            step,
+            _inherited.Contains(step) ? SagaStepState.Failed : SagaStepState.Refused,
+            "It was withdrawn before its first attempt.",
+            now);
 
     /// <summary>What must succeed keeps failing: noted for people to see. It goes on being tried.</summary>
     public void Stuck(int step, string error)
     {
-        if (_wanted.Steps[step].State is SagaStepState.Running or SagaStepState.Compensating && !(_wanted.Steps[step] is { IsStuck: true } noted && noted.Error == error))
+        if (_wanted.Steps[step].State is SagaStepState.Running or SagaStepState.Compensating
+            && !(_wanted.Steps[step] is { IsStuck: true } noted && noted.Error == error))
             _wanted = _wanted.With(step, old => old with { IsStuck = true, Error = error });
     }
 
@@ -73,5 +85,7 @@ internal sealed partial class SagaDriver
 
     /// <summary>What is known of a step's attempts, the last of which has just ended.</summary>
     private StepTrace? TraceOf(int step, DateTimeOffset now) =>
-        _traceOf?.Invoke(step) is { } trace ? trace with { Last = [.. trace.Last.Select(attempt => attempt with { EndedAt = attempt.EndedAt ?? now })] } : null;
+        _traceOf?.Invoke(step) is { } trace
+            ? trace with { Last = [.. trace.Last.Select(attempt => attempt with { EndedAt = attempt.EndedAt ?? now })] }
+            : null;
 }

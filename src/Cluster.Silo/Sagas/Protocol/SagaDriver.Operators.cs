@@ -17,7 +17,9 @@ internal sealed partial class SagaDriver
         if (steps.Count == 0 && _wanted.Steps.FirstOrDefault(step => step.IsAsleep && (name is null || step.Name == name)) is { } asleep)
             return $"The step '{asleep.Name}' waits, so there is nothing to retry. Skip it to end the wait.";
         if (steps.Count == 0)
-            return name is null ? "No step is under way: there is nothing to retry." : $"The step '{name}' is {Words(name)}: only one that is running or being compensated can be retried.";
+            return name is null
+                ? "No step is under way: there is nothing to retry."
+                : $"The step '{name}' is {Words(name)}: only one that is running or being compensated can be retried.";
         Note("retry", name, by, reason, now);
         foreach (var step in steps)
             _effects.Add(new SagaEffect.Hurry(step));
@@ -54,7 +56,8 @@ internal sealed partial class SagaDriver
         for (var step = 0; step < _wanted.Steps.Count; step++)
         {
             if (_plan.MustSucceed(step) && _wanted.Steps[step].State != SagaStepState.Waiting)
-                return $"The saga has passed its point of no return ('{_plan.Steps[step].Name}' may have happened and cannot be undone): it can only go on. Skip the steps that cannot succeed.";
+                return $"The saga has passed its point of no return ('{_plan.Steps[step].Name}' may have happened and cannot be undone): "
+                    + $"it can only go on. Skip the steps that cannot succeed.";
         }
 
         _wanted = _wanted with { State = SagaState.Compensating, Failure = $"Cancelled by {by}: {reason}" };
@@ -70,7 +73,10 @@ internal sealed partial class SagaDriver
     }
 
     private void Note(string action, string? step, string by, string reason, DateTimeOffset now) =>
-        _wanted = _wanted with { Interventions = [.. _wanted.Interventions.TakeLast(KeptInterventions - 1), new SagaIntervention(now, action, step, by, reason)] };
+        _wanted = _wanted with
+        {
+            Interventions = [.. _wanted.Interventions.TakeLast(KeptInterventions - 1), new SagaIntervention(now, action, step, by, reason)],
+        };
 
     private int? Find(string name, out string? missing)
     {

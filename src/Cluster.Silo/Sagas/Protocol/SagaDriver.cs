@@ -3,10 +3,13 @@ using Cluster.Sagas;
 namespace Cluster.Silo.Sagas.Protocol;
 
 /// <summary>
-/// Drives one saga: takes in what became of writes, attempts and messages, and gives out what is to be done next. It holds two records, the one that is durable and
-/// the one that is wanted. One write is under way at a time; what changes meanwhile shares the next. Nothing is attempted that the durable record does not tell of.
+/// Drives one saga: takes in what became of writes, attempts and messages, and gives out what is to be done next. It holds two records, the
+/// one that is durable and the one that is wanted. One write is under way at a time; what changes meanwhile shares the next. Nothing is
+/// attempted that the durable record does not tell of.
 /// </summary>
-/// <remarks>Not safe for use by several threads. A driver that takes over writes first (a claim), so that two drivers of one saga never both go on.</remarks>
+/// <remarks>
+/// Not safe for use by several threads. A driver that takes over writes first (a claim), so that two drivers of one saga never both go on.
+/// </remarks>
 internal sealed partial class SagaDriver : IAttempts
 {
     private readonly SagaPlan _plan;
@@ -138,7 +141,8 @@ internal sealed partial class SagaDriver : IAttempts
 
     private void WithdrawForward()
     {
-        foreach (var step in _underWay.Where(attempt => !attempt.Value && _wanted.Steps[attempt.Key].State == SagaStepState.Running).Select(attempt => attempt.Key).ToArray())
+        foreach (var step in _underWay.Where(attempt => !attempt.Value && _wanted.Steps[attempt.Key].State == SagaStepState.Running)
+            .Select(attempt => attempt.Key).ToArray())
             Withdraw(step);
     }
 

@@ -4,12 +4,16 @@ namespace Cluster.Silo.Sagas.Protocol;
 internal abstract record SagaEffect
 {
     /// <summary>
-    /// Write the record over the version that was read or written last, then say <see cref="SagaDriver.Saved"/>, or <see cref="SagaDriver.Fenced"/> when
-    /// another's write is there. A write whose outcome is unknown is repeated as it is; it has happened if what is found has its stamp.
+    /// Write the record over the version that was read or written last, then say <see cref="SagaDriver.Saved"/>, or
+    /// <see cref="SagaDriver.Fenced"/> when another's write is there. A write whose outcome is unknown is repeated as it is; it has
+    /// happened if what is found has its stamp.
     /// </summary>
     public sealed record Save(SagaRecord Record) : SagaEffect;
 
-    /// <summary>Attempt a step, and again until it ends or is withdrawn, then say <see cref="SagaDriver.Succeeded"/>, <see cref="SagaDriver.Refused"/> or <see cref="SagaDriver.GaveUp"/>.</summary>
+    /// <summary>
+    /// Attempt a step, and again until it ends or is withdrawn, then say <see cref="SagaDriver.Succeeded"/>,
+    /// <see cref="SagaDriver.Refused"/> or <see cref="SagaDriver.GaveUp"/>.
+    /// </summary>
     /// <param name="Step">The step.</param>
     /// <param name="IsInherited">Whether an earlier driver may have attempted it, with an outcome that nobody knows.</param>
     public sealed record Run(int Step, bool IsInherited) : SagaEffect;

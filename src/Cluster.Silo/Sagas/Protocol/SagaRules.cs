@@ -1,6 +1,8 @@
 namespace Cluster.Silo.Sagas.Protocol;
 
-/// <summary>The rules of a driver, apart from what obeys them so that the simulation can break each in turn and see that it is noticed.</summary>
+/// <summary>
+/// The rules of a driver, apart from what obeys them so that the simulation can break each in turn and see that it is noticed.
+/// </summary>
 internal abstract class SagaRules
 {
     /// <summary>The rules as they are.</summary>

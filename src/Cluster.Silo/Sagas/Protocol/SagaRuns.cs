@@ -24,7 +24,8 @@ internal static class SagaRuns
     /// <param name="delta">What it changed of the user's state.</param>
     /// <param name="hasLostChange">Whether it has changed the state though there is no <paramref name="delta"/>.</param>
     public static SagaRecord End(
-        this SagaRecord record, int step, Func<StepRecord, StepRecord> change, DateTimeOffset now, StepTrace? trace = null, StateDelta? delta = null, bool hasLostChange = false)
+        this SagaRecord record, int step, Func<StepRecord, StepRecord> change, DateTimeOffset now, StepTrace? trace = null,
+        StateDelta? delta = null, bool hasLostChange = false)
     {
         var before = record.Steps[step];
         var ended = record.With(step, old => change(old) with { EndedAt = now });
@@ -54,7 +55,10 @@ internal static class SagaRuns
     /// <summary>The number of the last run that has ended; 0 when none has.</summary>
     public static int LastRun(this SagaRecord record) => record.Runs.Count == 0 ? 0 : record.Runs[^1].Number;
 
-    /// <summary>The record with as much of its runs as there is room for. The longest texts go first, then the oldest runs, and the last stays for its number.</summary>
+    /// <summary>
+    /// The record with as much of its runs as there is room for. The longest texts go first, then the oldest runs, and the last stays for
+    /// its number.
+    /// </summary>
     public static SagaRecord Fitted(this SagaRecord record)
     {
         if (BytesWithoutRuns(record) > MostRecordBytes)
@@ -68,7 +72,9 @@ internal static class SagaRuns
         {
             var longest = runs.FindIndex(run => Texts(run) == runs.Max(Texts));
             var run = runs[longest];
-            runs[longest] = run.Change is null ? run with { Trace = run.Trace with { Last = [] }, Error = null } : run with { Change = null, HasLostChange = true };
+            runs[longest] = run.Change is null
+                ? run with { Trace = run.Trace with { Last = [] }, Error = null }
+                : run with { Change = null, HasLostChange = true };
             bytes -= Bytes(run) - Bytes(runs[longest]);
         }
 
@@ -92,7 +98,8 @@ internal static class SagaRuns
     }
 
     private static int BytesWithoutRuns(SagaRecord record) =>
-        (8 * PartBytes) + Bytes(record.Kind) + Bytes(record.Incarnation) + Bytes(record.Failure) + Bytes(record.TraceParent) + record.Data.Length
+        (8 * PartBytes) + Bytes(record.Kind) + Bytes(record.Incarnation) + Bytes(record.Failure) + Bytes(record.TraceParent)
+            + record.Data.Length
         + record.Steps.Sum(step => PartBytes + Bytes(step.Name) + Bytes(step.Error))
         + record.Steps.Sum(step => step.Kind == SagaStepKind.Action ? 0 : PartBytes + SagaWaits.Bytes(step.Signal))
         + record.Outbox.Sum(message => PartBytes + Bytes(message.Key) + message.Content.Length)
@@ -101,7 +108,8 @@ internal static class SagaRuns
     private static int Bytes(StepRunRecord run) => (2 * PartBytes) + Texts(run) + (PartBytes * run.Trace.Last.Count);
 
     private static int Texts(StepRunRecord run) =>
-        Bytes(run.Error) + Bytes(run.Change?.Before) + (run.Change?.Added?.Sum(Bytes) ?? 0) + run.Trace.Last.Sum(attempt => Bytes(attempt.Error));
+        Bytes(run.Error) + Bytes(run.Change?.Before) + (run.Change?.Added?.Sum(Bytes) ?? 0)
+            + run.Trace.Last.Sum(attempt => Bytes(attempt.Error));
 
     private static int Bytes(string? text) => text is null ? 0 : Encoding.UTF8.GetByteCount(text);
 }

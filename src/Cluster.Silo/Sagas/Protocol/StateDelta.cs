@@ -5,9 +5,12 @@ using System.Text.Json.Nodes;
 namespace Cluster.Silo.Sagas.Protocol;
 
 /// <summary>
-/// What a step changed of the user's state, as the way back: a saga keeps its last state whole, and the earlier ones are found from it. A step mostly fills in what was empty, so that this is shorter than the way forward.
+/// What a step changed of the user's state, as the way back: a saga keeps its last state whole, and the earlier ones are found from it. A
+/// step mostly fills in what was empty, so that this is shorter than the way forward.
 /// </summary>
-/// <param name="Before">The earlier values of the members that were changed or removed, as a JSON object; the whole earlier state when one of both is no object.</param>
+/// <param name="Before">
+/// The earlier values of the members that were changed or removed, as a JSON object; the whole earlier state when one of both is no object.
+/// </param>
 /// <param name="Added">The members that came anew; null when <paramref name="Before"/> is the whole state.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.StateDelta")]
 internal sealed record StateDelta([property: Id(0)] string Before, [property: Id(1)] IReadOnlyList<string>? Added)
@@ -47,7 +50,8 @@ internal sealed record StateDelta([property: Id(0)] string Before, [property: Id
             return after;
         var names = JsonNode.Parse(Before)!.AsObject().Select(member => member.Key).Concat(Added).ToHashSet(StringComparer.Ordinal);
         var changed = state.Where(member => names.Contains(member.Key)).Select(member => member.Key).ToList();
-        return Text(new JsonObject(changed.Concat(names.Except(changed)).Select(name => KeyValuePair.Create(name, state[name]?.DeepClone()))));
+        return Text(
+            new JsonObject(changed.Concat(names.Except(changed)).Select(name => KeyValuePair.Create(name, state[name]?.DeepClone()))));
     }
 
     private static string Text(JsonNode node) => node.ToJsonString(Plain);

@@ -28,7 +28,9 @@ internal sealed record StepRecord
     [Id(4)]
     public bool IsStuck { get; init; }
 
-    /// <summary>Its stage and whether it is the pivot, so that a saga is drawn where its class is not known; null in records of the first release.</summary>
+    /// <summary>
+    /// Its stage and whether it is the pivot, so that a saga is drawn where its class is not known; null in records of the first release.
+    /// </summary>
     [Id(6)]
     public int? Stage { get; init; }
 

@@ -3,7 +3,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Silo.Sql.Parts;
 
-/// <summary>Files of rows that this silo keeps. They have no names any more, so the system removes them when the silo ends, however it does.</summary>
+/// <summary>
+/// Files of rows that this silo keeps. They have no names any more, so the system removes them when the silo ends, however it does.
+/// </summary>
 internal sealed class HeldRows : IDisposable
 {
     /// <summary>As much of a file as travels in one message.</summary>
@@ -21,7 +23,10 @@ internal sealed class HeldRows : IDisposable
     public static HeldRows Take(byte[] answer)
     {
         var paths = JsonSerializer.Deserialize<string[]>(answer)!;
-        var rows = new HeldRows([.. paths.Select(path => File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete, options: FileOptions.Asynchronous))]);
+        var rows = new HeldRows(
+        [
+            .. paths.Select(path => File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete, options: FileOptions.Asynchronous))
+        ]);
         Directory.Delete(Path.GetDirectoryName(paths[0])!, recursive: true);
         return rows;
     }

@@ -5,12 +5,16 @@ using Orleans.Services;
 namespace Cluster.Silo.Sql.Parts;
 
 /// <summary>
-/// Runs parts of queries for other silos. It is addressed by silo, so a call goes to that incarnation of it or fails. All methods are safe to repeat.
+/// Runs parts of queries for other silos. It is addressed by silo, so a call goes to that incarnation of it or fails. All methods are safe
+/// to repeat.
 /// </summary>
 [Alias("Cluster.Sql.ISqlPartHost")]
 internal interface ISqlPartHost : IGrainService
 {
-    /// <summary>Starts a part unless it runs, and says how it ended; null when it still runs after <paramref name="wait"/>. A part that nobody asks for any more is stopped.</summary>
+    /// <summary>
+    /// Starts a part unless it runs, and says how it ended; null when it still runs after <paramref name="wait"/>. A part that nobody asks
+    /// for any more is stopped.
+    /// </summary>
     [Alias("Run"), ResponseTimeout("00:00:10")]
     Task<SqlPartAnswer?> RunAsync([Immutable] SqlPart part, TimeSpan wait);
 
@@ -39,8 +43,10 @@ internal interface ISqlPartHost : IGrainService
 /// <param name="GivesResult">Whether the rows are some of the result, so that they may not be more than that.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlPart")]
 internal sealed record SqlPart(
-    [property: Id(0)] Guid Id, [property: Id(1)] SqlQuestion Question, [property: Id(2)] IReadOnlyList<string> Columns, [property: Id(3)] string Slice, [property: Id(4)] int Neighbours,
-    [property: Id(5)] int Buckets, [property: Id(6)] int OnlyBucket, [property: Id(7)] IReadOnlyList<SqlPartRows> Reads, [property: Id(8)] bool GivesResult);
+    [property: Id(0)] Guid Id, [property: Id(1)] SqlQuestion Question, [property: Id(2)] IReadOnlyList<string> Columns,
+    [property: Id(3)] string Slice, [property: Id(4)] int Neighbours,
+    [property: Id(5)] int Buckets, [property: Id(6)] int OnlyBucket, [property: Id(7)] IReadOnlyList<SqlPartRows> Reads, [property: Id(
+        8)] bool GivesResult);
 
 /// <summary>How a part of a query ended: with rows or with an error.</summary>
 /// <param name="Bytes">The length of each file of rows.</param>
@@ -50,7 +56,8 @@ internal sealed record SqlPart(
 /// <param name="Duration">How long it took.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlPartAnswer")]
 internal sealed record SqlPartAnswer(
-    [property: Id(0)] IReadOnlyList<long> Bytes, [property: Id(1)] byte[]? Rows, [property: Id(2)] string? Error, [property: Id(3)] SiloAddress? Lost, [property: Id(4)] TimeSpan Duration);
+    [property: Id(0)] IReadOnlyList<long> Bytes, [property: Id(1)] byte[]? Rows, [property: Id(2)] string? Error,
+    [property: Id(3)] SiloAddress? Lost, [property: Id(4)] TimeSpan Duration);
 
 /// <summary>Rows that a silo keeps for the query's next step.</summary>
 /// <param name="Silo">The silo.</param>
@@ -60,4 +67,5 @@ internal sealed record SqlPartAnswer(
 /// <param name="Rows">The rows themselves, if they are few.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlPartRows")]
 internal sealed record SqlPartRows(
-    [property: Id(0)] SiloAddress Silo, [property: Id(1)] Guid Part, [property: Id(2)] string Table, [property: Id(3)] IReadOnlyList<long> Bytes, [property: Id(4)] byte[]? Rows);
+    [property: Id(0)] SiloAddress Silo, [property: Id(1)] Guid Part, [property: Id(2)] string Table,
+    [property: Id(3)] IReadOnlyList<long> Bytes, [property: Id(4)] byte[]? Rows);

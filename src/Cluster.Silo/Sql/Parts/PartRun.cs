@@ -6,8 +6,8 @@ using Cluster.Sql;
 namespace Cluster.Silo.Sql.Parts;
 
 /// <summary>
-/// Runs the parts of one step of a query on several silos. Each silo takes the next part when it has ended one, so that a slow silo does less. The part of
-/// a silo that is lost goes to another one.
+/// Runs the parts of one step of a query on several silos. Each silo takes the next part when it has ended one, so that a slow silo does
+/// less. The part of a silo that is lost goes to another one.
 /// </summary>
 /// <param name="step">The step.</param>
 /// <param name="reads">The rows of the step before.</param>
@@ -48,10 +48,13 @@ internal sealed class PartRun(SplitStep step, IReadOnlyList<SqlPartRows> reads, 
 
         // The first failure ends the other parts.
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var running = silos.Select(silo => ServeAsync(silo, silos.Count(other => other.SiloAddress.Endpoint.Address.Equals(silo.SiloAddress.Endpoint.Address)), ending)).ToList();
+        var running = silos.Select(silo =>
+            ServeAsync(silo, silos.Count(other => other.SiloAddress.Endpoint.Address.Equals(silo.SiloAddress.Endpoint.Address)), ending))
+            .ToList();
         await Task.WhenAll(running).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
-        return _answers.FirstOrDefault(answer => answer?.Error is not null)?.Error ?? (_left > 0 ? "the silos that ran its parts were lost" : null);
+        return _answers.FirstOrDefault(answer => answer?.Error is not null)?.Error
+            ?? (_left > 0 ? "the silos that ran its parts were lost" : null);
     }
 
     private async Task ServeAsync(ClusterMember silo, int neighbours, CancellationTokenSource ending)
@@ -62,7 +65,8 @@ internal sealed class PartRun(SplitStep step, IReadOnlyList<SqlPartRows> reads, 
             {
                 var part = step.Parts[number];
                 var asked = new SqlPart(
-                    Guid.NewGuid(), question with { Text = part.Query, MaxRows = int.MaxValue, TakesPieces = true, AsArrow = false }, part.Columns, part.Slice, neighbours, step.Buckets, part.Bucket, reads, step.GivesResult);
+                    Guid.NewGuid(), question with { Text = part.Query, MaxRows = int.MaxValue, TakesPieces = true, AsArrow = false },
+                    part.Columns, part.Slice, neighbours, step.Buckets, part.Bucket, reads, step.GivesResult);
                 if (await AskAsync(silo.SiloAddress, asked, ending.Token).ConfigureAwait(false) is not { } answer)
                 {
                     _open.Writer.TryWrite(number);
@@ -98,7 +102,8 @@ internal sealed class PartRun(SplitStep step, IReadOnlyList<SqlPartRows> reads, 
         try
         {
             while (answer is null && hosts.IsActive(silo)
-                && await hosts.AskAsync(silo, host => host.RunAsync(part, Wait), retries, cancellationToken).ConfigureAwait(false) is { } reply)
+                && await hosts.AskAsync(silo, host => host.RunAsync(part, Wait), retries, cancellationToken)
+                    .ConfigureAwait(false) is { } reply)
             {
                 answer = reply.Value;
                 retries = Retries;

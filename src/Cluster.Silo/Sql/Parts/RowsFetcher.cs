@@ -16,11 +16,14 @@ internal sealed class RowsFetcher(SiloCalls<ISqlPartHost> hosts)
 
     /// <summary>Writes rows into files. The query worker deletes these.</summary>
     /// <param name="rows">Where the rows are.</param>
-    /// <param name="bucket">Which of them are wanted, see <see cref="WorkerRequest.OnlyBucket"/>. A file that is not divided comes whole.</param>
+    /// <param name="bucket">
+    /// Which of them are wanted, see <see cref="WorkerRequest.OnlyBucket"/>. A file that is not divided comes whole.
+    /// </param>
     /// <param name="workerFolder">The worker's folder.</param>
     /// <param name="cancellationToken">Stops it.</param>
     /// <exception cref="RowsLostException">A silo that kept some is gone.</exception>
-    public async Task<IReadOnlyList<RowsFile>> FetchAsync(IReadOnlyList<SqlPartRows> rows, int bucket, string workerFolder, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<RowsFile>> FetchAsync(
+        IReadOnlyList<SqlPartRows> rows, int bucket, string workerFolder, CancellationToken cancellationToken)
     {
         if (rows.Count == 0)
         {
@@ -29,8 +32,11 @@ internal sealed class RowsFetcher(SiloCalls<ISqlPartHost> hosts)
 
         var folder = Directory.CreateDirectory(Path.Combine(workerFolder, WorkerRequest.StoredFolder)).FullName;
         var files = rows
-            .SelectMany(part => part.Bytes.Count == 1 || bucket < 0 ? Enumerable.Range(0, part.Bytes.Count).Select(file => (Part: part, File: file)) : [(part, bucket)])
-            .Select((wanted, i) => (wanted.Part, wanted.File, Path: Path.Combine(folder, string.Create(CultureInfo.InvariantCulture, $"input-{i}"))))
+            .SelectMany(part => part.Bytes.Count == 1 || bucket < 0
+                ? Enumerable.Range(0, part.Bytes.Count).Select(file => (Part: part, File: file))
+                : [(part, bucket)])
+            .Select((wanted, i) =>
+                (wanted.Part, wanted.File, Path: Path.Combine(folder, string.Create(CultureInfo.InvariantCulture, $"input-{i}"))))
             .ToList();
         await Parallel.ForEachAsync(
             files,

@@ -8,7 +8,9 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Parts;
 
 /// <summary>Runs a query that is split: its steps one after the other on all silos, and the last one here.</summary>
-internal sealed class SplitRun(SplitQuery split, SqlQuestion question, SiloCalls<ISqlPartHost> hosts, RowsFetcher fetcher, QueryWorkers workers, ClusterSqlOptions options, TimeProvider time)
+internal sealed class SplitRun(
+    SplitQuery split, SqlQuestion question, SiloCalls<ISqlPartHost> hosts, RowsFetcher fetcher, QueryWorkers workers,
+    ClusterSqlOptions options, TimeProvider time)
 {
     private static readonly TimeSpan Keeping = TimeSpan.FromSeconds(4);
 
@@ -19,7 +21,8 @@ internal sealed class SplitRun(SplitQuery split, SqlQuestion question, SiloCalls
     public SiloAddress? Lost { get; private set; }
 
     /// <summary>Runs the query. Returns its answer, or why there is none.</summary>
-    public async Task<(SqlAnswer? Answer, string? Obstacle)> RunAsync(IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
+    public async Task<(SqlAnswer? Answer, string? Obstacle)> RunAsync(
+        IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var keeping = KeepAsync(ending.Token);
@@ -35,7 +38,8 @@ internal sealed class SplitRun(SplitQuery split, SqlQuestion question, SiloCalls
         }
     }
 
-    private async Task<(SqlAnswer? Answer, string? Obstacle)> RunStepsAsync(IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
+    private async Task<(SqlAnswer? Answer, string? Obstacle)> RunStepsAsync(
+        IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
     {
         IReadOnlyList<SqlPartRows> rows = [];
         foreach (var step in split.SharedSteps)
@@ -60,7 +64,11 @@ internal sealed class SplitRun(SplitQuery split, SqlQuestion question, SiloCalls
 
         try
         {
-            var frame = await workers.UseAsync(question, (worker, request, stop) => MergeAsync(merge, rows, worker, request, stop), QueryWorkers.Failure, cancellationToken).ConfigureAwait(false);
+            var frame = await workers.UseAsync(
+                question,
+                (worker, request, stop) => MergeAsync(merge, rows, worker, request, stop),
+                QueryWorkers.Failure,
+                cancellationToken).ConfigureAwait(false);
             return frame.Kind == WorkerFrameKind.Table
                 ? (QueryWorkers.Answer(frame) with { Plan = new SqlPlan($"{split.What}: {how}.", _plan) }, null)
                 : (null, Encoding.UTF8.GetString(frame.Content));
@@ -88,10 +96,12 @@ internal sealed class SplitRun(SplitQuery split, SqlQuestion question, SiloCalls
         return (run.Rows, obstacle);
     }
 
-    private async Task<WorkerFrame> MergeAsync(string merge, IReadOnlyList<SqlPartRows> rows, QueryWorker worker, WorkerRequest request, CancellationToken stop)
+    private async Task<WorkerFrame> MergeAsync(
+        string merge, IReadOnlyList<SqlPartRows> rows, QueryWorker worker, WorkerRequest request, CancellationToken stop)
     {
         var stored = await fetcher.FetchAsync(rows, -1, worker.Folder, stop).ConfigureAwait(false);
-        return await worker.AskAsync(request with { Text = merge, IsTree = true, Stored = stored, Types = split.Types }, stop).ConfigureAwait(false);
+        return await worker.AskAsync(request with { Text = merge, IsTree = true, Stored = stored, Types = split.Types }, stop)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Tells the silos that the rows which they keep are still needed.</summary>

@@ -6,8 +6,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Sql.Parts;
 
-/// <summary>Runs parts of queries for all silos, and keeps their rows until the query has ended. Its calls interleave; its state is touched on its own scheduler alone.</summary>
-internal sealed class SqlPartHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, QueryWorkers workers, RowsFetcher fetcher, TimeProvider time)
+/// <summary>
+/// Runs parts of queries for all silos, and keeps their rows until the query has ended. Its calls interleave; its state is touched on its
+/// own scheduler alone.
+/// </summary>
+internal sealed class SqlPartHost(
+    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, QueryWorkers workers, RowsFetcher fetcher, TimeProvider time)
     : GrainService(id, silo, loggers), ISqlPartHost
 {
     /// <summary>Rows of this size travel with the answer.</summary>
@@ -38,12 +42,15 @@ internal sealed class SqlPartHost(GrainId id, Orleans.Runtime.Silo silo, ILogger
         }
 
         run.AskedAt = time.GetTimestamp();
-        return await run.Work.EndsWithinAsync(wait, CancellationToken.None) && !run.Work.Result.IsCanceled ? (await run.Work.Result).Answer : null;
+        return await run.Work.EndsWithinAsync(wait, CancellationToken.None) && !run.Work.Result.IsCanceled
+            ? (await run.Work.Result).Answer
+            : null;
     }
 
     public async Task<byte[]> ReadAsync(Guid id, int file, long from)
     {
-        if (!_parts.TryGetValue(id, out var run) || !run.Work.Result.IsCompletedSuccessfully || (await run.Work.Result).Rows is not { } rows)
+        if (!_parts.TryGetValue(id, out var run) || !run.Work.Result.IsCompletedSuccessfully
+            || (await run.Work.Result).Rows is not { } rows)
         {
             return [];
         }
@@ -109,7 +116,8 @@ internal sealed class SqlPartHost(GrainId id, Orleans.Runtime.Silo silo, ILogger
         var start = time.GetTimestamp();
         try
         {
-            var (rows, error) = await workers.UseAsync(part.Question, (worker, request, ending) => StoreAsync(part, worker, request, ending), message => (null, message), stop);
+            var (rows, error) = await workers.UseAsync(
+                part.Question, (worker, request, ending) => StoreAsync(part, worker, request, ending), message => (null, message), stop);
             var few = rows is { Bytes: [<= FewBytes] } ? await rows.ReadAsync(0, 0) : null;
             return new Outcome(new SqlPartAnswer(rows?.Bytes ?? [], few, error, null, time.GetElapsedTime(start)), rows);
         }
@@ -119,7 +127,8 @@ internal sealed class SqlPartHost(GrainId id, Orleans.Runtime.Silo silo, ILogger
         }
     }
 
-    private async Task<(HeldRows? Rows, string? Error)> StoreAsync(SqlPart part, QueryWorker worker, WorkerRequest request, CancellationToken stop)
+    private async Task<(HeldRows? Rows, string? Error)> StoreAsync(
+        SqlPart part, QueryWorker worker, WorkerRequest request, CancellationToken stop)
     {
         var stored = await fetcher.FetchAsync(part.Reads, part.OnlyBucket, worker.Folder, stop);
         var frame = await worker.AskAsync(

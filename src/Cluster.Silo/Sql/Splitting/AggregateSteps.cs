@@ -5,9 +5,9 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Splitting;
 
 /// <summary>
-/// Splits a query that groups or aggregates: each part gives a row for each of its groups, with sums, counts and the like of its own rows. The last step
-/// merges these by group, and computes what the query selects, filters and sorts by. For count(DISTINCT x) the parts also group by x. Where an aggregate cannot
-/// be merged, such as a median, the parts can give the values that it takes, row by row.
+/// Splits a query that groups or aggregates: each part gives a row for each of its groups, with sums, counts and the like of its own rows.
+/// The last step merges these by group, and computes what the query selects, filters and sorts by. For count(DISTINCT x) the parts also
+/// group by x. Where an aggregate cannot be merged, such as a median, the parts can give the values that it takes, row by row.
 /// </summary>
 internal sealed class AggregateSteps
 {
@@ -26,7 +26,8 @@ internal sealed class AggregateSteps
 
     /// <param name="query">The query.</param>
     /// <param name="givesValues">Whether the parts give the values that the aggregates take, instead of aggregating them.</param>
-    public AggregateSteps(QueryAnalysis query, bool givesValues = false) => (_query, _root, _names, _givesValues) = (query, query.Query, new ColumnNames(query), givesValues);
+    public AggregateSteps(QueryAnalysis query, bool givesValues = false) =>
+        (_query, _root, _names, _givesValues) = (query, query.Query, new ColumnNames(query), givesValues);
 
     /// <summary>Whether the query groups or aggregates.</summary>
     public bool IsNeeded => IsGrouped || _root["having"] is not null
@@ -59,10 +60,16 @@ internal sealed class AggregateSteps
             {
                 obstacle = null;
                 var groups = Enumerable.Range(0, _groups.Count).Select(Group).ToList();
-                var first = _givesValues ? "each part gives the values of its rows" : _groups.Count > 0 ? "each part aggregates its rows by group" : "each part aggregates its rows";
+                var first = _givesValues ? "each part gives the values of its rows"
+                    : _groups.Count > 0 ? "each part aggregates its rows by group"
+                    : "each part aggregates its rows";
                 return new Steps(
                     Part(),
-                    [.. groups, .. Enumerable.Range(0, _distinct.Count).Select(Distinct), .. Enumerable.Range(0, _partials.Count).Select(Partial)],
+                    [
+                        .. groups,
+                        .. Enumerable.Range(0, _distinct.Count).Select(Distinct),
+                        .. Enumerable.Range(0, _partials.Count).Select(Partial),
+                    ],
                     merge,
                     $"{first}, and these {(_givesValues ? "are aggregated" : "results are merged")}")
                 {
@@ -153,10 +160,13 @@ internal sealed class AggregateSteps
 
     private JsonObject Merge()
     {
-        var merge = QueryTree.Select(_names.Items.Select((item, i) => Rewrite(item, isSelected: true).Named(_query.Columns[i].Name)), Tree.Table(WorkerRequest.StoredTable));
+        var merge = QueryTree.Select(
+            _names.Items.Select((item, i) => Rewrite(item, isSelected: true).Named(_query.Columns[i].Name)),
+            Tree.Table(WorkerRequest.StoredTable));
         merge["group_expressions"] = new JsonArray([.. Enumerable.Range(0, _groups.Count).Select(i => Tree.Column(Group(i)))]);
         merge["group_sets"] = _groups.Count == 0 ? new JsonArray()
-            : _root["group_sets"] is JsonArray { Count: > 1 } sets ? new JsonArray([.. sets.Select(set => new JsonArray([.. set!.AsArray().Select(place => (JsonNode)_places[(int)place!]).Distinct()]))])
+            : _root["group_sets"] is JsonArray { Count: > 1 } sets ? new JsonArray(
+                [.. sets.Select(set => new JsonArray([.. set!.AsArray().Select(place => (JsonNode)_places[(int)place!]).Distinct()]))])
             : new JsonArray(new JsonArray([.. Enumerable.Range(0, _groups.Count).Select(i => (JsonNode)i)]));
         merge["having"] = _root["having"] is JsonObject having ? Rewrite(having, isSelected: false) : null;
         foreach (var modifier in _root.Items("modifiers"))
@@ -165,7 +175,12 @@ internal sealed class AggregateSteps
             if (modifier.Type() == "ORDER_MODIFIER")
             {
                 copy["orders"] = new JsonArray([.. modifier.Items("orders").Select(order =>
-                    new JsonObject { ["type"] = order.Type(), ["null_order"] = order.Text("null_order"), ["expression"] = SortedBy(order["expression"]!.AsObject()) })]);
+                    new JsonObject
+                    {
+                        ["type"] = order.Type(),
+                        ["null_order"] = order.Text("null_order"),
+                        ["expression"] = SortedBy(order["expression"]!.AsObject()),
+                    })]);
             }
 
             merge["modifiers"]!.AsArray().Add(copy);
@@ -196,12 +211,15 @@ internal sealed class AggregateSteps
 
     /// <summary>The same expression over the columns that the parts give.</summary>
     /// <param name="expression">One of the query.</param>
-    /// <param name="isSelected">Whether it stands in the select list, where columns come before aliases. In HAVING aliases come first.</param>
+    /// <param name="isSelected">
+    /// Whether it stands in the select list, where columns come before aliases. In HAVING aliases come first.
+    /// </param>
     private JsonObject Rewrite(JsonObject expression, bool isSelected)
     {
         var name = expression.PlainColumn();
         var places = name is null ? [] : _names.Named(name);
-        if (!isSelected && places.Count > 0 && _names.IsInput(name!) && places.Any(place => _names.Key(_names.Items[place]) != _names.Key(expression)))
+        if (!isSelected && places.Count > 0 && _names.IsInput(name!)
+            && places.Any(place => _names.Key(_names.Items[place]) != _names.Key(expression)))
         {
             return Refuse($"{name} names a column of a table and another one of the result");
         }
@@ -218,7 +236,9 @@ internal sealed class AggregateSteps
             case "COLUMN_REF" when places is [var place] && !_names.IsInput(name!):
                 return Rewrite(_names.Items[place], isSelected);
             case "COLUMN_REF":
-                return Refuse($"it uses {string.Join('.', expression["column_names"]!.AsArray())} beside aggregates, and does not group by it in the same words");
+                return Refuse(
+                    $"it uses {string.Join('.', expression["column_names"]!.AsArray())} beside aggregates, and does not group by "
+                    + $"it in the same words");
             case "SUBQUERY":
                 return Refuse("it has a subquery beside aggregates");
             case "STAR" or "LAMBDA" or "WINDOW":
@@ -243,7 +263,8 @@ internal sealed class AggregateSteps
 
         if (call["distinct"]!.GetValue<bool>())
         {
-            return name is "count" or "sum" or "avg" or "mean" or "min" or "max" && call["filter"] is null && call.Items("children").ToList() is [var value]
+            return name is "count" or "sum" or "avg" or "mean" or "min" or "max" && call["filter"] is null
+                && call.Items("children").ToList() is [var value]
                 && !value.Nodes().Any(node => node.Class() == "SUBQUERY" || node.Text("function_name") == "unnest")
                 ? OfDistinct(call, value)
                 : Refuse($"{name}(DISTINCT ...) cannot be merged");

@@ -14,7 +14,8 @@ internal sealed class ColumnNames
         _inputs = query.Inputs.ToLookup(name => name, StringComparer.OrdinalIgnoreCase);
 
         // After a LEFT JOIN ... USING (id) the column id is not that of the right table.
-        SharesColumns = query.Query["from_table"].Nodes().Any(table => table.Type() == "JOIN" && (table.Text("ref_type") == "NATURAL" || table.Items("using_columns").Any()));
+        SharesColumns = query.Query["from_table"].Nodes()
+            .Any(table => table.Type() == "JOIN" && (table.Text("ref_type") == "NATURAL" || table.Items("using_columns").Any()));
     }
 
     /// <summary>Whether a column of one table can stand for that of another one.</summary>
@@ -30,7 +31,9 @@ internal sealed class ColumnNames
     public IReadOnlyList<int> Named(string alias) =>
         [.. Enumerable.Range(0, Items.Count).Where(i => string.Equals(Items[i].Text("alias"), alias, StringComparison.OrdinalIgnoreCase))];
 
-    /// <summary>The place in the result of an expression that the query selects as such; null when there is none, or when the places are not known.</summary>
+    /// <summary>
+    /// The place in the result of an expression that the query selects as such; null when there is none, or when the places are not known.
+    /// </summary>
     public int? PlaceOf(JsonObject expression, int columns)
     {
         if (Items.Count != columns || Items.Any(item => item.Class() == "STAR"))
@@ -53,7 +56,12 @@ internal sealed class ColumnNames
             if (node.Class() == "COLUMN_REF")
             {
                 var names = node["column_names"]!.AsArray().Select(name => (string)name!).ToArray();
-                node["column_names"] = string.Join('\n', names is [var table, var column] && !SharesColumns && !IsInput(table) && _inputs[column].Count() == 1 ? [column] : names).ToUpperInvariant();
+                node["column_names"] = string.Join(
+                    '\n',
+                    names is [var table, var column] && !SharesColumns && !IsInput(table) && _inputs[column].Count() == 1
+                        ? [column]
+                        : names)
+                    .ToUpperInvariant();
             }
         }
 

@@ -35,7 +35,9 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
     /// that no other has, also when files appear or are called differently than expected.
     /// </summary>
     /// <param name="table">The table.</param>
-    /// <param name="silos">How many silos there are. There are fewer parts when files cannot be divided, and more when they are large.</param>
+    /// <param name="silos">
+    /// How many silos there are. There are fewer parts when files cannot be divided, and more when they are large.
+    /// </param>
     public static IReadOnlyList<InputPart> Divide(TableFiles table, int silos)
     {
         if (table.Groups is not { } groups)

@@ -17,12 +17,19 @@ internal sealed class JoinedColumns
         var root = query.Query;
         var leaves = Leaves(root["from_table"]!.AsObject()).ToList();
         _query = query;
-        Tables = [.. leaves.Select(PartitionedTable.At).OfType<PartitionedTable>().Where(table => table.Files.Columns is not null && !table.Node.Items("column_name_alias").Any())];
+        Tables =
+        [
+            .. leaves.Select(PartitionedTable.At).OfType<PartitionedTable>()
+                .Where(table => table.Files.Columns is not null && !table.Node.Items("column_name_alias").Any()),
+        ];
         _areAllKnown = Tables.Count == leaves.Count;
         _conditions = [.. Conjuncts(root["where_clause"])];
         _used = new HashSet<string>(
-            root.Nodes().SelectMany(node => (node["column_names"] as JsonArray ?? node["using_columns"] as JsonArray)?.Select(name => (string)name!) ?? []), StringComparer.OrdinalIgnoreCase);
-        _usesAll = root["select_list"].NodesOutsideSubqueries().Any(node => node.Class() == "STAR") || root.Nodes().Any(node => node.Text("ref_type") == "NATURAL");
+            root.Nodes().SelectMany(
+                node => (node["column_names"] as JsonArray ?? node["using_columns"] as JsonArray)?.Select(name => (string)name!) ?? []),
+            StringComparer.OrdinalIgnoreCase);
+        _usesAll = root["select_list"].NodesOutsideSubqueries().Any(node => node.Class() == "STAR")
+            || root.Nodes().Any(node => node.Text("ref_type") == "NATURAL");
     }
 
     /// <summary>The tables of the outermost FROM that are files and whose columns are known.</summary>
@@ -49,7 +56,8 @@ internal sealed class JoinedColumns
         }
 
         // Rows that an outer join adds need not fulfil WHERE's conditions on both tables.
-        foreach (var equal in Conjuncts(join["condition"]).Concat(join.Text("join_type") == "INNER" ? _conditions : []).Where(condition => condition.Type() == "COMPARE_EQUAL"))
+        foreach (var equal in Conjuncts(join["condition"]).Concat(join.Text("join_type") == "INNER" ? _conditions : [])
+            .Where(condition => condition.Type() == "COMPARE_EQUAL"))
         {
             var (left, right) = (equal["left"]!.AsObject(), equal["right"]!.AsObject());
             if (Of(first, left) is { } one && Of(second, right) is { } other)
@@ -106,12 +114,15 @@ internal sealed class JoinedColumns
 
         switch (expression["column_names"]!.AsArray().Select(name => (string)name!).ToArray())
         {
-            case [var alias, var name] when string.Equals(alias, table.Alias, StringComparison.OrdinalIgnoreCase) && !Tables.Any(other => Named(other, alias) is not null):
+            case [var alias, var name] when string.Equals(alias, table.Alias, StringComparison.OrdinalIgnoreCase)
+                && !Tables.Any(other => Named(other, alias) is not null):
                 return Named(table, name);
             case [var name]:
                 // The right side of a SEMI JOIN has columns that the query does not see.
                 var seen = _query.Inputs.Count(input => string.Equals(input, name, StringComparison.OrdinalIgnoreCase));
-                return (seen == 1 || (seen == 0 && _areAllKnown)) && Tables.Count(other => Named(other, name) is not null) == 1 ? Named(table, name) : null;
+                return (seen == 1 || (seen == 0 && _areAllKnown)) && Tables.Count(other => Named(other, name) is not null) == 1
+                    ? Named(table, name)
+                    : null;
             default:
                 return null;
         }

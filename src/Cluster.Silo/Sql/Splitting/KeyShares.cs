@@ -4,8 +4,8 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Splitting;
 
 /// <summary>
-/// Shares a query over Parquet files without moving rows: each part reads the whole table, and keeps the rows of some groups or window partitions. Reading the columns once more costs
-/// far less than storing and sending them.
+/// Shares a query over Parquet files without moving rows: each part reads the whole table, and keeps the rows of some groups or window
+/// partitions. Reading the columns once more costs far less than storing and sending them.
 /// </summary>
 internal static class KeyShares
 {
@@ -19,7 +19,8 @@ internal static class KeyShares
     /// <param name="sharing">How it is shared.</param>
     public static SplitQuery? Split(QueryAnalysis query, Steps values, string table, Sharing sharing)
     {
-        // A sum of floating-point numbers differs from run to run in its last digits. Were it a key, a row could be in two shares or in none.
+        // A sum of floating-point numbers differs from run to run in its last digits. Were it a key, a row could be in two shares or in
+        // none.
         var hasSums = values.Part.Where(clause => clause.Key != "where_clause").SelectMany(clause => clause.Value.Nodes())
             .Any(SafeFunctions.IsAggregate);
         if (hasSums || values.Keys.Count == 0 || values.OfLastStep(query, sharing.MaxRows) is not { } rows)
@@ -42,7 +43,9 @@ internal static class KeyShares
             sharing.Describe("each part reads the table and keeps the rows of its keys"));
     }
 
-    /// <summary>Ranges of the hash cost less than its remainder, and leave the bits alone by which DuckDB's own tables place rows.</summary>
+    /// <summary>
+    /// Ranges of the hash cost less than its remainder, and leave the bits alone by which DuckDB's own tables place rows.
+    /// </summary>
     private static JsonObject RowsOf(Steps values, int share, int count)
     {
         var width = ulong.MaxValue / (ulong)count;
@@ -61,11 +64,15 @@ internal static class KeyShares
         rows["where_clause"] = Tree.All(conditions);
         return rows;
 
-        JsonObject Compare(string type, ulong bound) => Tree.Compare(type, Tree.Call("hash", [.. values.Keys.Select(Tree.Column)]), Tree.Constant(bound));
+        JsonObject Compare(string type, ulong bound) =>
+            Tree.Compare(type, Tree.Call("hash", [.. values.Keys.Select(Tree.Column)]), Tree.Constant(bound));
     }
 }
 
-/// <summary>A look at the first rows of a table. Where nearly each is a group of its own, aggregating in parts would leave nearly all rows to travel.</summary>
+/// <summary>
+/// A look at the first rows of a table. Where nearly each is a group of its own, aggregating in parts would leave nearly all rows to
+/// travel.
+/// </summary>
 /// <param name="Query">Counts the groups of these rows.</param>
 /// <param name="Many">From this count on, <paramref name="Instead"/> is the better way.</param>
 /// <param name="Instead">The same query, split by <see cref="KeyShares"/>.</param>
@@ -80,7 +87,8 @@ internal sealed record GroupSample(string Query, long Many, Func<SplitQuery?> In
     public static GroupSample? Of(QueryAnalysis query, Steps steps, PartitionedTable table, Sharing sharing)
     {
         var (files, rows) = (table.Files.Files, sharing.FewRows / GroupsPerRow);
-        if (steps.Keys.Count == 0 || !(files[0].Rows > rows) || query.Query.Nodes().Count(node => node.Type() is "BASE_TABLE" or "TABLE_FUNCTION") > 1)
+        if (steps.Keys.Count == 0 || !(files[0].Rows > rows)
+            || query.Query.Nodes().Count(node => node.Type() is "BASE_TABLE" or "TABLE_FUNCTION") > 1)
         {
             return null;
         }
@@ -89,6 +97,8 @@ internal sealed record GroupSample(string Query, long Many, Func<SplitQuery?> In
         return new GroupSample(
             QueryTree.ToStatement(QueryTree.Select([Tree.Call("count_star")], Tree.Subquery(groups, null, null))),
             (long)(rows * Different),
-            () => new AggregateSteps(query, givesValues: true).Split(out _) is { } values ? KeyShares.Split(query, values, table.Name, sharing) : null);
+            () => new AggregateSteps(query, givesValues: true).Split(out _) is { } values
+                ? KeyShares.Split(query, values, table.Name, sharing)
+                : null);
     }
 }

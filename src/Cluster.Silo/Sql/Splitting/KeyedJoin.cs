@@ -4,12 +4,13 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Splitting;
 
 /// <summary>
-/// Two tables of a query that are divided by the key that joins them, so that rows which belong together meet on one silo. All other tables are read whole
-/// for each part.
+/// Two tables of a query that are divided by the key that joins them, so that rows which belong together meet on one silo. All other tables
+/// are read whole for each part.
 /// </summary>
 internal sealed class KeyedJoin
 {
-    private static readonly HashSet<string> WholeNumbers = ["TINYINT", "SMALLINT", "INTEGER", "BIGINT", "HUGEINT", "UTINYINT", "USMALLINT", "UINTEGER", "UBIGINT"];
+    private static readonly HashSet<string> WholeNumbers =
+        ["TINYINT", "SMALLINT", "INTEGER", "BIGINT", "HUGEINT", "UTINYINT", "USMALLINT", "UINTEGER", "UBIGINT"];
 
     private readonly IReadOnlyList<JoinSide> _sides;
 
@@ -21,30 +22,37 @@ internal sealed class KeyedJoin
     public long Bytes => _sides.Sum(side => side.Table.Files.Bytes);
 
     /// <summary>
-    /// Finds the join of the largest table with another one for which dividing both is worth it, or, if <paramref name="isNeeded"/>, with any that lets the
-    /// largest table be divided at all, such as one on the right of a LEFT JOIN.
+    /// Finds the join of the largest table with another one for which dividing both is worth it, or, if <paramref name="isNeeded"/>, with
+    /// any that lets the largest table be divided at all, such as one on the right of a LEFT JOIN.
     /// </summary>
     public static KeyedJoin? Find(QueryAnalysis query, int silos, bool exchangesAll, bool isNeeded)
     {
         var columns = new JoinedColumns(query);
-        if (columns.Tables.MaxBy(table => table.Files.Bytes) is not { } largest || largest.Files.Bytes < PartitionedTable.LargestOf(query.Query))
+        if (columns.Tables.MaxBy(table => table.Files.Bytes) is not { } largest
+            || largest.Files.Bytes < PartitionedTable.LargestOf(query.Query))
         {
             return null;
         }
 
         // All joins above both tables but the one that brings them together must count each of their rows once.
         var above = JoinsAbove(largest.Node).ToList();
-        foreach (var table in columns.Tables.Where(table => table != largest && (exchangesAll || (table.Files.IsText && largest.Files.IsText))).OrderByDescending(table => table.Files.Bytes))
+        foreach (var table in columns.Tables
+            .Where(table => table != largest && (exchangesAll || (table.Files.IsText && largest.Files.IsText)))
+            .OrderByDescending(table => table.Files.Bytes))
         {
             var own = JoinsAbove(table.Node).ToList();
             var (common, keeps) = above.Find(upper => own.Exists(other => other.Node == upper.Node));
-            if (above.TrueForAll(upper => upper.Node == common || upper.Keeps) && own.TrueForAll(other => other.Keeps || above.Exists(upper => upper.Node == other.Node))
-                && columns.Keys(common, largest, table).FirstOrDefault(key => CommonType(key.First.Type, key.Second.Type) is not null) is { First: { } first, Second: { } second })
+            if (above.TrueForAll(upper => upper.Node == common || upper.Keeps)
+                && own.TrueForAll(other => other.Keeps || above.Exists(upper => upper.Node == other.Node))
+                && columns.Keys(common, largest, table).FirstOrDefault(key => CommonType(key.First.Type, key.Second.Type) is not null)
+                    is { First: { } first, Second: { } second })
             {
                 // Where it is not needed, each silo can as well read the smaller table whole.
                 var type = CommonType(first.Type, second.Type)!;
                 return !isNeeded && table.Files.Bytes * silos < largest.Files.Bytes ? null
-                    : new KeyedJoin(columns.Side(largest, first, type, keeps), columns.Side(table, second, type, own.Find(other => other.Node == common).Keeps));
+                    : new KeyedJoin(
+                        columns.Side(largest, first, type, keeps),
+                        columns.Side(table, second, type, own.Find(other => other.Node == common).Keeps));
             }
         }
 
@@ -102,7 +110,8 @@ internal sealed record JoinSide(PartitionedTable Table, IReadOnlyList<string> Co
     /// <summary>A query that gives some of the table's rows, with the bucket of each.</summary>
     public JsonObject Rows(InputPart part, int buckets)
     {
-        var rows = QueryTree.Select([.. Columns.Select(Tree.Column), Tree.Bucket([Key.DeepClone()], buckets)], Tree.Subquery(Table.Rows(part), Table.Alias, null));
+        var rows = QueryTree.Select(
+            [.. Columns.Select(Tree.Column), Tree.Bucket([Key.DeepClone()], buckets)], Tree.Subquery(Table.Rows(part), Table.Alias, null));
         rows["where_clause"] = Tree.All([.. Conditions.Select(condition => condition.DeepClone())]);
         return rows;
     }

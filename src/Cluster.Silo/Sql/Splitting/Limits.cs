@@ -11,7 +11,8 @@ internal static class Limits
         var modifiers = root.Items("modifiers").ToList();
         return modifiers.Exists(modifier => modifier.Type() == "LIMIT_PERCENT_MODIFIER") ? "it takes a percentage of its rows"
             : modifiers.Exists(modifier => modifier.Items("distinct_on_targets").Any()) ? "it has DISTINCT ON"
-            : modifiers.Exists(modifier => modifier.Type() == "LIMIT_MODIFIER" && modifier.Nodes().Any(node => node.Class() == "SUBQUERY")) ? "its LIMIT is a query"
+            : modifiers.Exists(modifier => modifier.Type() == "LIMIT_MODIFIER" && modifier.Nodes().Any(node => node.Class() == "SUBQUERY"))
+                ? "its LIMIT is a query"
             : null;
     }
 

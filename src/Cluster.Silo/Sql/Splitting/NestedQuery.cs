@@ -4,8 +4,8 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Splitting;
 
 /// <summary>
-/// A query within another one that reads most of what that reads, such as a subquery that aggregates. Silos can share it alone, and one runs the rest over
-/// what it gives.
+/// A query within another one that reads most of what that reads, such as a subquery that aggregates. Silos can share it alone, and one
+/// runs the rest over what it gives.
 /// </summary>
 internal sealed class NestedQuery
 {
@@ -15,7 +15,9 @@ internal sealed class NestedQuery
 
     private NestedQuery(QueryAnalysis query, JsonObject node) => (_root, _columns, _node) = (query.Query, query.Columns, node);
 
-    /// <summary>The query by itself, with those of WITH that it uses. It cannot be understood alone if it depends on the rows of the other.</summary>
+    /// <summary>
+    /// The query by itself, with those of WITH that it uses. It cannot be understood alone if it depends on the rows of the other.
+    /// </summary>
     public string Statement
     {
         get
@@ -25,7 +27,8 @@ internal sealed class NestedQuery
             var visible = _node.VisibleQueries();
             for (var i = visible.Count - 1; i >= 0; i--)
             {
-                if (alone.Nodes().Any(node => string.Equals(node.Text("table_name"), visible[i].Text("key"), StringComparison.OrdinalIgnoreCase)))
+                if (alone.Nodes()
+                    .Any(node => string.Equals(node.Text("table_name"), visible[i].Text("key"), StringComparison.OrdinalIgnoreCase)))
                 {
                     own.Insert(0, visible[i].DeepClone());
                 }
@@ -35,7 +38,9 @@ internal sealed class NestedQuery
         }
     }
 
-    /// <summary>Queries within this one, from the outside in, that have its largest table, while all that is outside of them is small beside it.</summary>
+    /// <summary>
+    /// Queries within this one, from the outside in, that have its largest table, while all that is outside of them is small beside it.
+    /// </summary>
     public static IEnumerable<NestedQuery> Find(QueryAnalysis query)
     {
         // The rest runs once, so it may call any function. But it, too, is made into text again.
@@ -80,6 +85,7 @@ internal sealed class NestedQuery
     private bool IsMost(long bytes)
     {
         var inside = _node.Nodes().ToHashSet();
-        return _root.Nodes().Where(node => !inside.Contains(node)).Select(PartitionedTable.At).All(table => table is null || table.Files.Bytes * 2 < bytes);
+        return _root.Nodes().Where(node => !inside.Contains(node)).Select(PartitionedTable.At)
+            .All(table => table is null || table.Files.Bytes * 2 < bytes);
     }
 }

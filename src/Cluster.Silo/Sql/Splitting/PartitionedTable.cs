@@ -22,14 +22,18 @@ internal sealed class PartitionedTable
     public string Alias => AliasOf(Node);
 
     /// <summary>What the query calls it, for people.</summary>
-    public string Name => Node.Text("table_name") ?? (Files.Patterns.Count == 1 ? Files.Patterns[0] : string.Create(CultureInfo.InvariantCulture, $"{Files.Patterns[0]} and {Files.Patterns.Count - 1:N0} more"));
+    public string Name =>
+        Node.Text("table_name")
+            ?? (Files.Patterns.Count == 1
+                ? Files.Patterns[0]
+                : string.Create(CultureInfo.InvariantCulture, $"{Files.Patterns[0]} and {Files.Patterns.Count - 1:N0} more"));
 
     /// <summary>The table at a place of a query; null when it is no files.</summary>
     public static PartitionedTable? At(JsonObject table) => FilesOf(table) is { } files ? new PartitionedTable(table, files) : null;
 
     /// <summary>
-    /// Finds the largest table of a query, if it stands where each of its rows counts once: in the outermost FROM, on the side of a join that keeps its
-    /// rows, or within a subquery there that only selects and filters.
+    /// Finds the largest table of a query, if it stands where each of its rows counts once: in the outermost FROM, on the side of a join
+    /// that keeps its rows, or within a subquery there that only selects and filters.
     /// </summary>
     /// <param name="root">The query. Queries in its WITH that only select and filter may take the place of their names.</param>
     public static PartitionedTable? Find(JsonObject root)
@@ -103,7 +107,8 @@ internal sealed class PartitionedTable
     }
 
     /// <summary>Puts other rows in the place of the table's, in a copy of the query or of a step over its FROM.</summary>
-    public void ReplaceIn(JsonObject copy, JsonObject rows) => Node.PlaceIn(copy).ReplaceWith(Tree.Subquery(rows, Alias, Node["column_name_alias"]));
+    public void ReplaceIn(JsonObject copy, JsonObject rows) =>
+        Node.PlaceIn(copy).ReplaceWith(Tree.Subquery(rows, Alias, Node["column_name_alias"]));
 
     /// <summary>On which sides of a join each row of a table counts once, whatever the other side has.</summary>
     public static (bool Left, bool Right) Divisible(JsonObject join) => (join.Text("ref_type"), join.Text("join_type")) switch
@@ -117,14 +122,17 @@ internal sealed class PartitionedTable
 
     /// <summary>Whether a query gives something for each row of its table, whatever the other rows are.</summary>
     private static bool OnlySelects(JsonObject query) =>
-        query.Type() == "SELECT_NODE" && !query.Items("modifiers").Any() && !query["cte_map"]!.Items("map").Any() && !query.Items("group_expressions").Any()
+        query.Type() == "SELECT_NODE" && !query.Items("modifiers").Any() && !query["cte_map"]!.Items("map").Any()
+            && !query.Items("group_expressions").Any()
         && query.Text("aggregate_handling") == "STANDARD_HANDLING" && query["having"] is null && query["qualify"] is null
         && query["group_sets"] is JsonArray { Count: 0 } && !query["select_list"].Nodes().Any(SafeFunctions.IsAggregate);
 
     private static bool IsReferenceTo(JsonObject table, JsonObject named) =>
-        string.Equals(table.Text("table_name"), named.Text("key"), StringComparison.OrdinalIgnoreCase) && string.IsNullOrEmpty(table.Text("schema_name"));
+        string.Equals(table.Text("table_name"), named.Text("key"), StringComparison.OrdinalIgnoreCase)
+            && string.IsNullOrEmpty(table.Text("schema_name"));
 
-    private static TableFiles? FilesOf(JsonObject table) => table[QueryAnalysis.Files] is { } files ? files.Deserialize<TableFiles>() : null;
+    private static TableFiles? FilesOf(JsonObject table) =>
+        table[QueryAnalysis.Files] is { } files ? files.Deserialize<TableFiles>() : null;
 
     /// <summary>The name by which a query knows one of its tables.</summary>
     public static string AliasOf(JsonObject table)
@@ -153,15 +161,25 @@ internal sealed class PartitionedTable
             return QueryTree.SelectAll(whole);
         }
 
-        // The same files and options as in the query, so that DuckDB finds the same columns and types; it skips the files that are filtered out.
-        var reader = Node["function"] is { } function ? function.DeepClone().AsObject() : Tree.Call(Files.Reader, Tree.Call("list_value", [.. Files.Patterns.Select(pattern => Tree.Constant(pattern))]));
+        // The same files and options as in the query, so that DuckDB finds the same columns and types; it skips the files that are filtered
+        // out.
+        var reader = Node["function"] is { } function
+            ? function.DeepClone().AsObject()
+            : Tree.Call(Files.Reader, Tree.Call("list_value", [.. Files.Patterns.Select(pattern => Tree.Constant(pattern))]));
         var options = part.HasRows ? new[] { FileName, RowNumber } : [FileName];
         foreach (var option in options)
         {
             reader["children"]!.AsArray().Add(Tree.Compare("COMPARE_EQUAL", Tree.Column(option), Tree.Cast(Tree.Constant("t"), "BOOLEAN")));
         }
 
-        var from = new JsonObject { ["type"] = "TABLE_FUNCTION", ["alias"] = "", ["sample"] = null, ["function"] = reader, ["column_name_alias"] = new JsonArray() };
+        var from = new JsonObject
+        {
+            ["type"] = "TABLE_FUNCTION",
+            ["alias"] = "",
+            ["sample"] = null,
+            ["function"] = reader,
+            ["column_name_alias"] = new JsonArray(),
+        };
         var rows = QueryTree.Select([QueryTree.Star(options)], from);
         var conditions = new List<JsonNode>();
         if (part.Files.Count > 0)

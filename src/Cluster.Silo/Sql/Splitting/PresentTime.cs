@@ -31,7 +31,8 @@ internal static class PresentTime
                 : null;
             if (name is not null && Types.TryGetValue(name, out var type))
             {
-                var text = now.UtcDateTime.ToString(type == Instant ? "yyyy-MM-dd HH:mm:ss.ffffff'+00'" : "yyyy-MM-dd", CultureInfo.InvariantCulture);
+                var text = now.UtcDateTime.ToString(
+                    type == Instant ? "yyyy-MM-dd HH:mm:ss.ffffff'+00'" : "yyyy-MM-dd", CultureInfo.InvariantCulture);
                 node.ReplaceWith(Tree.Cast(Tree.Constant(text), type).Named(node.Text("alias") ?? ""));
             }
         }

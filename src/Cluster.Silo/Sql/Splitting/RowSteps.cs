@@ -4,7 +4,10 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Splitting;
 
-/// <summary>Splits a query that gives rows of its tables: each part sorts, limits and removes duplicates for itself, and the last step does so once more.</summary>
+/// <summary>
+/// Splits a query that gives rows of its tables: each part sorts, limits and removes duplicates for itself, and the last step does so once
+/// more.
+/// </summary>
 internal sealed class RowSteps
 {
     private readonly QueryAnalysis _query;
@@ -28,7 +31,8 @@ internal sealed class RowSteps
         _isDistinct = _root.Items("modifiers").Any(modifier => modifier.Type() == "DISTINCT_MODIFIER");
     }
 
-    private bool EndsEarly => !_takesAny && _order is null && !_isDistinct && _root["where_clause"] is null && (_limit is not null || _maxRows < int.MaxValue);
+    private bool EndsEarly =>
+        !_takesAny && _order is null && !_isDistinct && _root["where_clause"] is null && (_limit is not null || _maxRows < int.MaxValue);
 
     public Steps? Split(out string? obstacle)
     {
@@ -45,15 +49,18 @@ internal sealed class RowSteps
         }
 
         var columns = Enumerable.Range(0, _query.Columns.Count).Select(Column).ToList();
-        var merge = QueryTree.Select(columns.Select((column, i) => Tree.Column(column).Named(_query.Columns[i].Name)), Tree.Table(WorkerRequest.StoredTable));
+        var merge = QueryTree.Select(
+            columns.Select((column, i) => Tree.Column(column).Named(_query.Columns[i].Name)), Tree.Table(WorkerRequest.StoredTable));
         foreach (var modifier in _root.Items("modifiers"))
         {
-            merge["modifiers"]!.AsArray().Add(modifier == _order ? new JsonObject { ["type"] = "ORDER_MODIFIER", ["orders"] = orders } : modifier.DeepClone());
+            merge["modifiers"]!.AsArray()
+                .Add(modifier == _order ? new JsonObject { ["type"] = "ORDER_MODIFIER", ["orders"] = orders } : modifier.DeepClone());
         }
 
-        return new Steps(Part(), [.. columns, .. Enumerable.Range(0, _keys.Count).Select(Key)], merge, _limit is not null && _order is not null
-            ? "each part gives its first rows, and the first of these are the answer"
-            : _isDistinct ? "each part gives its distinct rows" : "each part gives its rows")
+        return new Steps(
+            Part(), [.. columns, .. Enumerable.Range(0, _keys.Count).Select(Key)], merge, _limit is not null && _order is not null
+                ? "each part gives its first rows, and the first of these are the answer"
+                : _isDistinct ? "each part gives its distinct rows" : "each part gives its rows")
         {
             GivesResult = true,
         };
@@ -91,7 +98,9 @@ internal sealed class RowSteps
         return part;
     }
 
-    /// <summary>Adds to the last step what a part sorts by: a column of its result, or one more that only serves this. Returns why that cannot be.</summary>
+    /// <summary>
+    /// Adds to the last step what a part sorts by: a column of its result, or one more that only serves this. Returns why that cannot be.
+    /// </summary>
     private string? Add(JsonObject order, JsonArray orders)
     {
         var by = order["expression"]!.AsObject();
@@ -108,7 +117,8 @@ internal sealed class RowSteps
         else if (by.PlainColumn() is { } name && _names.Named(name).Count > 0)
         {
             // Sorted by a name that the query gives, even if a table has a column of that name, too.
-            var places = Enumerable.Range(0, _query.Columns.Count).Where(i => string.Equals(_query.Columns[i].Name, name, StringComparison.OrdinalIgnoreCase)).ToList();
+            var places = Enumerable.Range(0, _query.Columns.Count)
+                .Where(i => string.Equals(_query.Columns[i].Name, name, StringComparison.OrdinalIgnoreCase)).ToList();
             if (places is not [var place])
             {
                 return $"it sorts by {name}, and several columns have that name";

@@ -10,12 +10,14 @@ namespace Cluster.Silo.Sql.Splitting;
 internal sealed class SameEverywhere(QueryAnalysis query)
 {
     /// <summary>Columns that depend on how the files are read.</summary>
-    private static readonly HashSet<string> Columns = new(StringComparer.OrdinalIgnoreCase) { "filename", "file_row_number", "file_index", "rowid" };
+    private static readonly HashSet<string> Columns =
+        new(StringComparer.OrdinalIgnoreCase) { "filename", "file_row_number", "file_index", "rowid" };
 
     /// <summary>Functions that are written like columns. A column of the same name comes first.</summary>
     private static readonly HashSet<string> PlainFunctions = new(StringComparer.OrdinalIgnoreCase)
     {
-        "current_date", "current_time", "current_timestamp", "localtime", "localtimestamp", "current_user", "current_role", "session_user", "user", "current_catalog", "current_schema",
+        "current_date", "current_time", "current_timestamp", "localtime", "localtimestamp", "current_user", "current_role", "session_user",
+        "user", "current_catalog", "current_schema",
     };
 
     /// <summary>Whether a name without parentheses can be a call.</summary>
@@ -29,8 +31,12 @@ internal sealed class SameEverywhere(QueryAnalysis query)
         "WINDOW" when node.OwnSelect() != query.Query => "has a window function in a subquery",
         "WINDOW" when node.Type() == "WINDOW_AGGREGATE" && node.Text("function_name") is { } name
             && !SafeFunctions.IsSameInAnyOrder(name) => $"calls {name}, whose value may depend on more than its window",
-        "COLUMN_REF" when node["column_names"]!.AsArray().Select(name => (string?)name).FirstOrDefault(name => Columns.Contains(name!)) is { } name => $"uses {name}",
-        "COLUMN_REF" when node.PlainColumn() is { } name && PlainFunctions.Contains(name) && !query.Inputs.Contains(name, StringComparer.OrdinalIgnoreCase) => $"uses {name}",
+        "COLUMN_REF" when node["column_names"]!.AsArray().Select(name => (string?)name)
+            .FirstOrDefault(name => Columns.Contains(name!)) is { } name =>
+            $"uses {name}",
+        "COLUMN_REF" when node.PlainColumn() is { } name && PlainFunctions.Contains(name)
+            && !query.Inputs.Contains(name, StringComparer.OrdinalIgnoreCase) =>
+            $"uses {name}",
         "FUNCTION" when node.Parent!.Type() != "TABLE_FUNCTION" => OfFunction(node, node.Text("function_name")!),
         null => OfTable(node),
         _ => null,

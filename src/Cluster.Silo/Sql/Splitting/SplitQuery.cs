@@ -76,8 +76,14 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
         var rows = new Rows(sharing.Within is null ? steps : steps with { GivesResult = false }, regroup is null ? 1 : buckets);
         return new SplitQuery(
             join is null ? $"{table!.Name} was divided" : $"{join.Name} were divided by the key that joins them",
-            join is null ? [rows.Of([.. parts.Select(part => (table!.Over(steps.Part, part), part.Slice?.ToText() ?? "", part.Describe(table.Files), -1))])]
-                : [join.Sides(silos, buckets), rows.Of([.. Enumerable.Range(0, buckets).Select(bucket => (join.Over(steps.Part), "", Share(bucket, buckets, "of the keys"), bucket))])],
+            join is null
+                ? [rows.Of(
+                    [.. parts.Select(part => (table!.Over(steps.Part, part), part.Slice?.ToText() ?? "", part.Describe(table.Files), -1))])]
+                : [join.Sides(silos, buckets), rows.Of(
+                [
+                    .. Enumerable.Range(0, buckets)
+                        .Select(bucket => (join.Over(steps.Part), "", Share(bucket, buckets, "of the keys"), bucket)),
+                ])],
             sharing.Statement(steps.Merge),
             [.. query.Columns.Select(column => column.ToString())],
             sharing.Describe(steps.How))
@@ -88,13 +94,17 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
     }
 
     /// <summary>What a part reads that was divided by keys, for people.</summary>
-    public static string Share(int bucket, int buckets, string what) => string.Create(CultureInfo.InvariantCulture, $"share {bucket + 1:N0} of {buckets:N0} {what}");
+    public static string Share(int bucket, int buckets, string what) =>
+        string.Create(CultureInfo.InvariantCulture, $"share {bucket + 1:N0} of {buckets:N0} {what}");
 
     /// <summary>Makes the parts of a step, with a column by which their rows are divided if they have to be.</summary>
     private sealed record Rows(Steps Steps, int Buckets)
     {
         public SplitStep Of(IReadOnlyList<(JsonObject Query, string Slice, string Reads, int Bucket)> parts) => new(
-            [.. parts.Select(part => new QueryPart(QueryTree.ToStatement(Buckets == 1 ? part.Query : part.Query.WithBucket(Steps.Columns, Steps.Keys, Buckets)), Buckets == 1 ? Steps.Columns : [.. Steps.Columns, WorkerRequest.Bucket], part.Reads)
+            [.. parts.Select(part => new QueryPart(
+                QueryTree.ToStatement(Buckets == 1 ? part.Query : part.Query.WithBucket(Steps.Columns, Steps.Keys, Buckets)),
+                Buckets == 1 ? Steps.Columns : [.. Steps.Columns, WorkerRequest.Bucket],
+                part.Reads)
             {
                 Slice = part.Slice,
                 Bucket = part.Bucket,
@@ -108,7 +118,9 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
 /// <param name="Silos">How many silos there are.</param>
 /// <param name="MaxRows">How many rows the caller takes.</param>
 /// <param name="FewRows">How many groups one silo merges quickly.</param>
-/// <param name="ExchangesAll">Whether rows of Parquet files may be exchanged for a join, too. One silo reads them faster than they travel.</param>
+/// <param name="ExchangesAll">
+/// Whether rows of Parquet files may be exchanged for a join, too. One silo reads them faster than they travel.
+/// </param>
 internal sealed record Sharing(int Silos, int MaxRows, long FewRows, bool ExchangesAll)
 {
     /// <summary>Makes the whole query from the last step's tree, when the query that is split is only a part of it.</summary>

@@ -10,7 +10,9 @@ namespace Cluster.Silo.Sql.Splitting;
 /// <param name="How">How they share the work, for people.</param>
 internal sealed record Steps(JsonObject Part, IReadOnlyList<string> Columns, JsonObject Merge, string How)
 {
-    /// <summary>Some of the columns: the last step can be done for all rows that have the same values there. None when it needs all rows.</summary>
+    /// <summary>
+    /// Some of the columns: the last step can be done for all rows that have the same values there. None when it needs all rows.
+    /// </summary>
     public IReadOnlyList<string> Keys { get; init; } = [];
 
     /// <summary>The same as <see cref="How"/> when silos share the last step, too.</summary>
@@ -32,11 +34,16 @@ internal sealed record Steps(JsonObject Part, IReadOnlyList<string> Columns, Jso
             return steps;
         }
 
-        return new WindowSteps(query) is { IsNeeded: true } windows ? windows.Split(out obstacle) : new RowSteps(query, maxRows).Split(out obstacle);
+        return new WindowSteps(query) is { IsNeeded: true } windows
+            ? windows.Split(out obstacle)
+            : new RowSteps(query, maxRows).Split(out obstacle);
     }
 
-    /// <summary>The last step as two: one for each share of the <see cref="Keys"/>, and one that joins their results. Null when it cannot be.</summary>
-    public Steps? OfLastStep(QueryAnalysis query, int maxRows) => new RowSteps(query with { Query = Merge, Inputs = Columns }, maxRows, takesAny: true).Split(out _);
+    /// <summary>
+    /// The last step as two: one for each share of the <see cref="Keys"/>, and one that joins their results. Null when it cannot be.
+    /// </summary>
+    public Steps? OfLastStep(QueryAnalysis query, int maxRows) =>
+        new RowSteps(query with { Query = Merge, Inputs = Columns }, maxRows, takesAny: true).Split(out _);
 }
 
 /// <summary>What takes the place of a query's last step when silos share that, too.</summary>
@@ -52,7 +59,13 @@ internal sealed record Regrouping(SplitStep Step, string Merge, string How)
     public static Regrouping? Create(QueryAnalysis query, Steps steps, int buckets, Sharing sharing) =>
         steps.OfLastStep(query, sharing.MaxRows) is not { } rows ? null : new Regrouping(
             new SplitStep(
-                [.. Enumerable.Range(0, buckets).Select(bucket => new QueryPart(QueryTree.ToStatement(rows.Part), rows.Columns, SplitQuery.Share(bucket, buckets, "of the groups")) { Bucket = bucket })],
+                [
+                    .. Enumerable.Range(0, buckets).Select(bucket =>
+                        new QueryPart(QueryTree.ToStatement(rows.Part), rows.Columns, SplitQuery.Share(bucket, buckets, "of the groups"))
+                        {
+                            Bucket = bucket,
+                        }),
+                ],
                 Buckets: 1,
                 GivesResult: sharing.Within is null),
             sharing.Statement(rows.Merge),

@@ -15,14 +15,17 @@ internal static class Tree
         node is JsonObject tree && tree[property] is JsonValue value && value.TryGetValue<string>(out var text) ? text : null;
 
     /// <summary>The items of a property; none when it is absent.</summary>
-    public static IEnumerable<JsonObject> Items(this JsonNode node, string property) => node[property] is JsonArray items ? items.Select(item => item!.AsObject()) : [];
+    public static IEnumerable<JsonObject> Items(this JsonNode node, string property) =>
+        node[property] is JsonArray items ? items.Select(item => item!.AsObject()) : [];
 
     /// <summary>The name of a column that stands without its table; null for anything else.</summary>
-    public static string? PlainColumn(this JsonNode node) => node.Class() == "COLUMN_REF" && node["column_names"] is JsonArray { Count: 1 } names ? (string?)names[0] : null;
+    public static string? PlainColumn(this JsonNode node) =>
+        node.Class() == "COLUMN_REF" && node["column_names"] is JsonArray { Count: 1 } names ? (string?)names[0] : null;
 
     /// <summary>A whole number that stands in the text as such; null for anything else.</summary>
     public static long? WholeNumber(this JsonNode node) =>
-        node.Class() == "CONSTANT" && node["value"] is JsonObject value && value["type"].Text("id") is "INTEGER" or "BIGINT" && node["value"]!["value"] is JsonValue number && number.TryGetValue<long>(out var whole)
+        node.Class() == "CONSTANT" && node["value"] is JsonObject value && value["type"].Text("id") is "INTEGER" or "BIGINT"
+            && node["value"]!["value"] is JsonValue number && number.TryGetValue<long>(out var whole)
             ? whole
             : null;
 
@@ -37,7 +40,8 @@ internal static class Tree
     /// <summary>The same without those of subqueries.</summary>
     public static IEnumerable<JsonObject> NodesOutsideSubqueries(this JsonNode? node) => node switch
     {
-        JsonObject tree => tree.Class() == "SUBQUERY" ? [] : tree.SelectMany(property => property.Value.NodesOutsideSubqueries()).Prepend(tree),
+        JsonObject tree =>
+            tree.Class() == "SUBQUERY" ? [] : tree.SelectMany(property => property.Value.NodesOutsideSubqueries()).Prepend(tree),
         JsonArray items => items.SelectMany(NodesOutsideSubqueries),
         _ => [],
     };
@@ -64,7 +68,8 @@ internal static class Tree
         return [.. above.SelectMany(outer => outer["cte_map"]?.Items("map").TakeWhile(query => !above.Contains(query)) ?? [])];
     }
 
-    public static JsonObject Column(string name) => new() { ["class"] = "COLUMN_REF", ["type"] = "COLUMN_REF", ["column_names"] = new JsonArray(name) };
+    public static JsonObject Column(string name) =>
+        new() { ["class"] = "COLUMN_REF", ["type"] = "COLUMN_REF", ["column_names"] = new JsonArray(name) };
 
     public static JsonObject Constant(string text) => Constant("VARCHAR", text);
 
@@ -100,7 +105,8 @@ internal static class Tree
     };
 
     /// <summary>The expression, or 0 where it is NULL.</summary>
-    public static JsonObject OrZero(JsonNode expression) => new() { ["class"] = "OPERATOR", ["type"] = "OPERATOR_COALESCE", ["children"] = new JsonArray(expression, Constant("INTEGER", 0)) };
+    public static JsonObject OrZero(JsonNode expression) =>
+        new() { ["class"] = "OPERATOR", ["type"] = "OPERATOR_COALESCE", ["children"] = new JsonArray(expression, Constant("INTEGER", 0)) };
 
     public static JsonObject If(JsonNode condition, JsonNode then, JsonNode otherwise) => new()
     {
@@ -110,7 +116,8 @@ internal static class Tree
         ["else_expr"] = otherwise,
     };
 
-    public static JsonObject Compare(string type, JsonNode left, JsonNode right) => new() { ["class"] = "COMPARISON", ["type"] = type, ["left"] = left, ["right"] = right };
+    public static JsonObject Compare(string type, JsonNode left, JsonNode right) =>
+        new() { ["class"] = "COMPARISON", ["type"] = type, ["left"] = left, ["right"] = right };
 
     /// <summary>The condition that all of these hold; null when there are none.</summary>
     public static JsonNode? All(IReadOnlyList<JsonNode> conditions) => conditions switch
@@ -122,9 +129,16 @@ internal static class Tree
 
     /// <summary>Whether a column is one of these texts, or none of them.</summary>
     public static JsonObject In(string column, IEnumerable<string> texts, bool isOne) =>
-        new() { ["class"] = "OPERATOR", ["type"] = isOne ? "COMPARE_IN" : "COMPARE_NOT_IN", ["children"] = new JsonArray([Column(column), .. texts.Select(text => Constant(text))]) };
+        new()
+        {
+            ["class"] = "OPERATOR",
+            ["type"] = isOne ? "COMPARE_IN" : "COMPARE_NOT_IN",
+            ["children"] = new JsonArray([Column(column), .. texts.Select(text => Constant(text))]),
+        };
 
-    /// <summary>The node of a copy that is where this one is in its own tree. Parts of the copy that are not on the way may differ.</summary>
+    /// <summary>
+    /// The node of a copy that is where this one is in its own tree. Parts of the copy that are not on the way may differ.
+    /// </summary>
     public static JsonObject PlaceIn(this JsonNode node, JsonObject copy)
     {
         var path = new Stack<object>();
@@ -143,7 +157,8 @@ internal static class Tree
 
         JsonNode? Within(JsonNode? value) => value switch
         {
-            JsonObject inner when inner.Class() is not null => rewrite(inner) is var rewritten && inner.Text("alias") is { Length: > 0 } alias ? rewritten.Named(alias) : rewritten,
+            JsonObject inner when inner.Class() is not null =>
+                rewrite(inner) is var rewritten && inner.Text("alias") is { Length: > 0 } alias ? rewritten.Named(alias) : rewritten,
             JsonObject other => new JsonObject(other.Select(property => KeyValuePair.Create(property.Key, Within(property.Value)))),
             JsonArray items => new JsonArray([.. items.Select(Within)]),
             _ => value?.DeepClone(),
@@ -156,7 +171,9 @@ internal static class Tree
     /// <param name="keys">Some of these.</param>
     /// <param name="buckets">How many values the further column has, from 0 on.</param>
     public static JsonObject WithBucket(this JsonObject query, IEnumerable<string> columns, IEnumerable<string> keys, int buckets) =>
-        QueryTree.Select([QueryTree.Star(), Bucket(keys.Select(Column), buckets)], Subquery(query, "cluster part", new JsonArray([.. columns.Select(name => (JsonNode)name)])));
+        QueryTree.Select(
+            [QueryTree.Star(), Bucket(keys.Select(Column), buckets)],
+            Subquery(query, "cluster part", new JsonArray([.. columns.Select(name => (JsonNode)name)])));
 
     /// <summary>A number below a limit, the same for the same values.</summary>
     public static JsonObject Bucket(IEnumerable<JsonNode> values, int buckets) =>
@@ -169,7 +186,9 @@ internal static class Tree
     {
         select["aggregate_handling"] = "STANDARD_HANDLING";
         select["group_expressions"] = new JsonArray([.. Enumerable.Range(0, count).Select(Position)]);
-        select["group_sets"] = count == 0 ? new JsonArray() : new JsonArray(new JsonArray([.. Enumerable.Range(0, count).Select(index => (JsonNode)index)]));
+        select["group_sets"] = count == 0
+            ? new JsonArray()
+            : new JsonArray(new JsonArray([.. Enumerable.Range(0, count).Select(index => (JsonNode)index)]));
     }
 
     public static JsonObject Table(string name) => new() { ["type"] = "BASE_TABLE", ["table_name"] = name };
@@ -192,7 +211,13 @@ internal static class Tree
     }
 
     private static JsonObject Constant(string type, JsonValue value) =>
-        new() { ["class"] = "CONSTANT", ["type"] = "VALUE_CONSTANT", ["value"] = new JsonObject { ["type"] = new JsonObject { ["id"] = type, ["type_info"] = null }, ["is_null"] = false, ["value"] = value } };
+        new()
+        {
+            ["class"] = "CONSTANT",
+            ["type"] = "VALUE_CONSTANT",
+            ["value"] =
+                new JsonObject { ["type"] = new JsonObject { ["id"] = type, ["type_info"] = null }, ["is_null"] = false, ["value"] = value }
+        };
 
     private static JsonObject Constant(string type, long value) => Constant(type, JsonValue.Create(value));
 

@@ -5,8 +5,8 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Splitting;
 
 /// <summary>
-/// Splits a query with window functions: each part gives, row by row, the values that these and the rest of the query take. The last step is the query over
-/// these values. It can be shared by what all windows are partitioned by.
+/// Splits a query with window functions: each part gives, row by row, the values that these and the rest of the query take. The last step
+/// is the query over these values. It can be shared by what all windows are partitioned by.
 /// </summary>
 internal sealed class WindowSteps
 {
@@ -24,7 +24,11 @@ internal sealed class WindowSteps
     public WindowSteps(QueryAnalysis query)
     {
         (_query, _root, _names) = (query, query.Query, new ColumnNames(query));
-        _windows = [.. new[] { _root["select_list"], _root["qualify"], _root["modifiers"] }.SelectMany(Tree.NodesOutsideSubqueries).Where(node => node.Class() == "WINDOW")];
+        _windows =
+        [
+            .. new[] { _root["select_list"], _root["qualify"], _root["modifiers"] }.SelectMany(Tree.NodesOutsideSubqueries)
+                .Where(node => node.Class() == "WINDOW"),
+        ];
     }
 
     /// <summary>Whether the query has window functions.</summary>
@@ -33,7 +37,9 @@ internal sealed class WindowSteps
     public Steps? Split(out string? obstacle)
     {
         // What all windows are partitioned by.
-        var keys = _windows[0].Items("partitions").Where(key => _windows.TrueForAll(window => window.Items("partitions").Any(other => _names.Key(other) == _names.Key(key)))).ToList();
+        var keys = _windows[0].Items("partitions")
+            .Where(key => _windows.TrueForAll(window => window.Items("partitions").Any(other => _names.Key(other) == _names.Key(key))))
+            .ToList();
         _obstacle = Limits.Obstacle(_root) ?? (keys.Count == 0 ? "its window functions have no PARTITION BY in common" : null);
         var items = Items().ToList();
         if (items.Count != _query.Columns.Count)
@@ -43,18 +49,22 @@ internal sealed class WindowSteps
 
         if (_obstacle is null)
         {
-            var merge = QueryTree.Select(items.Select((item, i) => Rewrite(item, isSelected: true).Named(_query.Columns[i].Name)), Tree.Table(WorkerRequest.StoredTable));
+            var merge = QueryTree.Select(
+                items.Select((item, i) => Rewrite(item, isSelected: true).Named(_query.Columns[i].Name)),
+                Tree.Table(WorkerRequest.StoredTable));
             merge["qualify"] = _root["qualify"] is JsonObject qualify ? Rewrite(qualify, isSelected: false) : null;
             foreach (var modifier in _root.Items("modifiers"))
             {
-                merge["modifiers"]!.AsArray().Add(modifier.Type() == "ORDER_MODIFIER" ? modifier.WithInner(by => SortedBy(by, items)) : modifier.DeepClone());
+                merge["modifiers"]!.AsArray()
+                    .Add(modifier.Type() == "ORDER_MODIFIER" ? modifier.WithInner(by => SortedBy(by, items)) : modifier.DeepClone());
             }
 
             var columns = keys.Select(key => Rewrite(key, isSelected: true).PlainColumn()).ToList();
             if (_obstacle is null && columns.TrueForAll(column => column is not null))
             {
                 obstacle = null;
-                return new Steps(Part(), [.. Enumerable.Range(0, _values.Count).Select(Value)], merge, "each part gives the values of its rows, and the window functions take these")
+                return new Steps(Part(), [.. Enumerable.Range(0, _values.Count).Select(Value)], merge,
+                    "each part gives the values of its rows, and the window functions take these")
                 {
                     GivesValues = true,
                     Keys = [.. columns.Select(column => column!)],
@@ -112,7 +122,8 @@ internal sealed class WindowSteps
             return by.DeepClone().AsObject();
         }
 
-        return by.PlainColumn() is { } name && items.FindIndex(item => string.Equals(item.Text("alias"), name, StringComparison.OrdinalIgnoreCase)) is >= 0 and var place
+        return by.PlainColumn() is { } name
+            && items.FindIndex(item => string.Equals(item.Text("alias"), name, StringComparison.OrdinalIgnoreCase)) is >= 0 and var place
             ? Tree.Position(place)
             : Rewrite(by, isSelected: false);
     }
@@ -123,7 +134,9 @@ internal sealed class WindowSteps
     private JsonObject Rewrite(JsonObject expression, bool isSelected)
     {
         var nodes = expression.Nodes().ToList();
-        if (!isSelected && nodes.Find(node => node.PlainColumn() is { } name && _names.IsInput(name) && _names.Named(name).Any(place => _names.Key(_names.Items[place]) != _names.Key(node))) is { } twice)
+        if (!isSelected
+            && nodes.Find(node => node.PlainColumn() is { } name && _names.IsInput(name)
+                && _names.Named(name).Any(place => _names.Key(_names.Items[place]) != _names.Key(node))) is { } twice)
         {
             return Refuse($"{twice.PlainColumn()} names a column of a table and another one of the result");
         }
@@ -140,11 +153,14 @@ internal sealed class WindowSteps
                 : expression.DeepClone().AsObject();
         }
 
-        return expression.Class() is "SUBQUERY" or "LAMBDA" ? Refuse("it has a subquery or a lambda over window functions") : expression.WithInner(inner => Rewrite(inner, isSelected));
+        return expression.Class() is "SUBQUERY" or "LAMBDA"
+            ? Refuse("it has a subquery or a lambda over window functions")
+            : expression.WithInner(inner => Rewrite(inner, isSelected));
     }
 
     /// <summary>Whether an expression is a name that the query gives to one of its columns.</summary>
-    private bool IsAlias(JsonObject expression) => expression.PlainColumn() is { } name && !_names.IsInput(name) && _names.Named(name).Count > 0;
+    private bool IsAlias(JsonObject expression) =>
+        expression.PlainColumn() is { } name && !_names.IsInput(name) && _names.Named(name).Count > 0;
 
     private JsonObject Add(JsonObject value)
     {

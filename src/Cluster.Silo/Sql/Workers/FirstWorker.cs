@@ -5,10 +5,15 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Sql.Workers;
 
-/// <summary>Starts a query worker with the silo, where <see cref="ClusterSqlOptions.KeepWorker"/> asks for it. A small query compiles the worker's code.</summary>
-internal sealed partial class FirstWorker(QueryWorkers workers, IOptions<ClusterSqlOptions> options, ILogger<FirstWorker> logger) : BackgroundService
+/// <summary>
+/// Starts a query worker with the silo, where <see cref="ClusterSqlOptions.KeepWorker"/> asks for it. A small query compiles the worker's
+/// code.
+/// </summary>
+internal sealed partial class FirstWorker(QueryWorkers workers, IOptions<ClusterSqlOptions> options, ILogger<FirstWorker> logger)
+    : BackgroundService
 {
-    private const string Query = "SELECT range::VARCHAR AS name, count(*), sum(range), avg(range) FROM range(2) GROUP BY name ORDER BY name";
+    private const string Query =
+        "SELECT range::VARCHAR AS name, count(*), sum(range), avg(range) FROM range(2) GROUP BY name ORDER BY name";
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

@@ -6,17 +6,22 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Workers;
 
 /// <summary>
-/// A process that runs queries for this silo. It answers over its standard input and output, which nobody else has, and ends when they close: with the
-/// silo, however that ends.
+/// A process that runs queries for this silo. It answers over its standard input and output, which nobody else has, and ends when they
+/// close: with the silo, however that ends.
 /// </summary>
 internal sealed class QueryWorker : IDisposable
 {
     /// <summary>How the name of a worker's <see cref="Folder"/> begins.</summary>
     public const string FolderPrefix = "cluster-query-";
 
-    /// <summary>What a worker gets of the silo's environment. The rest, such as connection strings, is nothing that a query should see.</summary>
+    /// <summary>
+    /// What a worker gets of the silo's environment. The rest, such as connection strings, is nothing that a query should see.
+    /// </summary>
     private static readonly string[] Environment =
-        ["PATH", "HOME", "USERPROFILE", "SystemRoot", "TEMP", "TMP", "TMPDIR", "DOTNET_ROOT", "DOTNET_ROOT_X64", "DOTNET_ROOT_ARM64", "LD_LIBRARY_PATH"];
+        [
+            "PATH", "HOME", "USERPROFILE", "SystemRoot", "TEMP", "TMP", "TMPDIR", "DOTNET_ROOT", "DOTNET_ROOT_X64", "DOTNET_ROOT_ARM64",
+            "LD_LIBRARY_PATH",
+        ];
 
     private readonly Process _process;
 
@@ -41,7 +46,12 @@ internal sealed class QueryWorker : IDisposable
         }
 
         var folder = Directory.CreateTempSubdirectory(FolderPrefix).FullName;
-        var start = new ProcessStartInfo(DotnetHost(), [program, folder]) { RedirectStandardInput = true, RedirectStandardOutput = true, CreateNoWindow = true };
+        var start = new ProcessStartInfo(DotnetHost(), [program, folder])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            CreateNoWindow = true,
+        };
         foreach (var name in start.Environment.Keys.Except(Environment, StringComparer.OrdinalIgnoreCase).ToArray())
         {
             start.Environment.Remove(name);
@@ -66,7 +76,8 @@ internal sealed class QueryWorker : IDisposable
         using var kill = cancellationToken.Register(Kill);
         try
         {
-            await new WorkerFrame(WorkerFrameKind.Request, request.ToBytes()).WriteAsync(_process.StandardInput.BaseStream, cancellationToken).ConfigureAwait(false);
+            await new WorkerFrame(WorkerFrameKind.Request, request.ToBytes())
+                .WriteAsync(_process.StandardInput.BaseStream, cancellationToken).ConfigureAwait(false);
             return await WorkerFrame.ReadAsync(_process.StandardOutput.BaseStream, cancellationToken).ConfigureAwait(false);
         }
         catch (IOException e)
@@ -82,7 +93,9 @@ internal sealed class QueryWorker : IDisposable
             }
 
             throw new WorkerFailedException(
-                $"The query ended its worker process (exit code {_process.ExitCode}), most likely for lack of memory on the silo's machine. Other queries and the silo go on.", e);
+                $"The query ended its worker process (exit code {_process.ExitCode}), most likely for lack of memory on the silo's "
+                    + $"machine. Other queries and the silo go on.",
+                e);
         }
     }
 

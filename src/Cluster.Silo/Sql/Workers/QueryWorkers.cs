@@ -7,8 +7,8 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Sql.Workers;
 
 /// <summary>
-/// The query workers of this silo. Each runs one query at a time, so that a query which exhausts or crashes its process fails alone, and one that is
-/// cancelled ends with its process. A worker that has done well is used again.
+/// The query workers of this silo. Each runs one query at a time, so that a query which exhausts or crashes its process fails alone, and
+/// one that is cancelled ends with its process. A worker that has done well is used again.
 /// </summary>
 internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProvider time, FileGuard? files = null) : IDisposable
 {
@@ -54,8 +54,9 @@ internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProv
     /// <param name="asked">What is asked about it, made of the request to run it.</param>
     /// <param name="cancellationToken">Ends the worker.</param>
     /// <exception cref="OperationCanceledException">It was cancelled, or the silo stops; its worker has been ended.</exception>
-    public Task<WorkerFrame> AskAsync(SqlQuestion question, Func<WorkerRequest, WorkerRequest> asked, CancellationToken cancellationToken) =>
-        UseAsync(question, (worker, request, stop) => worker.AskAsync(asked(request), stop), Failure, cancellationToken);
+    public Task<WorkerFrame> AskAsync(
+        SqlQuestion question, Func<WorkerRequest, WorkerRequest> asked, CancellationToken cancellationToken) =>
+            UseAsync(question, (worker, request, stop) => worker.AskAsync(asked(request), stop), Failure, cancellationToken);
 
     /// <summary>Does something with a worker that nobody else uses meanwhile.</summary>
     /// <param name="question">The query.</param>
@@ -64,7 +65,10 @@ internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProv
     /// <param name="cancellationToken">Ends the worker.</param>
     /// <exception cref="OperationCanceledException">It was cancelled, or the silo stops; its worker has been ended.</exception>
     public async Task<T> UseAsync<T>(
-        SqlQuestion question, Func<QueryWorker, WorkerRequest, CancellationToken, Task<T>> work, Func<string, T> failure, CancellationToken cancellationToken)
+        SqlQuestion question,
+        Func<QueryWorker, WorkerRequest, CancellationToken, Task<T>> work,
+        Func<string, T> failure,
+        CancellationToken cancellationToken)
     {
         await _places.WaitAsync(cancellationToken).ConfigureAwait(false);
         Interlocked.Increment(ref _running);
@@ -79,9 +83,12 @@ internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProv
             worker = null;
             return result;
         }
-        catch (OperationCanceledException) when (limit.IsCancellationRequested && !cancellationToken.IsCancellationRequested && !_closing.IsCancellationRequested)
+        catch (OperationCanceledException)
+            when (limit.IsCancellationRequested && !cancellationToken.IsCancellationRequested && !_closing.IsCancellationRequested)
         {
-            return failure($"The query was stopped after {_options.TimeLimit}, the longest that one may run ({ClusterSqlOptions.SectionName}:{nameof(ClusterSqlOptions.TimeLimit)}).");
+            return failure(
+                $"The query was stopped after {_options.TimeLimit}, the longest that one may run "
+                + $"({ClusterSqlOptions.SectionName}:{nameof(ClusterSqlOptions.TimeLimit)}).");
         }
         catch (WorkerFailedException e)
         {

@@ -2,7 +2,8 @@ namespace Cluster.Silo.Storage.Log;
 
 /// <summary>The disk is full. The record was not appended, surely; the log goes on taking records as soon as there is room.</summary>
 internal sealed class LogFullException(string path, Exception innerException)
-    : IOException($"No room for the log in {path}: {innerException.Message}. The record was not appended; free space and try again.", innerException)
+    : IOException(
+        $"No room for the log in {path}: {innerException.Message}. The record was not appended; free space and try again.", innerException)
 {
     private const int LinuxNoSpace = 28;
     private const int LinuxQuota = 122;

@@ -51,7 +51,8 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, boo
         var name = LogFileNames.Snapshot(_snapshot);
         using (var file = directory.Open(name))
         {
-            var header = ReadHeader(file, LogHeader.FileKind.Snapshot, _snapshot) ?? throw Corrupt(name, 0, "its header is not that of this snapshot");
+            var header = ReadHeader(file, LogHeader.FileKind.Snapshot, _snapshot)
+                ?? throw Corrupt(name, 0, "its header is not that of this snapshot");
             _identity = header.Identity;
             var reader = new BatchReader(file, header.Identity);
             var next = 1L;
@@ -82,7 +83,9 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, boo
         }
     }
 
-    /// <summary>A segment takes its first batch only after its header was synced: one without a header and without batches never held any.</summary>
+    /// <summary>
+    /// A segment takes its first batch only after its header was synced: one without a header and without batches never held any.
+    /// </summary>
     private void DropUnbornSegment()
     {
         if (_segments.Count == 0)
@@ -108,7 +111,8 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, boo
         using var file = directory.Open(name);
         var reader = ReplaySegment(file, name, first);
         if (reader.EndOfContent() > reader.Offset)
-            throw Corrupt(name, reader.Offset, $"the batch that begins with record {_last + 1} is damaged in a segment that had been closed");
+            throw Corrupt(
+                name, reader.Offset, $"the batch that begins with record {_last + 1} is damaged in a segment that had been closed");
     }
 
     private RecoveredLog ReplayLastSegment(long first)
@@ -120,7 +124,8 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, boo
             var reader = ReplaySegment(file, name, first);
             var end = reader.EndOfContent();
             if (end > reader.Offset && reader.FindLaterBatch(_last + 1) is { } later)
-                throw Corrupt(name, reader.Offset, $"the batch that begins with record {_last + 1} is damaged, yet a later batch stands at offset {later}");
+                throw Corrupt(name, reader.Offset,
+                    $"the batch that begins with record {_last + 1} is damaged, yet a later batch stands at offset {later}");
             if (_last < _snapshot)
                 throw Missing(_last + 1);
 
@@ -223,10 +228,13 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, boo
     private static LogHeader? ReadHeader(ILogFile file, LogHeader.FileKind kind, long sequence)
     {
         var bytes = new byte[LogHeader.Bytes];
-        return file.Read(0, bytes) == bytes.Length && LogHeader.TryRead(bytes, kind, out var header) && header.Sequence == sequence ? header : null;
+        return file.Read(0, bytes) == bytes.Length && LogHeader.TryRead(bytes, kind, out var header) && header.Sequence == sequence
+            ? header
+            : null;
     }
 
     private LogCorruptException Corrupt(string name, long offset, string detail) => new(Path.Combine(directory.Path, name), offset, detail);
 
-    private LogCorruptException Missing(long sequence) => Corrupt(LogFileNames.Segment(sequence), 0, $"the records from {sequence} on are missing");
+    private LogCorruptException Missing(long sequence) =>
+        Corrupt(LogFileNames.Segment(sequence), 0, $"the records from {sequence} on are missing");
 }

@@ -10,8 +10,8 @@ internal sealed partial class WriteAheadLog
     /// </param>
     /// <returns>A sequence not lower than the record's own; everything up to it is durable.</returns>
     /// <remarks>
-    /// Calls that do not overlap are recovered in their order. While more than <see cref="WriteAheadLogOptions.MaxPendingBytes"/> wait to be
-    /// synced, appends wait in line.
+    /// Calls that do not overlap are recovered in their order. While more than <see cref="WriteAheadLogOptions.MaxPendingBytes"/> wait to
+    /// be synced, appends wait in line.
     /// </remarks>
     /// <exception cref="ArgumentException">The record is larger than the log's bound for pending bytes.</exception>
     /// <exception cref="LogFullException">The disk is full; the record is surely not appended.</exception>
@@ -20,13 +20,16 @@ internal sealed partial class WriteAheadLog
         AppendAsync(stream, payload.Span, canWait: false, cancellationToken);
 
     /// <summary>
-    /// Appends a record for which nobody waits, or not yet: it is written with the next one for which somebody does, when <see cref="Hurry(Task)"/> is called, or after a second.
+    /// Appends a record for which nobody waits, or not yet: it is written with the next one for which somebody does, when
+    /// <see cref="Hurry(Task)"/> is called, or after a second.
     /// </summary>
     /// <inheritdoc cref="AppendAsync(byte, ReadOnlyMemory{byte}, CancellationToken)"/>
     public Task<long> AppendLaterAsync(byte stream, ReadOnlySpan<byte> payload, CancellationToken cancellationToken = default) =>
         AppendAsync(stream, payload, canWait: true, cancellationToken);
 
-    /// <summary>Has what an append is waiting for written as soon as may be. Who appends many records and then calls this has them share one sync.</summary>
+    /// <summary>
+    /// Has what an append is waiting for written as soon as may be. Who appends many records and then calls this has them share one sync.
+    /// </summary>
     /// <param name="durable">The task of the append.</param>
     public void Hurry(Task durable)
     {
@@ -39,7 +42,8 @@ internal sealed partial class WriteAheadLog
     }
 
     /// <summary>
-    /// Hurries an append, and may end on the log's own thread after it: that saves waking another thread for each sync. The caller must not block there, and still awaits the append for its outcome.
+    /// Hurries an append, and may end on the log's own thread after it: that saves waking another thread for each sync. The caller must not
+    /// block there, and still awaits the append for its outcome.
     /// </summary>
     /// <param name="durable">The task of the append.</param>
     public Task HurryAsync(Task durable)
@@ -96,7 +100,9 @@ internal sealed partial class WriteAheadLog
     {
         var size = LogBatch.SizeOf(payload.Length);
         if (size > _options.MaxPendingBytes)
-            throw new ArgumentException($"A record of {payload.Length} bytes is larger than the {_options.MaxPendingBytes} bytes that may be pending.", nameof(payload));
+            throw new ArgumentException(
+                $"A record of {payload.Length} bytes is larger than the {_options.MaxPendingBytes} bytes that may be pending.",
+                nameof(payload));
         durable = _filling.Durable.Task;
         if (_pendingBytes + size > _options.MaxPendingBytes)
             return false;

@@ -8,7 +8,10 @@ internal sealed partial class WriteAheadLog
     /// <summary>How long a record waits for which nobody does.</summary>
     private static readonly TimeSpan AtMostWaits = TimeSpan.FromSeconds(1);
 
-    /// <summary>Whether the flushing thread waits without a limit, as it does after a second without records. Only then must a record that can wait wake it.</summary>
+    /// <summary>
+    /// Whether the flushing thread waits without a limit, as it does after a second without records. Only then must a record that can wait
+    /// wake it.
+    /// </summary>
     private bool _isAsleep;
 
     // Touched by the flushing thread alone, but for _last, which others read.
@@ -178,7 +181,9 @@ internal sealed partial class WriteAheadLog
         }
     }
 
-    /// <summary>Has the segment go on with zeros when the batch that ends here made it longer; they become durable along with the batch.</summary>
+    /// <summary>
+    /// Has the segment go on with zeros when the batch that ends here made it longer; they become durable along with the batch.
+    /// </summary>
     private void Prepare(long end)
     {
         if (end <= _prepared)

@@ -4,10 +4,13 @@ namespace Cluster.Silo.Storage.Log;
 
 internal sealed partial class WriteAheadLog
 {
-    [LoggerMessage(Level = LogLevel.Information, Message = "Log {Path} opened at record {Last} (snapshot through {Snapshot}, new: {Created})")]
+    [LoggerMessage(
+        Level = LogLevel.Information, Message = "Log {Path} opened at record {Last} (snapshot through {Snapshot}, new: {Created})")]
     private static partial void LogOpened(ILogger logger, string path, long last, long snapshot, bool created);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Log {Path}: cut {Bytes} bytes of a batch that was being written at a crash; it goes on after record {Last}")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Log {Path}: cut {Bytes} bytes of a batch that was being written at a crash; it goes on after record {Last}")]
     private static partial void LogTailCut(ILogger logger, string path, long bytes, long last);
 
     [LoggerMessage(Level = LogLevel.Critical, Message = "Log {Path} failed and takes no more records until it is opened again")]

@@ -28,7 +28,9 @@ internal sealed partial class WriteAheadLog
     /// <returns>Completes when the snapshot is durable. Until then, and if it fails, the log recovers from what it had before.</returns>
     /// <exception cref="InvalidOperationException">Another snapshot is being saved.</exception>
     /// <exception cref="LogFullException">There is no room for the snapshot; the log is as before.</exception>
-    /// <exception cref="IOException">The snapshot could not be written; the log is as before, unless it is a <see cref="LogFailedException"/>.</exception>
+    /// <exception cref="IOException">
+    /// The snapshot could not be written; the log is as before, unless it is a <see cref="LogFailedException"/>.
+    /// </exception>
     /// <exception cref="LogFailedException">The log failed.</exception>
     public Task SaveSnapshotAsync(Func<IEnumerable<LogRecord>> capture, CancellationToken cancellationToken = default)
     {

@@ -79,7 +79,8 @@ internal sealed partial class WriteAheadLog : IAsyncDisposable
         Open(directory, options, replay, logger, flushes: true);
 
     /// <summary>For tests: without a flusher of its own, the log writes only when <see cref="FlushPending"/> is called.</summary>
-    internal static WriteAheadLog Open(ILogDirectory directory, WriteAheadLogOptions options, LogReplay replay, ILogger logger, bool flushes)
+    internal static WriteAheadLog Open(
+        ILogDirectory directory, WriteAheadLogOptions options, LogReplay replay, ILogger logger, bool flushes)
     {
         Validator.ValidateObject(options, new ValidationContext(options), validateAllProperties: true);
         try
@@ -100,7 +101,9 @@ internal sealed partial class WriteAheadLog : IAsyncDisposable
     /// <summary>The owner has drawn its conclusions from <see cref="RecoveredLog.Start"/>: the next start stands for itself.</summary>
     public void ForgetStart() => LogStart.Forget(_directory);
 
-    /// <summary>Writes and syncs what was appended so far, then closes the files; a snapshot that is being saved is given up or finished first.</summary>
+    /// <summary>
+    /// Writes and syncs what was appended so far, then closes the files; a snapshot that is being saved is given up or finished first.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         lock (_gate)

@@ -10,8 +10,8 @@ internal sealed class WriteAheadLogOptions
     public long SegmentBytes { get; set; } = 64L << 20;
 
     /// <summary>
-    /// How many zeros are written behind a batch for which the segment had to grow, in bytes; 1 MiB by default, 0 for none. A sync of what is written over them has
-    /// no new length or place of a block to make durable besides: on ext4 it took 1.8 ms in place of 3.0.
+    /// How many zeros are written behind a batch for which the segment had to grow, in bytes; 1 MiB by default, 0 for none. A sync of what
+    /// is written over them has no new length or place of a block to make durable besides: on ext4 it took 1.8 ms in place of 3.0.
     /// </summary>
     [Range(0, 64 << 20)]
     public int PreparedBytes { get; set; } = 1 << 20;

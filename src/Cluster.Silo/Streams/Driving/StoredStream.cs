@@ -10,7 +10,8 @@ namespace Cluster.Silo.Streams.Driving;
 internal sealed record StoredStream(StreamPlan Plan, DateTimeOffset StartedAt, StreamRecord Record);
 
 /// <summary>
-/// A stream's document in the grain storage. Every write is ETag-checked, so of two drivers only one goes on. It does not belong to the grain's scheduler, as the driver does not.
+/// A stream's document in the grain storage. Every write is ETag-checked, so of two drivers only one goes on. It does not belong to the
+/// grain's scheduler, as the driver does not.
 /// </summary>
 internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeProvider time, ILogger logger)
 {
@@ -27,8 +28,8 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
     }
 
     /// <summary>
-    /// Writes the document, again and again while the storage fails. False when another driver has written. A write that failed may have taken effect: the next one then finds another
-    /// ETag, and reading tells whether the document is this driver's own.
+    /// Writes the document, again and again while the storage fails. False when another driver has written. A write that failed may have
+    /// taken effect: the next one then finds another ETag, and reading tells whether the document is this driver's own.
     /// </summary>
     public async Task<bool> WriteAsync(StoredStream next, CancellationToken cancellationToken)
     {

@@ -9,7 +9,8 @@ using Orleans.Concurrency;
 namespace Cluster.Silo.Streams.Driving;
 
 /// <summary>
-/// Has the driver of one stream while it runs. Should there be two activations for a moment, the one that stores a record first goes on, and the silos refuse the other.
+/// Has the driver of one stream while it runs. Should there be two activations for a moment, the one that stores a record first goes on,
+/// and the silos refuse the other.
 /// </summary>
 [Reentrant]
 [GrainType("stream")]
@@ -44,7 +45,8 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, IC
     public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         await _stopping.CancelAsync();
-        await _driving.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        await _driving.WaitAsync(cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public void Dispose()
@@ -179,7 +181,8 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, IC
         if (change.Dropped.Except(mayDrop).Any())
         {
             throw new ArgumentException(
-                $"The stream {Name} has another pipeline, and this one would drop: {string.Join("; ", change.Dropped.Select(piece => piece.Title))}. "
+                $"The stream {Name} has another pipeline, and this one would drop: "
+                + $"{string.Join("; ", change.Dropped.Select(piece => piece.Title))}. "
                 + "If that is meant, call PlanUpgradeAsync and ApplyAsync. Otherwise choose another name.");
         }
 
@@ -190,7 +193,9 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, IC
 
         if (Current!.Record.Results.Count > 0 && change.Changed.FirstOrDefault(piece => piece.Kind == PieceKind.Sink) is { } sink)
         {
-            throw new ArgumentException($"The stream {Name} has stopped with rows of the old type for the {sink.Title}. Let a build with that type publish them first.");
+            throw new ArgumentException(
+                $"The stream {Name} has stopped with rows of the old type for the {sink.Title}. "
+                + $"Let a build with that type publish them first.");
         }
 
         var (next, record) = change.Apply(Current.Record);
@@ -217,7 +222,8 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, IC
         }
     }
 
-    private async Task SaveAsync(StoredStream stream) => (_stream, _cluster) = (await _storage.WriteAsync(stream, _stopping.Token) ? stream : throw Conflict(), null);
+    private async Task SaveAsync(StoredStream stream) =>
+        (_stream, _cluster) = (await _storage.WriteAsync(stream, _stopping.Token) ? stream : throw Conflict(), null);
 
     private ClusterException Conflict()
     {

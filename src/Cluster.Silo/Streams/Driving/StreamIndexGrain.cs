@@ -7,11 +7,13 @@ namespace Cluster.Silo.Streams.Driving;
 
 /// <inheritdoc cref="IStreamIndexGrain"/>
 [GrainType("streamindex")]
-internal sealed class StreamIndexGrain([PersistentState("streams", "Default")] IPersistentState<StoredDocument> storage) : Grain, IStreamIndexGrain
+internal sealed class StreamIndexGrain([PersistentState("streams", "Default")] IPersistentState<StoredDocument> storage)
+    : Grain, IStreamIndexGrain
 {
     private IReadOnlyList<string> Names => storage.State.Json is { } json ? JsonSerializer.Deserialize<string[]>(json)! : [];
 
-    public Task AddAsync(string name, CancellationToken cancellationToken) => ChangeAsync(names => names.Contains(name) ? null : [.. names, name], cancellationToken);
+    public Task AddAsync(string name, CancellationToken cancellationToken) =>
+        ChangeAsync(names => names.Contains(name) ? null : [.. names, name], cancellationToken);
 
     public Task RemoveAsync(string name, CancellationToken cancellationToken) =>
         ChangeAsync(names => names.Contains(name) ? [.. names.Where(other => other != name)] : null, cancellationToken);

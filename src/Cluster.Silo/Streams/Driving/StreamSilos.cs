@@ -7,7 +7,8 @@ namespace Cluster.Silo.Streams.Driving;
 
 /// <summary>The cluster as the driver of a stream needs it.</summary>
 internal sealed class StreamSilos(
-    StoredStream stream, StreamStorage storage, StreamServices services, IClusterMembershipService membership, CancellationToken stopping) : IStreamSilos
+    StoredStream stream, StreamStorage storage, StreamServices services, IClusterMembershipService membership, CancellationToken stopping)
+        : IStreamSilos
 {
     /// <summary>An epoch's length.</summary>
     private static readonly TimeSpan Pace = TimeSpan.FromSeconds(1);
@@ -126,7 +127,8 @@ internal sealed class StreamSilos(
     public async Task<ShareAnswer> OpenAsync(string silo, StreamShare share) =>
         (await AskAsync(silo, host => host.OpenAsync(_plan, share)))?.Opened ?? new ShareAnswer(false);
 
-    public async Task<EpochReport?> EndAsync(string silo, EpochEnd end) => (await AskAsync(silo, host => host.EndAsync(stream.Plan.Name, end)))?.Report;
+    public async Task<EpochReport?> EndAsync(string silo, EpochEnd end) =>
+        (await AskAsync(silo, host => host.EndAsync(stream.Plan.Name, end)))?.Report;
 
     public Task LeftAsync(IReadOnlyList<string> silos)
     {

@@ -39,7 +39,8 @@ internal static class StreamStatuses
             Silos = record.Phase == StreamPhase.Running ? record.Silos.Length : 0,
             Inputs = record.Parts.Count,
             Lag = new TimeSpan(reports.Select(report => report.Reading.Lag).DefaultIfEmpty().Max()),
-            BackPressure = reports.Select(report => Math.Clamp((double)report.Reading.Blocked / report.Reading.Length, 0, 1)).DefaultIfEmpty().Max(),
+            BackPressure = reports.Select(report => Math.Clamp((double)report.Reading.Blocked / report.Reading.Length, 0, 1))
+                .DefaultIfEmpty().Max(),
             EpochTime = driver?.EpochTime ?? default,
             Stages = stages.Select((name, task) => new StreamStage(
                 name,

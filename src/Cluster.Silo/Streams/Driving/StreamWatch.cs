@@ -7,7 +7,8 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Silo.Streams.Driving;
 
 /// <summary>Sees to it that every stream that runs has a driver, and frees what this silo keeps of forgotten ones.</summary>
-internal sealed class StreamWatch(IGrainFactory grains, IClusterMembershipService membership, StreamServices services, EventKeeper keeper) : DriverWatch<string>(membership, services.Time)
+internal sealed class StreamWatch(IGrainFactory grains, IClusterMembershipService membership, StreamServices services, EventKeeper keeper)
+    : DriverWatch<string>(membership, services.Time)
 {
     protected override async Task<IReadOnlyList<string>> ListAsync(CancellationToken cancellationToken)
     {
@@ -16,7 +17,9 @@ internal sealed class StreamWatch(IGrainFactory grains, IClusterMembershipServic
         foreach (var logs in keeper.Logs().GroupBy(log => log.Split('/')[0]))
         {
             // The storage decides, not the grain: a stale activation would cost acknowledged events.
-            var stored = await new StreamStorage(grains.GetGrain<IStreamGrain>(logs.Key).GetGrainId(), services.Storage, services.Time, services.Logger).ReadAsync();
+            var stored = await new StreamStorage(
+                grains.GetGrain<IStreamGrain>(logs.Key).GetGrainId(), services.Storage, services.Time, services.Logger)
+                .ReadAsync();
             var inboxes = stored?.Plan.Of(PieceKind.Source).Select(stored.Plan.InboxOf) ?? [];
             foreach (var log in logs.Where(log => !inboxes.Contains(PushedEvent.Parts(log).Name)))
             {
@@ -27,7 +30,8 @@ internal sealed class StreamWatch(IGrainFactory grains, IClusterMembershipServic
         return names;
     }
 
-    protected override Task CallAsync(string name, CancellationToken cancellationToken) => grains.GetGrain<IStreamGrain>(name).GetStatusAsync(cancellationToken);
+    protected override Task CallAsync(string name, CancellationToken cancellationToken) =>
+        grains.GetGrain<IStreamGrain>(name).GetStatusAsync(cancellationToken);
 
     protected override void ListFailed(Exception exception) => services.Logger.WatchFailed(exception);
 

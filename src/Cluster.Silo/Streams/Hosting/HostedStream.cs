@@ -90,7 +90,8 @@ internal sealed class HostedStream : IAsyncDisposable
             senders = [.. _senders.Values];
         }
 
-        await Task.WhenAll([_reading, .. senders]).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll([_reading, .. senders])
+            .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         await _member.DisposeAsync();
     }
 
@@ -194,5 +195,6 @@ internal sealed class HostedStream : IAsyncDisposable
         }
     }
 
-    private void Changed() => Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+    private void Changed() =>
+        Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
 }

@@ -5,8 +5,8 @@ using Orleans.Services;
 namespace Cluster.Silo.Streams.Hosting;
 
 /// <summary>
-/// A silo's share of all streams: it reads sources, keeps the state of its key groups, and takes pairs from the other silos. It is addressed by silo, so a call goes to that
-/// incarnation of it or fails. All methods are safe to repeat.
+/// A silo's share of all streams: it reads sources, keeps the state of its key groups, and takes pairs from the other silos. It is
+/// addressed by silo, so a call goes to that incarnation of it or fails. All methods are safe to repeat.
 /// </summary>
 [Alias("Cluster.Streams.IStreamHost")]
 internal interface IStreamHost : IGrainService
@@ -37,4 +37,5 @@ internal interface IStreamHost : IGrainService
 /// <param name="Opened">Whether the run has begun.</param>
 /// <param name="Report">The epoch's report, or null when the silo is not in the run.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.HostAnswer")]
-internal sealed record HostAnswer([property: Id(0)] bool IsOver, [property: Id(1)] ShareAnswer? Opened = null, [property: Id(2)] EpochReport? Report = null);
+internal sealed record HostAnswer(
+    [property: Id(0)] bool IsOver, [property: Id(1)] ShareAnswer? Opened = null, [property: Id(2)] EpochReport? Report = null);

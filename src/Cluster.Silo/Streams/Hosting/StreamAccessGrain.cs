@@ -12,7 +12,8 @@ namespace Cluster.Silo.Streams.Hosting;
 /// <inheritdoc cref="IStreamAccessGrain"/>
 [StatelessWorker(1), Reentrant]
 [GrainType("streamaccess")]
-internal sealed class StreamAccessGrain(StreamServices services, StreamFinder finder, EventKeeper keeper, ViewReader views) : Grain, IStreamAccessGrain
+internal sealed class StreamAccessGrain(StreamServices services, StreamFinder finder, EventKeeper keeper, ViewReader views)
+    : Grain, IStreamAccessGrain
 {
     private const int LargestEvent = 1 << 20;
 
@@ -34,7 +35,9 @@ internal sealed class StreamAccessGrain(StreamServices services, StreamFinder fi
             {
                 try
                 {
-                    source.Check(content.Length <= LargestEvent ? content : throw new JsonException($"It has more than {LargestEvent >> 20} MiB. Push a reference to what is large."));
+                    source.Check(content.Length <= LargestEvent
+                        ? content
+                        : throw new JsonException($"It has more than {LargestEvent >> 20} MiB. Push a reference to what is large."));
                 }
                 catch (JsonException e)
                 {
@@ -47,13 +50,16 @@ internal sealed class StreamAccessGrain(StreamServices services, StreamFinder fi
         },
         cancellationToken);
 
-    public Task<ViewRows?> ReadViewAsync(string view, CancellationToken cancellationToken) => Task.Run(() => views.ReadAsync(view, cancellationToken), cancellationToken);
+    public Task<ViewRows?> ReadViewAsync(string view, CancellationToken cancellationToken) =>
+        Task.Run(() => views.ReadAsync(view, cancellationToken), cancellationToken);
 
     private static (int Number, StreamPiece Piece) Find(StreamPlan plan, string? input)
     {
         var inputs = plan.Of(PieceKind.Source).Index().Where(source => source.Item.Name is not null).ToList();
-        return inputs.FindAll(source => input is null || source.Item.Name == input) is [var only] ? only : throw new ArgumentException(inputs.Count == 0
-            ? $"The stream {plan.Name} takes no pushed events. Begin it with From(new PushedEvents<T>())."
-            : $"Name one of the inputs of the stream {plan.Name}: {string.Join(", ", inputs.Select(source => source.Item.Name))}.");
+        return inputs.FindAll(source => input is null || source.Item.Name == input) is [var only]
+            ? only
+            : throw new ArgumentException(inputs.Count == 0
+                ? $"The stream {plan.Name} takes no pushed events. Begin it with From(new PushedEvents<T>())."
+                : $"Name one of the inputs of the stream {plan.Name}: {string.Join(", ", inputs.Select(source => source.Item.Name))}.");
     }
 }

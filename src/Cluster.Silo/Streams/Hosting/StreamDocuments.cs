@@ -5,10 +5,11 @@ using Orleans.Storage;
 namespace Cluster.Silo.Streams.Hosting;
 
 /// <summary>
-/// A stream's documents in the grain storage that all silos share. Each is a state of its own, under the stream's name and its own. What the storage refuses is tried again until the
-/// stream stops.
+/// A stream's documents in the grain storage that all silos share. Each is a state of its own, under the stream's name and its own. What
+/// the storage refuses is tried again until the stream stops.
 /// </summary>
-internal sealed class StreamDocuments(string stream, IGrainStorage storage, TimeProvider time, ILogger logger, CancellationToken stopping) : IStreamDocuments
+internal sealed class StreamDocuments(string stream, IGrainStorage storage, TimeProvider time, ILogger logger, CancellationToken stopping)
+    : IStreamDocuments
 {
     private const string StateName = "stream-document";
     private static readonly GrainType Type = GrainType.Create("streamdocument");
@@ -34,7 +35,9 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
     });
 
     public async Task<byte[]> ReadAsync(string name) =>
-        await FindAsync(name) ?? throw new InvalidOperationException($"The stream's document {name} is not in the storage any more: a later run has taken over.");
+        await FindAsync(name)
+            ?? throw new InvalidOperationException(
+                $"The stream's document {name} is not in the storage any more: a later run has taken over.");
 
     /// <summary>The document, or null when it was deleted.</summary>
     public Task<byte[]?> FindAsync(string name) => RepeatAsync(async () =>

@@ -35,7 +35,10 @@ internal sealed class StreamFinder(IGrainFactory grains, TimeProvider time)
         return null;
 
         async Task<(StreamLocation, int)?> FindAsync(string name) => await LocateAsync(name, cancellationToken) is { } stream
-            && stream.Plan.Of(PieceKind.View).ToList().FindIndex(piece => view.Equals(piece.Name, StringComparison.OrdinalIgnoreCase)) is >= 0 and var number ? (stream, number) : null;
+            && stream.Plan.Of(PieceKind.View).ToList()
+                .FindIndex(piece => view.Equals(piece.Name, StringComparison.OrdinalIgnoreCase)) is >= 0 and var number
+                ? (stream, number)
+                : null;
     }
 
     private async Task<T> RepeatAsync<T>(Func<Task<T>> call, CancellationToken cancellationToken)

@@ -5,7 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Streams.Hosting;
 
 /// <inheritdoc cref="IStreamHost"/>
-internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, StreamServices services) : GrainService(id, silo, loggers), IStreamHost
+internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, StreamServices services)
+    : GrainService(id, silo, loggers), IStreamHost
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(3);
     private readonly Dictionary<string, HostedStream> _streams = [];
@@ -62,10 +63,14 @@ internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerF
         : Task.FromResult(new HostAnswer(true));
 
     public Task<Dictionary<int, long>> DeliverAsync(string stream, IReadOnlyList<StreamMessage> messages) =>
-        _streams.TryGetValue(stream, out var hosted) ? Task.Run(() => hosted.Receive(messages)) : Task.FromResult<Dictionary<int, long>>([]);
+        _streams.TryGetValue(stream, out var hosted)
+            ? Task.Run(() => hosted.Receive(messages))
+            : Task.FromResult<Dictionary<int, long>>([]);
 
     public Task<ViewRows?> ReadViewAsync(string stream, int view, long run, long epoch) =>
-        _streams.TryGetValue(stream, out var hosted) && hosted.Run == run ? hosted.ReadViewAsync(view, run, epoch) : Task.FromResult<ViewRows?>(null);
+        _streams.TryGetValue(stream, out var hosted) && hosted.Run == run
+            ? hosted.ReadViewAsync(view, run, epoch)
+            : Task.FromResult<ViewRows?>(null);
 
     public async Task CloseAsync(string stream, long run)
     {

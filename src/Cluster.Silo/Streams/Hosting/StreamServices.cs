@@ -90,7 +90,8 @@ internal sealed class StreamServices(
     {
         if (plan.Pieces.Length == 0)
         {
-            throw new ClusterException($"The stream {plan.Name} was stored by an unreleased version, in another format. Stop it, forget it, and start it again.");
+            throw new ClusterException(
+                $"The stream {plan.Name} was stored by an unreleased version, in another format. Stop it, forget it, and start it again.");
         }
     }
 

@@ -44,7 +44,8 @@ internal sealed class PostgresRowSource<T>(
     {
         await using var connection = await ConnectAsync(cancellationToken);
         var table = await PostgresTable.FindAsync(connection, rows.Table, cancellationToken)
-            ?? throw new ClusterException($"The database {connection.Database} has no table {rows.Table}. Create it, or name it with its schema.");
+            ?? throw new ClusterException(
+                $"The database {connection.Database} has no table {rows.Table}. Create it, or name it with its schema.");
         var key = table.Column(rows.Key);
         if (key.Type is not ("smallint" or "integer" or "bigint"))
         {

@@ -10,7 +10,8 @@ using Cluster.Streams.Pipelines;
 namespace Cluster.Silo.Streams.Inputs;
 
 /// <summary>Events that were pushed to the cluster under a name. What each silo took in since it started is a part.</summary>
-internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts hosts, TimeProvider time) : IStreamSource<T>, IForgettingSource
+internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts hosts, TimeProvider time)
+    : IStreamSource<T>, IForgettingSource
 {
     private HashSet<string> _filled = [];
 
@@ -25,7 +26,8 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
     }
 
     public ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken) =>
-        ValueTask.FromResult<IStreamReader<T>>(new Reader(hosts, time, part, position is null ? 0 : long.Parse(position, CultureInfo.InvariantCulture)));
+        ValueTask.FromResult<IStreamReader<T>>(
+            new Reader(hosts, time, part, position is null ? 0 : long.Parse(position, CultureInfo.InvariantCulture)));
 
     public async ValueTask ForgetAsync(string part, string position, CancellationToken cancellationToken)
     {
@@ -38,7 +40,8 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
     }
 
     /// <summary>The answers of all silos that can be reached.</summary>
-    private static async Task<IReadOnlyList<TAnswer>> AskAllAsync<TAnswer>(EventHosts hosts, Func<IEventHost, Task<TAnswer>> ask, CancellationToken cancellationToken)
+    private static async Task<IReadOnlyList<TAnswer>> AskAllAsync<TAnswer>(
+        EventHosts hosts, Func<IEventHost, Task<TAnswer>> ask, CancellationToken cancellationToken)
     {
         var asked = hosts.All.Values.Select(ask).ToList();
         await ((Task)Task.WhenAll(asked)).WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -115,7 +118,8 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
         }
 
         /// <summary>Asks the silo that took the events in, which has them all; when it is gone, the one that has the most.</summary>
-        private async Task<IReadOnlyList<PushedEvent>> FindAsync(int limit, TimeSpan wait, TimeSpan pauseWhenEnded, CancellationToken cancellationToken)
+        private async Task<IReadOnlyList<PushedEvent>> FindAsync(
+            int limit, TimeSpan wait, TimeSpan pauseWhenEnded, CancellationToken cancellationToken)
         {
             if (hosts.All.TryGetValue(PushedEvent.Parts(log).Silo, out var owner))
             {
@@ -123,7 +127,9 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
             }
 
             await Task.Delay(pauseWhenEnded, time, cancellationToken);
-            return (await AskAllAsync(hosts, host => host.ReadAsync(log, _position, limit, TimeSpan.Zero), cancellationToken)).MaxBy(events => events.Count) ?? [];
+            return (await AskAllAsync(hosts, host => host.ReadAsync(log, _position, limit, TimeSpan.Zero), cancellationToken))
+                .MaxBy(events => events.Count)
+                ?? [];
         }
     }
 }

@@ -29,11 +29,14 @@ internal static class PostgresText
         $"{Name(member.Name)} {TypeOf(RecordShape.TypeOf(member))}{(IsRequired(member) ? " NOT NULL" : "")}";
 
     private static bool IsRequired(MemberInfo member) =>
-        RecordShape.TypeOf(member) is var type && (type.IsValueType ? Nullable.GetUnderlyingType(type) is null : !CsvColumns.MayLack(member));
+        RecordShape.TypeOf(member) is var type
+            && (type.IsValueType ? Nullable.GetUnderlyingType(type) is null : !CsvColumns.MayLack(member));
 
     /// <summary>ProductId becomes product_id.</summary>
     private static string Name(string property) =>
-        string.Concat(property.Select((letter, i) => i > 0 && char.IsUpper(letter) && !char.IsUpper(property[i - 1]) ? $"_{letter}" : $"{letter}")).ToLowerInvariant();
+        string.Concat(
+            property.Select((letter, i) => i > 0 && char.IsUpper(letter) && !char.IsUpper(property[i - 1]) ? $"_{letter}" : $"{letter}"))
+            .ToLowerInvariant();
 
     private static string TypeOf(Type type)
     {

@@ -11,9 +11,9 @@ using Microsoft.Win32.SafeHandles;
 namespace Cluster.Silo.Streams.Outputs;
 
 /// <summary>
-/// A file that grows by what epochs publish. Beside it stands a mark, an empty file whose name has the newest epoch and the length that the file had after it. What a dead publisher left
-/// behind that length is the beginning of what is published again, so it stays, and nobody who reads the file sees a line twice. Two publishers of the same epoch write the same bytes to the
-/// same place.
+/// A file that grows by what epochs publish. Beside it stands a mark, an empty file whose name has the newest epoch and the length that the
+/// file had after it. What a dead publisher left behind that length is the beginning of what is published again, so it stays, and nobody
+/// who reads the file sees a line twice. Two publishers of the same epoch write the same bytes to the same place.
 /// If the file is rotated before the epoch is repeated, the mark holds the number of the epoch's items that the rotated file has.
 /// </summary>
 internal sealed class PublishedFile(string path, StreamOutput output, FileGuard? guard, ILogger? logger = null)
@@ -40,14 +40,16 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
 
         if (!Path.IsPathFullyQualified(path))
         {
-            throw new ResultException($"The output '{path}' is not an absolute path. Silos have working directories of their own, so give the whole path.");
+            throw new ResultException(
+                $"The output '{path}' is not an absolute path. Silos have working directories of their own, so give the whole path.");
         }
 
         ForgetRecent();
         guard?.CheckWrite(path);
         if (!Directory.Exists(_folder))
         {
-            throw new ResultException($"The folder of the output {path} does not exist on this silo. Create it, or mount it under the same path on all silos.");
+            throw new ResultException(
+                $"The folder of the output {path} does not exist on this silo. Create it, or mount it under the same path on all silos.");
         }
 
         var marks = Marks();
@@ -269,10 +271,14 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         $"The output {path} belongs to the stream output {other.Output}. Name another file. "
         + $"If that stream is gone for good, delete {PathOf(other)} and move the file away.");
 
-    private ResultException Unwritable(Exception e) => new($"The output {path} cannot be written: {e.Message} The silo's user needs to write to its folder, too.", e);
+    private ResultException Unwritable(Exception e) =>
+        new($"The output {path} cannot be written: {e.Message} The silo's user needs to write to its folder, too.", e);
 
     private List<Mark> Marks() =>
-        [.. Directory.EnumerateFiles(_folder, "*", new EnumerationOptions { AttributesToSkip = 0 }).Select(file => Read(Path.GetFileName(file))).OfType<Mark>()];
+        [
+            .. Directory.EnumerateFiles(_folder, "*", new EnumerationOptions { AttributesToSkip = 0 })
+                .Select(file => Read(Path.GetFileName(file))).OfType<Mark>(),
+        ];
 
     private string PathOf(Mark mark) =>
         Path.Combine(_folder, string.Create(CultureInfo.InvariantCulture, $"{_name}{mark.Output}.{mark.Epoch}.{mark.Length}{Suffix}"));
@@ -285,7 +291,8 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         }
 
         var parts = name[_name.Length..^Suffix.Length].Split('.');
-        return parts.Length > 3 && long.TryParse(parts[^2], CultureInfo.InvariantCulture, out var epoch) && long.TryParse(parts[^1], CultureInfo.InvariantCulture, out var length)
+        return parts.Length > 3 && long.TryParse(parts[^2], CultureInfo.InvariantCulture, out var epoch)
+            && long.TryParse(parts[^1], CultureInfo.InvariantCulture, out var length)
             ? new Mark(string.Join('.', parts[..^2]), epoch, length)
             : null;
     }

@@ -11,7 +11,8 @@ internal sealed class RegisterSink<T>(RegisterOutput<T> registers, StreamOutput 
     private static readonly TransactionOptions Patient = new() { Timeout = TimeSpan.FromMinutes(1) };
     private readonly Register<long> _published = cluster.Registers.Get<long>($"streams/{output}/published");
 
-    public async ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => (await _published.ReadAsync(cancellationToken: cancellationToken)).Value;
+    public async ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) =>
+        (await _published.ReadAsync(cancellationToken: cancellationToken)).Value;
 
     public ValueTask PublishAsync(long epoch, IReadOnlyList<KeyValuePair<string, T>> items, CancellationToken cancellationToken) =>
         PublishAsync(epoch, items, [], cancellationToken);

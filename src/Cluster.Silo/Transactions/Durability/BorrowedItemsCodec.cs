@@ -4,7 +4,10 @@ using Cluster.Silo.Transactions.Protocol;
 
 namespace Cluster.Silo.Transactions.Durability;
 
-/// <summary>The borrowed items as the value of one item of the home: their number, then participant, name and value of each. The layout is part of the files on disk.</summary>
+/// <summary>
+/// The borrowed items as the value of one item of the home: their number, then participant, name and value of each. The layout is part of
+/// the files on disk.
+/// </summary>
 internal static class BorrowedItemsCodec
 {
     [ThreadStatic]

@@ -6,7 +6,10 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Transactions.Durability;
 
-/// <summary>A participant's record as bytes: the layout, whether there are open promises, the stamp, and the rest. The layout is part of the files on disk.</summary>
+/// <summary>
+/// A participant's record as bytes: the layout, whether there are open promises, the stamp, and the rest. The layout is part of the files
+/// on disk.
+/// </summary>
 internal static class ParticipantRecordCodec
 {
     private const byte Layout = 2;
@@ -14,7 +17,9 @@ internal static class ParticipantRecordCodec
     /// <summary>Commits did not tell whether their coordinators know of them.</summary>
     private const byte LayoutBefore = 1;
 
-    /// <summary>The same bytes as <see cref="Layout"/>. Version 0.1.0 refuses them, and so never takes a <see cref="Loan.Mark"/> for a value.</summary>
+    /// <summary>
+    /// The same bytes as <see cref="Layout"/>. Version 0.1.0 refuses them, and so never takes a <see cref="Loan.Mark"/> for a value.
+    /// </summary>
     private const byte LayoutWithLoans = 3;
     private const int FlagsAt = 1;
     private const int OwnerAt = 10;
@@ -24,10 +29,12 @@ internal static class ParticipantRecordCodec
     private static ByteWriter? _writer;
 
     /// <summary>Whether a record has open promises, from its first bytes alone.</summary>
-    public static bool HasPromises(ReadOnlySpan<byte> bytes) => bytes.Length > FlagsAt && bytes[0] is Layout or LayoutBefore or LayoutWithLoans && (bytes[FlagsAt] & HasPromisesFlag) != 0;
+    public static bool HasPromises(ReadOnlySpan<byte> bytes) =>
+        bytes.Length > FlagsAt && bytes[0] is Layout or LayoutBefore or LayoutWithLoans && (bytes[FlagsAt] & HasPromisesFlag) != 0;
 
     /// <summary>The activation that wrote a record, from its first bytes alone; 0 if they are none of a record.</summary>
-    public static long OwnerOf(ReadOnlySpan<byte> bytes) => bytes.Length >= OwnerAt + sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(bytes[OwnerAt..]) : 0;
+    public static long OwnerOf(ReadOnlySpan<byte> bytes) =>
+        bytes.Length >= OwnerAt + sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(bytes[OwnerAt..]) : 0;
 
     public static byte[] Encode(ParticipantRecord record)
     {
@@ -101,19 +108,23 @@ internal static class ParticipantRecordCodec
         var promises = default(ArrayMap<SessionId, PreparedTransaction>);
         for (var count = reader.Read7BitEncodedInt(); count > 0; count--)
         {
-            var (transaction, session, rule, writers) = (ReadTransaction(reader), ReadSession(reader), (DecisionRule)reader.ReadByte(), ReadWriters(reader));
+            var (transaction, session, rule, writers) =
+                (ReadTransaction(reader), ReadSession(reader), (DecisionRule)reader.ReadByte(), ReadWriters(reader));
             var writes = default(ArrayMap<string, byte[]?>);
             for (var written = reader.Read7BitEncodedInt(); written > 0; written--)
                 writes = writes.With(reader.ReadString(), ReadValue(reader));
             promises = promises.With(session, new PreparedTransaction(
-                transaction, session, rule, writers, writes, layout == LayoutBefore || reader.ReadBoolean(), layout == LayoutBefore ? [] : ReadSessions(reader)));
+                transaction, session, rule, writers, writes, layout == LayoutBefore || reader.ReadBoolean(), layout == LayoutBefore
+                    ? []
+                    : ReadSessions(reader)));
         }
 
         var commits = default(ArrayMap<SessionId, CommittedTransaction>);
         for (var count = reader.Read7BitEncodedInt(); count > 0; count--)
         {
             var (transaction, session, writers) = (ReadTransaction(reader), ReadSession(reader), ReadWriters(reader));
-            commits = commits.With(session, new CommittedTransaction(transaction, session, writers, layout != LayoutBefore && reader.ReadBoolean()));
+            commits = commits.With(
+                session, new CommittedTransaction(transaction, session, writers, layout != LayoutBefore && reader.ReadBoolean()));
         }
 
         return new ParticipantRecord

@@ -14,7 +14,8 @@ internal sealed class GrainParticipants(ParticipantHosts hosts, ParticipantServi
         if (name.Length > ClusterRegisters.MaxNameLength - ParticipantStore.Prefix.Length)
         {
             throw new ArgumentException(
-                $"A grain with transactional state has an identity of at most {ClusterRegisters.MaxNameLength - ParticipantStore.Prefix.Length} characters; {name[..60]}... has {name.Length}.",
+                $"A grain with transactional state has an identity of at most "
+                    + $"{ClusterRegisters.MaxNameLength - ParticipantStore.Prefix.Length} characters; {name[..60]}... has {name.Length}.",
                 nameof(grain));
         }
 

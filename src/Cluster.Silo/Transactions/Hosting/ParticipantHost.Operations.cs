@@ -8,13 +8,18 @@ using Orleans.Concurrency;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <remarks>Operations of the grain's own code on its states. They are made where the participant is, so none gets lost or comes twice.</remarks>
+/// <remarks>
+/// Operations of the grain's own code on its states. They are made where the participant is, so none gets lost or comes twice.
+/// </remarks>
 internal sealed partial class ParticipantHost
 {
     /// <summary>How long a call waits for a lock before it is looked whether others are let in.</summary>
     private static readonly TimeSpan LookAfter = TimeSpan.FromMilliseconds(400);
 
-    /// <summary>Null while there are none. A busy participant can have thousands that have ended, too many for an <see cref="ArrayMap{TKey, TValue}"/>.</summary>
+    /// <summary>
+    /// Null while there are none. A busy participant can have thousands that have ended, too many for an
+    /// <see cref="ArrayMap{TKey, TValue}"/>.
+    /// </summary>
     private Dictionary<TransactionId, LocalSession>? _sessions;
     private bool _isChecked;
 
@@ -24,13 +29,17 @@ internal sealed partial class ParticipantHost
     {
         CheckGrain();
         var scope = TransactionScope.Current ?? throw new InvalidOperationException(
-            $"The state '{item}' of {name} is used outside of a transaction: call the grain within cluster.Transactions.RunAsync, from a process that was set up with AddCluster.");
+            $"The state '{item}' of {name} is used outside of a transaction: "
+            + $"call the grain within cluster.Transactions.RunAsync, from a process that was set up with AddCluster.");
         scope.ThrowIfClosed();
         if (access is Access.Write or Access.ReadForUpdate && scope.Context.IsReadOnly)
         {
             throw access == Access.Write
-                ? new InvalidOperationException($"The state '{item}' of {name} is written in a transaction that only reads: use RunAsync rather than ReadAsync.")
-                : new InvalidOperationException($"The state '{item}' of {name} is read for an update in a transaction that only reads: use RunAsync rather than ReadAsync.");
+                ? new InvalidOperationException(
+                    $"The state '{item}' of {name} is written in a transaction that only reads: use RunAsync rather than ReadAsync.")
+                : new InvalidOperationException(
+                    $"The state '{item}' of {name} is read for an update in a transaction that only reads: "
+                    + $"use RunAsync rather than ReadAsync.");
         }
 
         if (Volatile.Read(ref _participant) is null)
@@ -46,7 +55,8 @@ internal sealed partial class ParticipantHost
             case SessionEndedReply ended:
                 scope.Doom(ended.Cause);
                 throw new TransactionAbortedException(
-                    $"Transaction {scope.Context.Id.Name} can't go on: at {name} it {ClusterTransactions.Tell(ended.Cause)}.", ClusterTransactions.Public(ended.Cause));
+                    $"Transaction {scope.Context.Id.Name} can't go on: at {name} it {ClusterTransactions.Tell(ended.Cause)}.",
+                    ClusterTransactions.Public(ended.Cause));
             default:
                 throw new InvalidOperationException($"An operation was answered with {reply.GetType().Name}.");
         }
@@ -80,9 +90,12 @@ internal sealed partial class ParticipantHost
         var answer = effects.OfType<ReplyEffect>().FirstOrDefault(reply => reply.To == this)?.Reply;
         if (answer is not SnapshotReply read)
         {
-            var (cause, why) = answer is SessionEndedReply ended ? (ended.Cause, $"has lent '{item}' to declared transactions") : (AbortCause.SessionLost, "is being activated elsewhere");
+            var (cause, why) = answer is SessionEndedReply ended
+                ? (ended.Cause, $"has lent '{item}' to declared transactions")
+                : (AbortCause.SessionLost, "is being activated elsewhere");
             scope.Doom(cause);
-            throw new TransactionAbortedException($"Transaction {scope.Context.Id.Name} can't go on: {name} {why}.", ClusterTransactions.Public(cause));
+            throw new TransactionAbortedException(
+                $"Transaction {scope.Context.Id.Name} can't go on: {name} {why}.", ClusterTransactions.Public(cause));
         }
 
         scope.Observed(new ObservedItem(name, services.Silo, item, read.Version));
@@ -100,9 +113,11 @@ internal sealed partial class ParticipantHost
             if (!(_sessions ??= []).TryGetValue(context.Id, out var session))
                 _sessions.Add(context.Id, session = new LocalSession(context.Id));
             if (participant.IsStopped || session.Ended is not null)
-                return ValueTask.FromResult<ParticipantReply>(new SessionEndedReply(context.Id, name, null, session.Ended ?? AbortCause.SessionLost));
+                return ValueTask.FromResult<ParticipantReply>(
+                    new SessionEndedReply(context.Id, name, null, session.Ended ?? AbortCause.SessionLost));
             var number = ++session.Operations;
-            participant.Receive(session, new OperationRequest(context.Id, null, number, item, access, value) { Origin = context.Origin }, Now);
+            participant.Receive(
+                session, new OperationRequest(context.Id, null, number, item, access, value) { Origin = context.Origin }, Now);
             effects = AfterStep(participant, null);
             foreach (var effect in effects)
             {
@@ -111,7 +126,9 @@ internal sealed partial class ParticipantHost
             }
 
             if (answer is null)
-                later = session.Ended is { } ended ? Task.FromResult<ParticipantReply>(new SessionEndedReply(context.Id, name, null, ended)) : session.WaitFor(number);
+                later = session.Ended is { } ended
+                    ? Task.FromResult<ParticipantReply>(new SessionEndedReply(context.Id, name, null, ended))
+                    : session.WaitFor(number);
         }
 
         Perform(effects);
@@ -122,7 +139,8 @@ internal sealed partial class ParticipantHost
     {
         for (var left = context.Left; left > TimeSpan.Zero; left -= LookAfter)
         {
-            await ((Task)answer).WaitAsync(left < LookAfter ? left : LookAfter, services.Runner.Time).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)answer).WaitAsync(left < LookAfter ? left : LookAfter, services.Runner.Time)
+                .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
             if (answer.IsCompleted)
                 return await answer;
             if (left > LookAfter && !await TakesCallsAsync())
@@ -136,13 +154,15 @@ internal sealed partial class ParticipantHost
     }
 
     /// <summary>
-    /// An activation that is to be deactivated waits for its calls to end and lets no other call in: if one waits here for a lock whose transaction needs another call, neither
-    /// would ever end. The runtime tells nobody that it has begun; that a call to oneself is not let in tells.
+    /// An activation that is to be deactivated waits for its calls to end and lets no other call in: if one waits here for a lock whose
+    /// transaction needs another call, neither would ever end. The runtime tells nobody that it has begun; that a call to oneself is not
+    /// let in tells.
     /// </summary>
     private async Task<bool> TakesCallsAsync()
     {
         var ping = services.Grains.GetGrain(grain.GrainId).AsReference<ITransactionParticipantExtension>().PingAsync();
-        await ping.WaitAsync(LookAfter, services.Runner.Time).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        await ping.WaitAsync(LookAfter, services.Runner.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         if (ping.IsCompletedSuccessfully)
             return true;
         ping.Ignore();
@@ -225,7 +245,8 @@ internal sealed partial class ParticipantHost
         if (grain.GrainInstance?.GetType() is { } type && type.GetCustomAttribute<ReentrantAttribute>() is null)
         {
             throw new InvalidOperationException(
-                $"{type.Name} keeps transactional state and must be marked [Reentrant]: while one call waits for a lock, calls of the transaction that holds it must be let in.");
+                $"{type.Name} keeps transactional state and must be marked [Reentrant]: "
+                + $"while one call waits for a lock, calls of the transaction that holds it must be let in.");
         }
 
         _isChecked = true;

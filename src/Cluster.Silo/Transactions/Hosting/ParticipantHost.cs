@@ -11,8 +11,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>
-/// A grain's activation as a participant: all its states are the items of one <see cref="TransactionParticipant"/>. Takes the record over when it is first
-/// needed. Safe for use by many threads at once.
+/// A grain's activation as a participant: all its states are the items of one <see cref="TransactionParticipant"/>. Takes the record over
+/// when it is first needed. Safe for use by many threads at once.
 /// </summary>
 internal sealed partial class ParticipantHost(string name, ParticipantServices services, IGrainContext grain)
 {
@@ -56,8 +56,8 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
     }
 
     /// <summary>
-    /// Takes the record over, if that was not done, and so looks after its promises. Who wakes has seen promises in a replica; if there are none any more, the replica's silo was away, and the record is
-    /// written for it once more.
+    /// Takes the record over, if that was not done, and so looks after its promises. Who wakes has seen promises in a replica; if there are
+    /// none any more, the replica's silo was away, and the record is written for it once more.
     /// </summary>
     public void Wake()
     {
@@ -130,7 +130,10 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         }
     }
 
-    /// <summary>Ends what is not prepared and writes what is not durable, as far as there is time. Promises that stay open are found by whoever comes next.</summary>
+    /// <summary>
+    /// Ends what is not prepared and writes what is not durable, as far as there is time. Promises that stay open are found by whoever
+    /// comes next.
+    /// </summary>
     public async Task RetireAsync(CancellationToken cancellationToken)
     {
         Task settled;
@@ -144,7 +147,8 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         }
 
         Do(participant => participant.Retire(Now));
-        await settled.WaitAsync(TimeSpan.FromSeconds(2), services.Runner.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await settled.WaitAsync(TimeSpan.FromSeconds(2), services.Runner.Time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private void Refuse(Address from, OperationRequest operation) => services.Answers.Send(from, new ParticipantAnswer
@@ -152,7 +156,8 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         Participant = name,
         Transaction = operation.Transaction,
         Operation = operation.Number,
-        Refusal = $"The grain {name} has no state '{operation.Item}': it has {string.Join(", ", _items.Order(StringComparer.Ordinal).Select(item => $"'{item}'"))}.",
+        Refusal = $"The grain {name} has no state '{operation.Item}': "
+            + $"it has {string.Join(", ", _items.Order(StringComparer.Ordinal).Select(item => $"'{item}'"))}.",
         Asker = from.Asker,
     });
 
@@ -196,7 +201,8 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
             lock (_gate)
             {
                 _version = written.Version;
-                Volatile.Write(ref _participant, new TransactionParticipant(name, record, services.Settings, Now, watch: services.WatchOf(name)));
+                Volatile.Write(
+                    ref _participant, new TransactionParticipant(name, record, services.Settings, Now, watch: services.WatchOf(name)));
             }
 
             Do(participant => participant.Tick(Now));
@@ -209,7 +215,8 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         var reply = await services.Store.ReadAsync(name);
         return reply.Kind == RegisterReplyKind.Done
             ? reply
-            : throw new QuorumUnreachableException($"No majority of the replicas of the record of {name} answered in time.", mayHaveTakenEffect: false);
+            : throw new QuorumUnreachableException(
+                $"No majority of the replicas of the record of {name} answered in time.", mayHaveTakenEffect: false);
     }
 
     private void Do(Action<TransactionParticipant> step, ParticipantRequest? request = null)
@@ -258,7 +265,8 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
             switch (effect)
             {
                 case ReplyEffect { To: Address to, Reply: OperationReply done }:
-                    services.Answers.Send(to, ParticipantAnswer.Of(done, to.Asker) with { Route = services.Runner.Messenger.Route, Silo = services.Silo });
+                    services.Answers.Send(
+                        to, ParticipantAnswer.Of(done, to.Asker) with { Route = services.Runner.Messenger.Route, Silo = services.Silo });
                     break;
                 case ReplyEffect { To: Address to } reply:
                     services.Answers.Send(to, ParticipantAnswer.Of(Explained(reply.Reply), to.Asker));
@@ -300,9 +308,12 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
 
     private void Synced(SyncEffect sync, RegisterVersion over, RegisterReply reply)
     {
-        var isOurs = sync.Expected == sync.Record.Stamp ? reply.Kind == RegisterReplyKind.Done && reply.Version == over : reply.Kind == RegisterReplyKind.Done;
+        var isOurs = sync.Expected == sync.Record.Stamp
+            ? reply.Kind == RegisterReplyKind.Done && reply.Version == over
+            : reply.Kind == RegisterReplyKind.Done;
         RecordStamp? held = isOurs ? sync.Record.Stamp
-            : reply is { Kind: RegisterReplyKind.Done or RegisterReplyKind.Mismatch, Value: not null } ? ParticipantRecordCodec.DecodeStamp(reply.Value)
+            : reply is { Kind: RegisterReplyKind.Done or RegisterReplyKind.Mismatch, Value: not null }
+                ? ParticipantRecordCodec.DecodeStamp(reply.Value)
             : null;
         var isStopped = false;
         Do(participant =>
@@ -315,7 +326,8 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         if (!isStopped)
             return;
         services.Logger.Replaced(name);
-        grain.Deactivate(new DeactivationReason(DeactivationReasonCode.DuplicateActivation, "Another activation has taken over its transactional states."));
+        grain.Deactivate(new DeactivationReason(
+            DeactivationReasonCode.DuplicateActivation, "Another activation has taken over its transactional states."));
     }
 
     /// <summary>What it has promised and nobody has decided here yet.</summary>
@@ -325,7 +337,8 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         {
             return _participant is not { IsStopped: false } participant
                 ? []
-                : [.. participant.Promises.Select(promised => new UndecidedTransaction(promised.Name, name, new DateTimeOffset(promised.StartedAt, TimeSpan.Zero)))];
+                : [.. participant.Promises.Select(
+                    promised => new UndecidedTransaction(promised.Name, name, new DateTimeOffset(promised.StartedAt, TimeSpan.Zero)))];
         }
     }
 

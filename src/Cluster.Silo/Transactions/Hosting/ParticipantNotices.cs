@@ -9,10 +9,12 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>
-/// Takes what participants tell each other and nobody waits for to the silos that they were on last, many in a message, a while after it was said. Safe for use by many threads at once.
+/// Takes what participants tell each other and nobody waits for to the silos that they were on last, many in a message, a while after it
+/// was said. Safe for use by many threads at once.
 /// </summary>
 internal sealed class ParticipantNotices(
-    ParticipantHosts hosts, ITransactionWatchClient watches, IClusterMembershipService membership, ILocalSiloDetails local, TimeProvider time, IFatalErrorHandler fatal, ILogger<ParticipantNotices> logger)
+    ParticipantHosts hosts, ITransactionWatchClient watches, IClusterMembershipService membership, ILocalSiloDetails local,
+    TimeProvider time, IFatalErrorHandler fatal, ILogger<ParticipantNotices> logger)
     : SiloLoop(fatal)
 {
     /// <summary>So many participants' places are known; the rest is found by the runtime.</summary>
@@ -28,7 +30,8 @@ internal sealed class ParticipantNotices(
     private Outbox<ParticipantCall>? _outbox;
 
     private Outbox<ParticipantCall> Outbox => _outbox ?? LazyInitializer.EnsureInitialized(
-        ref _outbox, () => new(Departure.AtOnce, Carry, (calls, failure) => logger.WorkFailed(failure, calls.Length)) { CanWait = _ => true });
+        ref _outbox,
+        () => new(Departure.AtOnce, Carry, (calls, failure) => logger.WorkFailed(failure, calls.Length)) { CanWait = _ => true });
 
     /// <summary>Whoever asked participants to prepare tells where they were.</summary>
     public void Learn(ParticipantSession[] participants, string?[] silos)
@@ -48,7 +51,9 @@ internal sealed class ParticipantNotices(
         _pause.Tell();
     }
 
-    /// <summary>Takes what another silo's participants say to those here; those that are not here are not looked for, they find out otherwise.</summary>
+    /// <summary>
+    /// Takes what another silo's participants say to those here; those that are not here are not looked for, they find out otherwise.
+    /// </summary>
     public void Deliver(ParticipantCall[] calls)
     {
         Pass.Together(calls, told =>
@@ -74,7 +79,8 @@ internal sealed class ParticipantNotices(
         var silos = new Dictionary<string, SiloAddress>(StringComparer.Ordinal);
         foreach (var member in membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active))
             silos[member.Name] = member.SiloAddress;
-        var elsewhere = said.Where(call => !hosts.TryDeliver(string.Empty, call)).ToLookup(call => _places.GetValueOrDefault(call.Participant, local.Name));
+        var elsewhere = said.Where(call => !hosts.TryDeliver(string.Empty, call))
+            .ToLookup(call => _places.GetValueOrDefault(call.Participant, local.Name));
         foreach (var calls in elsewhere)
         {
             if (calls.Key == local.Name || !silos.TryGetValue(calls.Key, out var address))

@@ -10,8 +10,9 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>
-/// Participants' records in strong registers, written with this silo's own proposers: only the activation writes its record, so after its first write it leads the
-/// register and a write is one round. What participants ask for together goes together, and what has ended together is told by one thread. Safe for use by many threads at once.
+/// Participants' records in strong registers, written with this silo's own proposers: only the activation writes its record, so after its
+/// first write it leads the register and a write is one round. What participants ask for together goes together, and what has ended
+/// together is told by one thread. Safe for use by many threads at once.
 /// </summary>
 internal sealed class ParticipantStore
 {
@@ -27,10 +28,12 @@ internal sealed class ParticipantStore
 
     public ParticipantStore(RegisterDispatcher dispatcher, ILogger<ParticipantStore> logger)
     {
-        _ended = new(Departure.AfterPass, ended => Array.ForEach(ended, end => Tell(end.Ended, end.Reply, logger)), (ended, failure) => logger.WorkFailed(failure, ended.Length));
+        _ended = new(Departure.AfterPass, ended => Array.ForEach(ended, end => Tell(end.Ended, end.Reply, logger)), (ended, failure) =>
+            logger.WorkFailed(failure, ended.Length));
         _asked = new(
             Departure.AfterPass,
-            asked => dispatcher.ExecuteHere(Array.ConvertAll(asked, ask => (ask.Op, new Action<RegisterReply>(reply => _ended.Add((ask.Ended, reply)))))),
+            asked => dispatcher.ExecuteHere(
+                Array.ConvertAll(asked, ask => (ask.Op, new Action<RegisterReply>(reply => _ended.Add((ask.Ended, reply)))))),
             (asked, failure) => logger.WorkFailed(failure, asked.Length));
     }
 
@@ -39,7 +42,8 @@ internal sealed class ParticipantStore
 
     /// <summary>Writes a record over the version that was read or written last.</summary>
     public void Write(string participant, RegisterVersion over, ParticipantRecord record, Action<RegisterReply> ended) =>
-        _asked.Add((Op(participant, RegisterOpKind.CompareAndSet) with { Expected = over, Value = ParticipantRecordCodec.Encode(record) }, ended));
+        _asked.Add(
+            (Op(participant, RegisterOpKind.CompareAndSet) with { Expected = over, Value = ParticipantRecordCodec.Encode(record) }, ended));
 
     /// <summary>What the register holds, by a quorum.</summary>
     public Task<RegisterReply> ReadAsync(string participant)

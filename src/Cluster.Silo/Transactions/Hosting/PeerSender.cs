@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>
-/// Sends this silo's requests and answers of transactions to other processes. Messages may get lost, and the process that asked repeats them.
-/// Safe for use by many threads at once.
+/// Sends this silo's requests and answers of transactions to other processes. Messages may get lost, and the process that asked repeats
+/// them. Safe for use by many threads at once.
 /// </summary>
 internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
 {

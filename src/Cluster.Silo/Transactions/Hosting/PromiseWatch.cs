@@ -8,8 +8,9 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>
-/// Knows the participants whose records, as this silo's replicas have them, hold promises, and wakes those that nobody looks after: who has written a record looks after it while its silo lives, and
-/// may know more than the record tells; when the silo is dead, nobody else may ever call the participant. Waking one that is awake costs a message and changes nothing, so silos need not agree on who does it.
+/// Knows the participants whose records, as this silo's replicas have them, hold promises, and wakes those that nobody looks after: who has
+/// written a record looks after it while its silo lives, and may know more than the record tells; when the silo is dead, nobody else may
+/// ever call the participant. Waking one that is awake costs a message and changes nothing, so silos need not agree on who does it.
 /// </summary>
 internal sealed class PromiseWatch : SiloLoop
 {
@@ -18,7 +19,10 @@ internal sealed class PromiseWatch : SiloLoop
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan IdlePause = TimeSpan.FromSeconds(10);
 
-    /// <summary>For so much longer than what is over may stay unwritten a record is left alone: a silo that lives and does not look after it has moved the participant and failed to write it.</summary>
+    /// <summary>
+    /// For so much longer than what is over may stay unwritten a record is left alone: a silo that lives and does not look after it has
+    /// moved the participant and failed to write it.
+    /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1.5);
 
     /// <summary>The other replicas' silos come after the one that looks after the record, should that have missed it.</summary>
@@ -39,7 +43,8 @@ internal sealed class PromiseWatch : SiloLoop
     private readonly LoopPause _pause;
 
     public PromiseWatch(
-        ConvergentReplicas replicas, ReplicaHosts hosts, RegisterHomes homes, IGrainFactory grains, IClusterMembershipService membership, IOptions<ClusterTransactionsOptions> options, TimeProvider time, IFatalErrorHandler fatal)
+        ConvergentReplicas replicas, ReplicaHosts hosts, RegisterHomes homes, IGrainFactory grains, IClusterMembershipService membership,
+        IOptions<ClusterTransactionsOptions> options, TimeProvider time, IFatalErrorHandler fatal)
         : base(fatal)
     {
         (_hosts, _homes, _grains, _membership, _time) = (hosts, homes, grains, membership, time);
@@ -48,11 +53,18 @@ internal sealed class PromiseWatch : SiloLoop
         replicas.Learned += Learn;
     }
 
-    /// <summary>The participants that have held promises for so long or longer, and whose records were written last by none of these silos (<see cref="RecordOwners.Of"/>).</summary>
+    /// <summary>
+    /// The participants that have held promises for so long or longer, and whose records were written last by none of these silos
+    /// (<see cref="RecordOwners.Of"/>).
+    /// </summary>
     public IReadOnlyList<string> OlderThan(TimeSpan age, IReadOnlySet<int> silos)
     {
         lock (_gate)
-            return [.. _standing.Where(standing => _time.GetElapsedTime(standing.Value.Since) >= age && !silos.Contains(standing.Value.Silo)).Select(standing => ParticipantOf(standing.Key))];
+            return
+            [
+                .. _standing.Where(standing => _time.GetElapsedTime(standing.Value.Since) >= age && !silos.Contains(standing.Value.Silo))
+                    .Select(standing => ParticipantOf(standing.Key)),
+            ];
     }
 
     private bool IsIdle
@@ -91,7 +103,9 @@ internal sealed class PromiseWatch : SiloLoop
         lock (_gate)
         {
             ref var standing = ref CollectionsMarshal.GetValueRefOrAddDefault(_standing, register, out var isKnown);
-            standing = isKnown ? standing with { ChangedAt = now, Silo = silo, LeftAt = silo == standing.Silo ? standing.LeftAt : null } : new Standing(now, now, silo);
+            standing = isKnown
+                ? standing with { ChangedAt = now, Silo = silo, LeftAt = silo == standing.Silo ? standing.LeftAt : null }
+                : new Standing(now, now, silo);
         }
 
         _pause.Tell();
@@ -99,7 +113,8 @@ internal sealed class PromiseWatch : SiloLoop
 
     private void Wake()
     {
-        var living = _membership.CurrentSnapshot.Members.Values.Where(member => member.Status is not (SiloStatus.Dead or SiloStatus.None)).Select(member => RecordOwners.Of(member.SiloAddress)).ToHashSet();
+        var living = _membership.CurrentSnapshot.Members.Values.Where(member => member.Status is not (SiloStatus.Dead or SiloStatus.None))
+            .Select(member => RecordOwners.Of(member.SiloAddress)).ToHashSet();
         foreach (var register in TakeDue(living, _homes.All()))
             _grains.GetGrain(GrainId.Parse(ParticipantOf(register))).AsReference<ITransactionParticipantExtension>().WakeAsync().Ignore();
     }
@@ -120,7 +135,8 @@ internal sealed class PromiseWatch : SiloLoop
                     standing.LeftAt ??= now;
                 if (standing.WokenAt is { } last && _time.GetElapsedTime(last, now) < AgainAfter)
                     continue;
-                if (standing.LeftAt is { } left && _time.GetElapsedTime(left, now) < LaterBy && homes[RegisterShards.Of(register)] != _hosts.Local)
+                if (standing.LeftAt is { } left && _time.GetElapsedTime(left, now) < LaterBy
+                    && homes[RegisterShards.Of(register)] != _hosts.Local)
                     continue;
                 standing.WokenAt = now;
                 due.Add(register);

@@ -1,6 +1,8 @@
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>Names activations in the records that they write, so that everybody can see on which silo the one was that has written a record last.</summary>
+/// <summary>
+/// Names activations in the records that they write, so that everybody can see on which silo the one was that has written a record last.
+/// </summary>
 internal sealed class RecordOwners(ILocalSiloDetails silo)
 {
     private const int DrawnBits = 39;

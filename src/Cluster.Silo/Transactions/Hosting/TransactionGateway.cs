@@ -11,7 +11,8 @@ namespace Cluster.Silo.Transactions.Hosting;
 /// <remarks>Orleans would look for idle workers twice a second, for each way of each client.</remarks>
 [StatelessWorker(1, removeIdleWorkers: false), Reentrant]
 [GrainType("transactiongateway")]
-internal sealed class TransactionGateway(ILocalSiloDetails silo, TransactionRunner runner, Links links, UndecidedTransactions undecided, SiloDeaths deaths)
+internal sealed class TransactionGateway(
+    ILocalSiloDetails silo, TransactionRunner runner, Links links, UndecidedTransactions undecided, SiloDeaths deaths)
     : Grain, ITransactionGateway
 {
     // Off the grain's scheduler: participants are safe for many threads.

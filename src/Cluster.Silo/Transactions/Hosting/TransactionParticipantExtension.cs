@@ -37,7 +37,8 @@ internal sealed class TransactionParticipantExtension(IGrainContext grain, PeerS
         Participant = call.Participant,
         Transaction = call.Transaction,
         Operation = call.Number,
-        Refusal = $"The grain {grain.GrainId} has no transactional state: its class {grain.GrainInstance?.GetType()} takes none in its constructor.",
+        Refusal = $"The grain {grain.GrainId} has no transactional state: "
+            + $"its class {grain.GrainInstance?.GetType()} takes none in its constructor.",
         Asker = call.Asker,
     });
 }

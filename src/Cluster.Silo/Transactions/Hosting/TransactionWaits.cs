@@ -8,9 +8,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>Shows whoever looks for deadlocks which transactions wait for items, over all silos. Safe for use by many threads at once.</summary>
+/// <summary>
+/// Shows whoever looks for deadlocks which transactions wait for items, over all silos. Safe for use by many threads at once.
+/// </summary>
 internal sealed class TransactionWaits(
-    IGrainFactory grains, IClusterMembershipService membership, ITransactionWatchClient silos, TimeProvider time, ILogger<TransactionWaits> logger) : IFurtherWaits
+    IGrainFactory grains, IClusterMembershipService membership, ITransactionWatchClient silos, TimeProvider time,
+    ILogger<TransactionWaits> logger) : IFurtherWaits
 {
     /// <summary>Shorter waits are no deadlock yet.</summary>
     public static readonly TimeSpan Least = TimeSpan.FromMilliseconds(100);
@@ -32,7 +35,8 @@ internal sealed class TransactionWaits(
     public async Task<IEnumerable<GraphEntry>> CollectAsync(TimeSpan patience)
     {
         var members = membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active);
-        var waits = await Task.WhenAll(members.Select(member => AskAsync(silos.On(member.SiloAddress).WaitsAsync(Least), member.Name, patience)));
+        var waits = await Task.WhenAll(
+            members.Select(member => AskAsync(silos.On(member.SiloAddress).WaitsAsync(Least), member.Name, patience)));
         return waits.OfType<ParticipantWaits[]>().SelectMany(ofSilo => ofSilo).SelectMany(GraphEntry.Of);
     }
 
@@ -41,7 +45,8 @@ internal sealed class TransactionWaits(
         var running = await Task.WhenAll(attempts.GroupBy(attempt => (attempt.Route, attempt.Client)).Select(async ofClient =>
         {
             var ids = ofClient.Select(attempt => attempt.Id).ToArray();
-            var answers = await AskAsync(grains.GetGrain<ITransactionPeer>(GrainId.Parse(ofClient.Key.Route)).AreRunningAsync(ids), ofClient.Key.Client, patience);
+            var answers = await AskAsync(
+                grains.GetGrain<ITransactionPeer>(GrainId.Parse(ofClient.Key.Route)).AreRunningAsync(ids), ofClient.Key.Client, patience);
             return answers is null ? [] : ids.Where((_, i) => answers[i]);
         }));
         return running.SelectMany(ids => ids).ToHashSet();

@@ -17,10 +17,12 @@ internal sealed class TransactionalState<T> : ITransactionalState<T>
     private readonly Serializer _serializer;
     private readonly string _name;
 
-    public TransactionalState([ServiceKey] string name, IGrainContextAccessor contexts, GrainParticipants participants, Serializer serializer)
+    public TransactionalState(
+        [ServiceKey] string name, IGrainContextAccessor contexts, GrainParticipants participants, Serializer serializer)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        _host = participants.Of(contexts.GrainContext ?? throw new InvalidOperationException("Transactional state belongs to a grain: take it in a grain's constructor."));
+        _host = participants.Of(contexts.GrainContext
+            ?? throw new InvalidOperationException("Transactional state belongs to a grain: take it in a grain's constructor."));
         (_name, _serializer) = (name, serializer);
         _host.Declare(name);
     }
@@ -50,7 +52,8 @@ internal sealed class TransactionalState<T> : ITransactionalState<T>
     private static Func<T> FindInitial()
     {
         var type = typeof(T);
-        return type is { IsValueType: false, IsAbstract: false } && type.GetConstructor(BindingFlags.Public | BindingFlags.Instance, []) is not null
+        return type is { IsValueType: false, IsAbstract: false }
+            && type.GetConstructor(BindingFlags.Public | BindingFlags.Instance, []) is not null
             ? Activator.CreateInstance<T>
             : () => default!;
     }
@@ -63,5 +66,7 @@ internal sealed class TransactionalState<T> : ITransactionalState<T>
     internal static byte[] Check(byte[] value, string name) => TypedValue.LengthOf(value) <= ClusterTransactions.MaxStateBytes
         ? value
         : throw new ArgumentException(
-            $"A transactional state has at most {ClusterTransactions.MaxStateBytes:N0} bytes when it is serialized; '{name}' would have {TypedValue.LengthOf(value):N0}.", nameof(value));
+            $"A transactional state has at most {ClusterTransactions.MaxStateBytes:N0} bytes when it is serialized; "
+                + $"'{name}' would have {TypedValue.LengthOf(value):N0}.",
+            nameof(value));
 }

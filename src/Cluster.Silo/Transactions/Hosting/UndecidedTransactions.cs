@@ -8,11 +8,13 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>
-/// Tells of promises that stand: of those that participants know, from all silos that answer, and of those in records that were written last on other silos. A replica that was away may have promises that have long
-/// been over, so a majority is asked for these; where none answers, the replica's word counts.
+/// Tells of promises that stand: of those that participants know, from all silos that answer, and of those in records that were written
+/// last on other silos. A replica that was away may have promises that have long been over, so a majority is asked for these; where none
+/// answers, the replica's word counts.
 /// </summary>
 internal sealed class UndecidedTransactions(
-    PromiseWatch promises, ParticipantHosts hosts, ReplicaStorage storage, ParticipantStore store, IClusterMembershipService membership, ITransactionWatchClient silos, TimeProvider time,
+    PromiseWatch promises, ParticipantHosts hosts, ReplicaStorage storage, ParticipantStore store, IClusterMembershipService membership,
+    ITransactionWatchClient silos, TimeProvider time,
     ILogger<UndecidedTransactions> logger)
 {
     private const int AskedAtOnce = 64;
@@ -40,7 +42,8 @@ internal sealed class UndecidedTransactions(
     {
         var found = new List<UndecidedTransaction>();
         foreach (var some in promises.OlderThan(age, writers).Chunk(AskedAtOnce))
-            found.AddRange((await Task.WhenAll(some.Select(participant => OfAsync(participant, writers)))).SelectMany(undecided => undecided));
+            found.AddRange(
+                (await Task.WhenAll(some.Select(participant => OfAsync(participant, writers)))).SelectMany(undecided => undecided));
         var now = time.GetUtcNow();
         return [.. found.Where(undecided => now - undecided.StartedAt >= age)];
     }
@@ -52,7 +55,8 @@ internal sealed class UndecidedTransactions(
         if (bytes is null || writers.Contains(RecordOwners.SiloOf(ParticipantRecordCodec.OwnerOf(bytes))))
             return [];
         return ParticipantRecordCodec.Decode(bytes).Prepared.Values
-            .Select(prepared => new UndecidedTransaction(prepared.Transaction.Name, participant, new DateTimeOffset(prepared.Transaction.StartedAt, TimeSpan.Zero)));
+            .Select(prepared => new UndecidedTransaction(
+                prepared.Transaction.Name, participant, new DateTimeOffset(prepared.Transaction.StartedAt, TimeSpan.Zero)));
     }
 
     private byte[]? AsHere(string participant)
@@ -62,14 +66,16 @@ internal sealed class UndecidedTransactions(
         return StoredValue.Unwrap((state.Open?.Result ?? state.Current).Value, time.GetUtcNow());
     }
 
-    private async Task<(SiloAddress Silo, UndecidedTransaction[] Undecided)[]> AskAllAsync(Func<ITransactionWatch, Task<UndecidedTransaction[]>> ask)
+    private async Task<(SiloAddress Silo, UndecidedTransaction[] Undecided)[]> AskAllAsync(
+        Func<ITransactionWatch, Task<UndecidedTransaction[]>> ask)
     {
         var members = membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active);
         var answers = await Task.WhenAll(members.Select(async member =>
         {
             try
             {
-                return (member.SiloAddress, Undecided: (UndecidedTransaction[]?)await ask(silos.On(member.SiloAddress)).WaitAsync(Patience, time));
+                return (member.SiloAddress, Undecided: (UndecidedTransaction[]?)await ask(silos.On(member.SiloAddress))
+                    .WaitAsync(Patience, time));
             }
             catch (Exception failure) when (failure is TimeoutException or OrleansException)
             {

@@ -9,9 +9,10 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Transactions.Outbox;
 
 /// <summary>
-/// Hands over the messages of committed transactions. Each silo knows which outboxes its replicas have messages in; the home of an outbox hands them over, and should it miss that, another after a while. An outbox
-/// is read by a majority, which waits for the decision of a transaction that is about to write it; so what is found there was committed. A message is taken out when its handler has taken it, and so is
-/// handed over again after a crash in between.
+/// Hands over the messages of committed transactions. Each silo knows which outboxes its replicas have messages in; the home of an outbox
+/// hands them over, and should it miss that, another after a while. An outbox is read by a majority, which waits for the decision of a
+/// transaction that is about to write it; so what is found there was committed. A message is taken out when its handler has taken it, and
+/// so is handed over again after a crash in between.
 /// </summary>
 internal sealed class OutboxDelivery : SiloLoop
 {
@@ -35,10 +36,12 @@ internal sealed class OutboxDelivery : SiloLoop
     private readonly LoopPause _pause;
 
     public OutboxDelivery(
-        ConvergentReplicas replicas, ReplicaHosts hosts, RegisterHomes homes, ClusterRegisters registers, OutboxRoutes routes, TimeProvider time, ILogger<OutboxDelivery> logger, IFatalErrorHandler fatal)
+        ConvergentReplicas replicas, ReplicaHosts hosts, RegisterHomes homes, ClusterRegisters registers, OutboxRoutes routes,
+        TimeProvider time, ILogger<OutboxDelivery> logger, IFatalErrorHandler fatal)
         : base(fatal)
     {
-        (_hosts, _homes, _registers, _routes, _time, _logger, _pause) = (hosts, homes, registers, routes, time, logger, new LoopPause(Pace, time));
+        (_hosts, _homes, _registers, _routes, _time, _logger, _pause) =
+            (hosts, homes, registers, routes, time, logger, new LoopPause(Pace, time));
         replicas.Learned += Learn;
     }
 
@@ -109,7 +112,8 @@ internal sealed class OutboxDelivery : SiloLoop
                 await RemoveAsync(register, found, taken, stopping);
             isDone = taken.Count == messages.Length;
         }
-        catch (Exception failure) when (failure is ClusterException or TimeoutException || (failure is OperationCanceledException && stopping.IsCancellationRequested))
+        catch (Exception failure) when (failure is ClusterException or TimeoutException
+            || (failure is OperationCanceledException && stopping.IsCancellationRequested))
         {
             // What was handed over and not taken out is handed over again.
         }
@@ -138,7 +142,8 @@ internal sealed class OutboxDelivery : SiloLoop
         }
     }
 
-    private static async Task RemoveAsync(Register<OutgoingMessage[]> register, RegisterValue<OutgoingMessage[]> found, HashSet<string> taken, CancellationToken stopping)
+    private static async Task RemoveAsync(
+        Register<OutgoingMessage[]> register, RegisterValue<OutgoingMessage[]> found, HashSet<string> taken, CancellationToken stopping)
     {
         while (found.Exists)
         {
@@ -185,7 +190,10 @@ internal sealed class OutboxDelivery : SiloLoop
             lock (_gate)
             {
                 _isUnderWay = false;
-                _pause = isDone ? TimeSpan.Zero : _pause == TimeSpan.Zero ? ShortestPause : _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
+                _pause = isDone ? TimeSpan.Zero
+                    : _pause == TimeSpan.Zero ? ShortestPause
+                    : _pause * 2 < LongestPause ? _pause * 2
+                    : LongestPause;
                 _since = time.GetTimestamp();
                 _notBefore = _since + (long)(_pause.TotalSeconds * time.TimestampFrequency);
             }

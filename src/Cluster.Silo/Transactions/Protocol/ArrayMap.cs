@@ -4,10 +4,12 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>An immutable map in one sorted array, for the few entries that a participant has. The default is empty. A change copies the array.</summary>
+/// <summary>
+/// An immutable map in one sorted array, for the few entries that a participant has. The default is empty. A change copies the array.
+/// </summary>
 /// <remarks>
-/// A silo has many participants, and most are idle. Hash tables would keep their arrays, which every transaction then loads from memory and the garbage collector scans again.
-/// An empty map has no array, and a filled one is usually gone before the next collection.
+/// A silo has many participants, and most are idle. Hash tables would keep their arrays, which every transaction then loads from memory and
+/// the garbage collector scans again. An empty map has no array, and a filled one is usually gone before the next collection.
 /// </remarks>
 internal readonly struct ArrayMap<TKey, TValue> : IReadOnlyDictionary<TKey, TValue>
     where TKey : notnull, IComparable<TKey>
@@ -24,7 +26,8 @@ internal readonly struct ArrayMap<TKey, TValue> : IReadOnlyDictionary<TKey, TVal
 
     public IEnumerable<TValue> Values => Entries.Select(entry => entry.Value);
 
-    public TValue this[TKey key] => TryGetValue(key, out var value) ? value : throw new KeyNotFoundException($"There is no entry for {key}.");
+    public TValue this[TKey key] =>
+        TryGetValue(key, out var value) ? value : throw new KeyNotFoundException($"There is no entry for {key}.");
 
     private ImmutableArray<KeyValuePair<TKey, TValue>> Entries => _entries.IsDefault ? [] : _entries;
 
@@ -47,7 +50,8 @@ internal readonly struct ArrayMap<TKey, TValue> : IReadOnlyDictionary<TKey, TVal
 
     public ImmutableArray<KeyValuePair<TKey, TValue>>.Enumerator GetEnumerator() => Entries.GetEnumerator();
 
-    IEnumerator<KeyValuePair<TKey, TValue>> IEnumerable<KeyValuePair<TKey, TValue>>.GetEnumerator() => Entries.AsEnumerable().GetEnumerator();
+    IEnumerator<KeyValuePair<TKey, TValue>> IEnumerable<KeyValuePair<TKey, TValue>>.GetEnumerator() =>
+        Entries.AsEnumerable().GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => Entries.AsEnumerable().GetEnumerator();
 
@@ -57,6 +61,7 @@ internal readonly struct ArrayMap<TKey, TValue> : IReadOnlyDictionary<TKey, TVal
     private readonly struct Sought(TKey key) : IComparable<KeyValuePair<TKey, TValue>>
     {
         // A string's own order depends on the culture, and takes some different strings for the same.
-        public int CompareTo(KeyValuePair<TKey, TValue> other) => key is string text ? string.CompareOrdinal(text, other.Key as string) : key.CompareTo(other.Key);
+        public int CompareTo(KeyValuePair<TKey, TValue> other) =>
+            key is string text ? string.CompareOrdinal(text, other.Key as string) : key.CompareTo(other.Key);
     }
 }

@@ -7,4 +7,5 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// <param name="Session">Its session here.</param>
 /// <param name="Writers">Those of its writers that may ask about it here, or are asked, and this one.</param>
 /// <param name="IsKnown">Whether its coordinator knows the outcome, and will not ask: only the other writers may.</param>
-internal sealed record CommittedTransaction(TransactionId Transaction, SessionId Session, IReadOnlyList<ParticipantSession> Writers, bool IsKnown = false);
+internal sealed record CommittedTransaction(
+    TransactionId Transaction, SessionId Session, IReadOnlyList<ParticipantSession> Writers, bool IsKnown = false);

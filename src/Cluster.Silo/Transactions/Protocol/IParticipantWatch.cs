@@ -12,5 +12,7 @@ internal interface IParticipantWatch
     /// <param name="item">The item whose lock it is about.</param>
     /// <param name="waitsFor">Who is waited for.</param>
     /// <param name="cause">Why, of an abort of which that is known here.</param>
-    void Saw(TransactionId transaction, TransactionEventKind kind, string? item = null, IReadOnlyList<TransactionId>? waitsFor = null, AbortCause? cause = null);
+    void Saw(
+        TransactionId transaction, TransactionEventKind kind, string? item = null, IReadOnlyList<TransactionId>? waitsFor = null,
+        AbortCause? cause = null);
 }

@@ -1,8 +1,8 @@
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// The mark that an item holds while it is lent. Its value is then in the home's record (<see cref="BatchLoans"/>). One transaction writes the mark and the home's record,
-/// so the value is always in exactly one place.
+/// The mark that an item holds while it is lent. Its value is then in the home's record (<see cref="BatchLoans"/>). One transaction writes
+/// the mark and the home's record, so the value is always in exactly one place.
 /// </summary>
 internal static class Loan
 {

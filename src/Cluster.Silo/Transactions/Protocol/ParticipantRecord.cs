@@ -3,8 +3,9 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// All that is durable of a participant: one strong register, changed by compare-and-set on its stamp. An activation takes over by writing the next
-/// epoch; from then on every write of the one before fails, so a promise or a refusal of an activation holds for those that follow it.
+/// All that is durable of a participant: one strong register, changed by compare-and-set on its stamp. An activation takes over by writing
+/// the next epoch; from then on every write of the one before fails, so a promise or a refusal of an activation holds for those that follow
+/// it.
 /// </summary>
 internal sealed record ParticipantRecord
 {
@@ -16,7 +17,9 @@ internal sealed record ParticipantRecord
 
     public ArrayMap<SessionId, PreparedTransaction> Prepared { get; init; }
 
-    /// <summary>Kept until every other writer has applied it durably and the coordinator knows the outcome, or has been silent for long.</summary>
+    /// <summary>
+    /// Kept until every other writer has applied it durably and the coordinator knows the outcome, or has been silent for long.
+    /// </summary>
     public ArrayMap<SessionId, CommittedTransaction> Committed { get; init; }
 
     /// <summary>Of sessions up to here a commit may have been forgotten that the coordinator has not acknowledged.</summary>
@@ -67,12 +70,16 @@ internal sealed record ParticipantRecord
         {
             Items = items,
             Prepared = Prepared.Without(prepared.Session),
-            Committed = remembers ? Committed.With(prepared.Session, new CommittedTransaction(prepared.Transaction, prepared.Session, prepared.Writers, isKnown)) : Committed,
+            Committed = remembers
+                ? Committed.With(
+                    prepared.Session, new CommittedTransaction(prepared.Transaction, prepared.Session, prepared.Writers, isKnown))
+                : Committed,
         };
     }
 
     /// <summary>The coordinator will not ask about the commit.</summary>
-    public ParticipantRecord Know(CommittedTransaction committed) => this with { Committed = Committed.With(committed.Session, committed with { IsKnown = true }) };
+    public ParticipantRecord Know(CommittedTransaction committed) =>
+        this with { Committed = Committed.With(committed.Session, committed with { IsKnown = true }) };
 
     public ParticipantRecord Forget(SessionId session) => this with { Committed = Committed.Without(session) };
 

@@ -10,9 +10,10 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// <param name="Writes">What it writes here.</param>
 /// <param name="IsWhole">Whether <paramref name="Writers"/> are all.</param>
 /// <param name="After">
-/// Sessions here whose promised writes it has seen or overwritten before they were decided. It binds when all of these have committed, and is over when one has not: then both leave the record in one write, so
-/// those that are in the record no more have committed.
+/// Sessions here whose promised writes it has seen or overwritten before they were decided. It binds when all of these have committed, and
+/// is over when one has not: then both leave the record in one write, so those that are in the record no more have committed.
 /// </param>
 internal sealed record PreparedTransaction(
-    TransactionId Transaction, SessionId Session, DecisionRule Rule, IReadOnlyList<ParticipantSession> Writers, ArrayMap<string, byte[]?> Writes,
+    TransactionId Transaction, SessionId Session, DecisionRule Rule, IReadOnlyList<ParticipantSession> Writers,
+    ArrayMap<string, byte[]?> Writes,
     bool IsWhole, IReadOnlyList<SessionId> After);

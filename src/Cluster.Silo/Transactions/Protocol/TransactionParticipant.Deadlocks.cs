@@ -1,21 +1,29 @@
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// The participant's part in finding deadlocks that locks are part of: it tells when a session has waited for a while, and shows who waits for whom. Among items alone
-/// there is none to find.
+/// The participant's part in finding deadlocks that locks are part of: it tells when a session has waited for a while, and shows who waits
+/// for whom. Among items alone there is none to find.
 /// </summary>
 internal sealed partial class TransactionParticipant
 {
     private TimeSpan _suspectAt = TimeSpan.MaxValue;
 
-    /// <summary>Who has waited here for at least so long, and for whom. Those that are prepared wait for nobody, and are left out.</summary>
+    /// <summary>
+    /// Who has waited here for at least so long, and for whom. Those that are prepared wait for nobody, and are left out.
+    /// </summary>
     public ParticipantWaits Waits(TimeSpan least, TimeSpan now)
     {
         var items = IsStopped ? [] : _locks.Contended()
             .Select(found => new ContendedItem(
                 found.Item,
-                [.. found.Holders.Select(holder => Contender(holder.Owner, holder.Exclusive, null, TimeSpan.Zero, now)).OfType<ItemContender>()],
-                [.. found.Waiters.Select(waiter => Contender(waiter.Owner, waiter.Exclusive, found.Item, least, now)).OfType<ItemContender>()]))
+                [
+                    .. found.Holders.Select(holder => Contender(holder.Owner, holder.Exclusive, null, TimeSpan.Zero, now))
+                        .OfType<ItemContender>(),
+                ],
+                [
+                    .. found.Waiters.Select(waiter => Contender(waiter.Owner, waiter.Exclusive, found.Item, least, now))
+                        .OfType<ItemContender>(),
+                ]))
             .Where(found => found.Waiters.Length > 0);
         return new ParticipantWaits(_name, [.. items]);
     }
@@ -27,7 +35,9 @@ internal sealed partial class TransactionParticipant
         if (waitsFor is null)
             return new ItemContender(origin, session.Id, 0, exclusive, TimeSpan.Zero);
         var (request, _, since) = session.Waiting.Find(waiting => waiting.Request.Item == waitsFor);
-        return request is not null && now - since >= least ? new ItemContender(origin, session.Id, request.Number, exclusive, now - since) : null;
+        return request is not null && now - since >= least
+            ? new ItemContender(origin, session.Id, request.Number, exclusive, now - since)
+            : null;
     }
 
     /// <summary>Most waits are over before it is worth a message.</summary>

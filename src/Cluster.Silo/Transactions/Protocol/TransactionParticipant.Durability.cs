@@ -3,8 +3,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <remarks>
-/// One write of the record is under way at a time; what changes meanwhile, of however many transactions, shares the next (group commit). A write
-/// whose outcome is unknown is repeated as it is: if the first went through, the register says that it holds just this.
+/// One write of the record is under way at a time; what changes meanwhile, of however many transactions, shares the next (group commit). A
+/// write whose outcome is unknown is repeated as it is: if the first went through, the register says that it holds just this.
 /// </remarks>
 internal sealed partial class TransactionParticipant
 {
@@ -53,7 +53,10 @@ internal sealed partial class TransactionParticipant
         StartSyncIfDue();
     }
 
-    /// <summary>Writes the record anew although nothing has changed, if it holds no promises: a replica that was away may still have some that are over.</summary>
+    /// <summary>
+    /// Writes the record anew although nothing has changed, if it holds no promises: a replica that was away may still have some that are
+    /// over.
+    /// </summary>
     public void Refresh(TimeSpan now)
     {
         _now = now;
@@ -65,7 +68,9 @@ internal sealed partial class TransactionParticipant
         StartSyncIfDue();
     }
 
-    /// <summary>Says something as soon as a sync that begins after this moment has shown that it is durable and that nobody has taken over.</summary>
+    /// <summary>
+    /// Says something as soon as a sync that begins after this moment has shown that it is durable and that nobody has taken over.
+    /// </summary>
     private void AfterSync(ParticipantRequest request, Action say, bool isUrgent = true)
     {
         if (!_rules.WaitsForSync(request))

@@ -2,7 +2,9 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <remarks>An ordinary transaction that needs a lent item waits for its lock, and the participant asks the sequencer to return the item.</remarks>
+/// <remarks>
+/// An ordinary transaction that needs a lent item waits for its lock, and the participant asks the sequencer to return the item.
+/// </remarks>
 internal sealed partial class TransactionParticipant
 {
     private TimeSpan _recallAt = TimeSpan.MaxValue;

@@ -73,7 +73,9 @@ internal sealed partial class TransactionParticipant
         Reply(from, reply);
     }
 
-    /// <summary>Carries out what waited for locks that have become free, and ends sessions that older transactions need out of the way.</summary>
+    /// <summary>
+    /// Carries out what waited for locks that have become free, and ends sessions that older transactions need out of the way.
+    /// </summary>
     private void FollowLocks()
     {
         while (_locks.HasNews)

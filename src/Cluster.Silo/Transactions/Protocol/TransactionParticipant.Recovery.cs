@@ -15,9 +15,11 @@ internal sealed partial class TransactionParticipant
         if (IsStopped || reply.Session is not { } theirs)
             return;
         var writer = new ParticipantSession(reply.Participant, theirs);
-        if (_promises.Values.FirstOrDefault(promise => promise.Prepared.Transaction == reply.Transaction && promise.Prepared.Writers.Contains(writer)) is { } doubted)
+        if (_promises.Values.FirstOrDefault(
+            promise => promise.Prepared.Transaction == reply.Transaction && promise.Prepared.Writers.Contains(writer)) is { } doubted)
             LearnOutcome(doubted, reply);
-        else if (_record.Committed.Values.FirstOrDefault(known => known.Transaction == reply.Transaction && known.Writers.Contains(writer)) is { } committed)
+        else if (_record.Committed.Values.FirstOrDefault(
+            known => known.Transaction == reply.Transaction && known.Writers.Contains(writer)) is { } committed)
             LearnThatApplied(committed, reply);
         FollowLocks();
         StartSyncIfDue();
@@ -51,10 +53,12 @@ internal sealed partial class TransactionParticipant
         if (Find(request.Session) is not null)
         {
             // Who asks may not know all writers, and waits for who does.
-            if (_promises.TryGetValue(request.Session, out var promise) && promise is { IsDoubted: false, Prepared: { IsWhole: true, Writers.Count: > 2 } })
+            if (_promises.TryGetValue(request.Session, out var promise)
+                && promise is { IsDoubted: false, Prepared: { IsWhole: true, Writers.Count: > 2 } })
                 promise.AskedAt = _now - _settings.InDoubtPatience - TimeSpan.FromMilliseconds(1);
 
-            // What the sync has shown counts, not what has happened since: a commit that only memory knows could be lost, and be forgotten elsewhere.
+            // What the sync has shown counts, not what has happened since: a commit that only memory knows could be lost, and be forgotten
+            // elsewhere.
             AfterSync(request, () => WhenBinding(promise, isBinding =>
             {
                 var standing = !isBinding ? Standing.Refused
@@ -102,7 +106,9 @@ internal sealed partial class TransactionParticipant
 
     private void FindOutcomes()
     {
-        foreach (var promise in _promises.IsEmpty ? [] : _promises.Values.Where(promise => _now - promise.AskedAt > _settings.InDoubtPatience).ToArray())
+        foreach (var promise in _promises.IsEmpty
+            ? []
+            : _promises.Values.Where(promise => _now - promise.AskedAt > _settings.InDoubtPatience).ToArray())
         {
             // What is not durable here yet is not a promise yet; nothing may be concluded from it.
             var prepared = promise.Prepared;
@@ -110,8 +116,10 @@ internal sealed partial class TransactionParticipant
                 continue;
             promise.AskedAt = _now;
 
-            // The others are asked even if it stands after something undecided: what they say holds, so of many promises that stand after each other none has to wait until it is its turn to ask.
-            // But a decision register is not asked without aborting what a coordinator that lives is about to commit, as soon as this one binds.
+            // The others are asked even if it stands after something undecided: what they say holds, so of many promises that stand after
+            // each other none has to wait until it is its turn to ask.
+            // But a decision register is not asked without aborting what a coordinator that lives is about to commit, as soon as this one
+            // binds.
             if (promise is { After.Count: > 0, IsRestored: false } && prepared.Rule == DecisionRule.ByRegister)
             {
                 promise.IsOverdue = true;
@@ -151,7 +159,8 @@ internal sealed partial class TransactionParticipant
     private void ApplyIfAllPromised(Promise promise)
     {
         var prepared = promise.Prepared;
-        if (!_promises.ContainsKey(prepared.Session) || !_held.Prepared.ContainsKey(prepared.Session) || promise.AlsoPrepared.Count == 0 || promise.AlsoPrepared.Count < prepared.Writers.Count - 1)
+        if (!_promises.ContainsKey(prepared.Session) || !_held.Prepared.ContainsKey(prepared.Session) || promise.AlsoPrepared.Count == 0
+            || promise.AlsoPrepared.Count < prepared.Writers.Count - 1)
             return;
         if ((prepared.IsWhole || !_rules.LeavesCountingToWhoKnowsAll) && (promise.After.Count == 0 || !_rules.CountsWhenBinding))
             Apply(promise);
@@ -260,12 +269,14 @@ internal sealed partial class TransactionParticipant
     }
 
     /// <summary>
-    /// Nobody will ask any more. That need not be written: what a crash brings back is remembered until the others are asked. But the commit is durable here before it is forgotten: whoever
-    /// asks, and is told that it is not known, takes it for durable.
+    /// Nobody will ask any more. That need not be written: what a crash brings back is remembered until the others are asked. But the
+    /// commit is durable here before it is forgotten: whoever asks, and is told that it is not known, takes it for durable.
     /// </summary>
     private void ForgetIfConfirmed(SessionId session)
     {
-        if ((_held.Committed.ContainsKey(session) || !_rules.ForgetsWhenDurable) && _record.Committed.TryGetValue(session, out var committed) && (committed.IsKnown || !_rules.RemembersForCoordinator) && _remembered[session].IsConfirmed)
+        if ((_held.Committed.ContainsKey(session) || !_rules.ForgetsWhenDurable)
+            && _record.Committed.TryGetValue(session, out var committed) && (committed.IsKnown || !_rules.RemembersForCoordinator)
+            && _remembered[session].IsConfirmed)
             Forget(_record.Forget(session), session);
     }
 

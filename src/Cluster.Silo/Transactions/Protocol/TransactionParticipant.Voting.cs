@@ -37,7 +37,9 @@ internal sealed partial class TransactionParticipant
         if (Find(request.Session) is { } known)
         {
             var standing = _promises.GetValueOrDefault(request.Session);
-            AfterSync(request, () => WhenBinding(standing, isBinding => Reply(from, new VoteReply(request.Transaction, _name, request.Session, isBinding ? known : Vote.No))));
+            AfterSync(request, () => WhenBinding(
+                standing,
+                isBinding => Reply(from, new VoteReply(request.Transaction, _name, request.Session, isBinding ? known : Vote.No))));
             return;
         }
 
@@ -58,7 +60,8 @@ internal sealed partial class TransactionParticipant
         foreach (var (item, value) in request.Values ?? ReadOnlyDictionary<string, byte[]?>.Empty)
             session.Writes = session.Writes.With(item, value);
         _sessions = _sessions.Without(request.Transaction);
-        var prepared = new PreparedTransaction(request.Transaction, request.Session, request.Rule, request.Writers, session.Writes, request.IsWhole, [.. session.After]);
+        var prepared = new PreparedTransaction(
+            request.Transaction, request.Session, request.Rule, request.Writers, session.Writes, request.IsWhole, [.. session.After]);
         Promise? promise = null;
         if (commits)
         {
@@ -144,7 +147,9 @@ internal sealed partial class TransactionParticipant
         WriteLazily();
     }
 
-    /// <summary>Presumed abort: that the promise is gone need not be durable. If a crash brings it back, the answer will be the same.</summary>
+    /// <summary>
+    /// Presumed abort: that the promise is gone need not be durable. If a crash brings it back, the answer will be the same.
+    /// </summary>
     private void Drop(Promise promise)
     {
         if (!_promises.ContainsKey(promise.Prepared.Session))
@@ -250,7 +255,10 @@ internal sealed partial class TransactionParticipant
         promise.IsOverdue = false;
     }
 
-    /// <summary>Says something of a promise as soon as it binds, since what it stands after has committed, or is over. What is no promise any more has committed.</summary>
+    /// <summary>
+    /// Says something of a promise as soon as it binds, since what it stands after has committed, or is over. What is no promise any more
+    /// has committed.
+    /// </summary>
     private static void WhenBinding(Promise? promise, Action<bool> say)
     {
         if (promise?.IsCommitted is { } isCommitted)

@@ -4,13 +4,13 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// One activation of a participant: named items with one committed value each, sessions of transactions under way, and the promises made. Takes
-/// requests, answers and time in and gives effects out; it knows no network and no disk. Not safe for concurrent calls.
+/// One activation of a participant: named items with one committed value each, sessions of transactions under way, and the promises made.
+/// Takes requests, answers and time in and gives effects out; it knows no network and no disk. Not safe for concurrent calls.
 /// </summary>
 /// <remarks>
-/// Two activations may be alive at once. Nothing that the older one says after the newer has taken over can do harm: it can't write, every vote waits for a
-/// write or a read of the register, and a session that it refuses is one that the newer one doesn't have. When it learns that it was replaced
-/// it falls silent.
+/// Two activations may be alive at once. Nothing that the older one says after the newer has taken over can do harm: it can't write, every
+/// vote waits for a write or a read of the register, and a session that it refuses is one that the newer one doesn't have. When it learns
+/// that it was replaced it falls silent.
 /// </remarks>
 internal sealed partial class TransactionParticipant
 {
@@ -38,7 +38,8 @@ internal sealed partial class TransactionParticipant
     /// <param name="rules">The rules, as they are or broken.</param>
     /// <param name="watch">Told of what happens, for people to see.</param>
     public TransactionParticipant(
-        string name, ParticipantRecord record, ParticipantSettings settings, TimeSpan now, ParticipantRules? rules = null, IParticipantWatch? watch = null)
+        string name, ParticipantRecord record, ParticipantSettings settings, TimeSpan now, ParticipantRules? rules = null,
+        IParticipantWatch? watch = null)
     {
         _watch = watch;
         (_name, _record, _settings, _rules, _now) = (name, record, settings, rules ?? ParticipantRules.Standard, now);
@@ -74,7 +75,9 @@ internal sealed partial class TransactionParticipant
     /// <summary>Whether a transaction has a session here that is not prepared.</summary>
     public bool IsActive(TransactionId transaction) => _sessions.ContainsKey(transaction);
 
-    /// <summary>When <see cref="Tick"/> is to be called next; null if there is nothing to wait for. Right after a tick it is later than that.</summary>
+    /// <summary>
+    /// When <see cref="Tick"/> is to be called next; null if there is nothing to wait for. Right after a tick it is later than that.
+    /// </summary>
     public TimeSpan? TickAt
     {
         get
@@ -187,7 +190,8 @@ internal sealed partial class TransactionParticipant
     }
 
     public override string ToString() =>
-        $"{_name} at {_record.Stamp}: {_sessions.Count} active, prepared [{string.Join(", ", _record.Prepared.Values.Select(p => p.Transaction))}], {_record.Committed.Count} remembered";
+        $"{_name} at {_record.Stamp}: {_sessions.Count} active, prepared "
+        + $"[{string.Join(", ", _record.Prepared.Values.Select(p => p.Transaction))}], {_record.Committed.Count} remembered";
 
     private TimeSpan IdleTimeoutOf(Session session) =>
         session.IsBrief && _settings.BriefTimeout < _settings.IdleTimeout ? _settings.BriefTimeout : _settings.IdleTimeout;

@@ -10,32 +10,44 @@ namespace Cluster.Silo.Transactions.Watching;
 [StatelessWorker(1), Reentrant]
 [GrainType("transactioninspector")]
 internal sealed class TransactionInspector(
-    IClusterMembershipService membership, ITransactionWatchClient silos, TransactionJournal journal, TimeProvider time, ILogger<TransactionInspector> logger) : Grain, ITransactionInspector
+    IClusterMembershipService membership, ITransactionWatchClient silos, TransactionJournal journal, TimeProvider time,
+    ILogger<TransactionInspector> logger) : Grain, ITransactionInspector
 {
     /// <summary>As many as a silo remembers unless it is told otherwise.</summary>
     private const int MostOfFirstRelease = 1000;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    public async Task<TransactionStatus[]> ListAsync(TransactionState? state, int limit) => [.. (await FindAsync(new TransactionFilter { State = state }, limit)).Transactions];
+    public async Task<TransactionStatus[]> ListAsync(TransactionState? state, int limit) =>
+        [.. (await FindAsync(new TransactionFilter { State = state }, limit)).Transactions];
 
     public async Task<TransactionList> FindAsync(TransactionFilter filter, int limit)
     {
-        // Each silo has seen a part: what stands as prepared on one may be committed by what another has heard, and a participant that is looked for may be known to a third.
+        // Each silo has seen a part: what stands as prepared on one may be committed by what another has heard, and a participant that is
+        // looked for may be known to a third.
         var (marks, silent) = await AskAllAsync(silo => FindAsync(silo, filter));
-        var found = marks.SelectMany(part => part).GroupBy(mark => mark.Name, StringComparer.Ordinal).Select(parts => parts.Aggregate((one, other) => one.With(other)))
+        var found = marks.SelectMany(part => part)
+            .GroupBy(mark => mark.Name, StringComparer.Ordinal)
+            .Select(parts => parts.Aggregate((one, other) => one.With(other)))
             .Where(mark => mark.Fits(filter)).OrderByDescending(mark => mark.At).ToList();
         var listed = found.Take(limit).Select(mark => mark.Name).ToArray();
-        var statuses = (await AskAllAsync(silo => silo.DescribeAsync(listed))).Answers.SelectMany(part => part).GroupBy(status => status.Name, StringComparer.Ordinal)
+        var statuses = (await AskAllAsync(silo => silo.DescribeAsync(listed))).Answers.SelectMany(part => part)
+            .GroupBy(status => status.Name, StringComparer.Ordinal)
             .ToDictionary(parts => parts.Key, TransactionStatus.Merge, StringComparer.Ordinal);
 
         // Some may have moved on, or been forgotten, since the first question.
-        TransactionStatus[] left = [.. listed.Select(name => statuses.GetValueOrDefault(name)).OfType<TransactionStatus>().Where(status => filter.State is null || status.State == filter.State)];
+        TransactionStatus[] left =
+        [
+            .. listed.Select(name => statuses.GetValueOrDefault(name)).OfType<TransactionStatus>()
+                .Where(status => filter.State is null || status.State == filter.State),
+        ];
         return new TransactionList(left, found.Count - listed.Length + left.Length, silent);
     }
 
     public async Task<TransactionStatus?> DescribeAsync(string name) =>
-        (await AskAllAsync(silo => silo.DescribeAsync([name]))).Answers.SelectMany(part => part).ToList() is { Count: > 0 } parts ? TransactionStatus.Merge(parts) : null;
+        (await AskAllAsync(silo => silo.DescribeAsync([name]))).Answers.SelectMany(part => part).ToList() is { Count: > 0 } parts
+            ? TransactionStatus.Merge(parts)
+            : null;
 
     public async Task<TransactionStatistics> StatisticsAsync() =>
         (await AskAllAsync(silo => silo.CountAsync())).Answers.Aggregate(TransactionStatistics.None, (one, other) => one + other);
@@ -64,10 +76,12 @@ internal sealed class TransactionInspector(
         }
         catch (TypeLoadException)
         {
-            // A silo of the first release, while one after the other is replaced, does not know the question. It lists what it remembers, and that is looked through here.
+            // A silo of the first release, while one after the other is replaced, does not know the question. It lists what it remembers,
+            // and that is looked through here.
             return
             [
-                .. (await silo.ListAsync(null, MostOfFirstRelease)).Where(status => !(status.StartedAt < filter.From) && !(status.StartedAt >= filter.To))
+                .. (await silo.ListAsync(null, MostOfFirstRelease))
+                    .Where(status => !(status.StartedAt < filter.From) && !(status.StartedAt >= filter.To))
                     .Select(status => AttemptMark.Of(status.Name, status.Events, status.Participants, filter)),
             ];
         }
@@ -77,10 +91,13 @@ internal sealed class TransactionInspector(
     {
         var members = membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active).ToList();
         var answers = await Task.WhenAll(members.Select(member => AskAsync(member, ask)));
-        return ([.. answers.Where(answer => answer.IsAnswered).Select(answer => answer.Answer!)], [.. members.Where((_, i) => !answers[i].IsAnswered).Select(member => member.Name)]);
+        return (
+            [.. answers.Where(answer => answer.IsAnswered).Select(answer => answer.Answer!)],
+            [.. members.Where((_, i) => !answers[i].IsAnswered).Select(member => member.Name)]);
     }
 
-    private async Task<(bool IsAnswered, TAnswer? Answer)> AskAsync<TAnswer>(ClusterMember member, Func<ITransactionWatch, Task<TAnswer>> ask)
+    private async Task<(bool IsAnswered, TAnswer? Answer)> AskAsync<TAnswer>(
+        ClusterMember member, Func<ITransactionWatch, Task<TAnswer>> ask)
     {
         try
         {

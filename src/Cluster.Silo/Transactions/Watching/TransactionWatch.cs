@@ -13,7 +13,8 @@ namespace Cluster.Silo.Transactions.Watching;
 /// <remarks>It starts with its silo, and the silo's measurements with it.</remarks>
 [Reentrant]
 internal sealed class TransactionWatch(
-    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, TransactionJournal journal, ParticipantHosts hosts, TransactionMetrics metrics,
+    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, TransactionJournal journal, ParticipantHosts hosts,
+    TransactionMetrics metrics,
     IServiceProvider services)
     : GrainService(id, silo, loggers), ITransactionWatch
 {
@@ -43,7 +44,8 @@ internal sealed class TransactionWatch(
 
     public Task<UndecidedTransaction[]> PromisesAsync(TimeSpan age) => Task.Run(() => _undecided.Value.Here(age));
 
-    public Task<UndecidedTransaction[]> LeftPromisesAsync(TimeSpan age, int[] silos) => Task.Run(() => _undecided.Value.LeftByAllButAsync(age, silos.ToHashSet()));
+    public Task<UndecidedTransaction[]> LeftPromisesAsync(TimeSpan age, int[] silos) =>
+        Task.Run(() => _undecided.Value.LeftByAllButAsync(age, silos.ToHashSet()));
 
     public Task TellAsync(ParticipantCall[] calls) => Task.Run(() => _tells.Value.Deliver(calls));
 }

@@ -22,7 +22,8 @@ public sealed class DataJob
 
     /// <summary>Gets the job's current status.</summary>
     /// <exception cref="JobNotFoundException">The job does not exist or has been removed from the history.</exception>
-    public Task<JobStatus> GetStatusAsync(CancellationToken cancellationToken = default) => GetStatusAsync(TimeSpan.Zero, cancellationToken);
+    public Task<JobStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
+        GetStatusAsync(TimeSpan.Zero, cancellationToken);
 
     /// <summary>
     /// Gets the options that the job was started with. <c>cluster.Data.StartAsync(await job.GetOptionsAsync())</c> runs it again as a new
@@ -76,5 +77,6 @@ public sealed class DataJob
     private async Task<JobStatus> GetStatusAsync(TimeSpan wait, CancellationToken cancellationToken) =>
         await Grain.GetStatusAsync(wait, cancellationToken).ConfigureAwait(false) ?? throw NotFound();
 
-    private JobNotFoundException NotFound() => new($"The cluster knows no job {Id}. It remembers the last jobs only (Cluster:Data:RememberedJobs).");
+    private JobNotFoundException NotFound() =>
+        new($"The cluster knows no job {Id}. It remembers the last jobs only (Cluster:Data:RememberedJobs).");
 }

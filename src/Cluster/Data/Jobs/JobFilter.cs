@@ -32,7 +32,8 @@ public sealed record JobFilter
         && (Kind is null || job.Kind == Kind)
         && (From is null || job.SubmittedAt >= From)
         && (To is null || job.SubmittedAt < To)
-        && (string.IsNullOrEmpty(Text) || Texts(job).Any(text => text is not null && text.Contains(Text, StringComparison.OrdinalIgnoreCase)));
+        && (string.IsNullOrEmpty(Text)
+            || Texts(job).Any(text => text is not null && text.Contains(Text, StringComparison.OrdinalIgnoreCase)));
 
     private static IEnumerable<string?> Texts(JobStatus job) => [job.Id, job.Kind, job.Output, job.Error, .. job.Inputs];
 }

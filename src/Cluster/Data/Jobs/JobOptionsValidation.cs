@@ -34,10 +34,12 @@ internal static class JobOptionsValidation
         if (options.Output is { } output)
         {
             Check(
-                IsAbsolute(output) && Path.GetFileName(output).Length > 0, nameof(options.Output), $"The output '{output}' must be the absolute path of a file.");
+                IsAbsolute(output) && Path.GetFileName(output).Length > 0, nameof(options.Output),
+                    $"The output '{output}' must be the absolute path of a file.");
         }
 
-        Check(Enum.IsDefined(options.Format), nameof(options.Format), $"The format must be {string.Join(" or ", Enum.GetNames<OutputFormat>())}.");
+        Check(Enum.IsDefined(options.Format), nameof(options.Format),
+            $"The format must be {string.Join(" or ", Enum.GetNames<OutputFormat>())}.");
         Check(options.Top is >= 0 and <= MostEntries, nameof(options.Top), $"Top is {options.Top}; it must be 0 to {MostEntries:N0}.");
         Check(
             options.SplitBytes is >= SmallestSplit and <= LargestSplit,
@@ -59,7 +61,9 @@ internal static class JobOptionsValidation
                 Check(own.Settings is not null, nameof(own.Settings), "Settings must not be null; leave them out for none.");
                 break;
             default:
-                throw new ArgumentException($"{options.GetType()} is no kind of job; use {nameof(WordCountOptions)} or {nameof(MapReduceOptions)}.", nameof(options));
+                throw new ArgumentException(
+                    $"{options.GetType()} is no kind of job; use {nameof(WordCountOptions)} or {nameof(MapReduceOptions)}.",
+                    nameof(options));
         }
     }
 
@@ -92,12 +96,14 @@ internal static class JobOptionsValidation
     private static void CheckEncoding(string? encoding, string option) => Check(
         encoding is null || TextEncodings.Find(encoding) is not null,
         option,
-        $"The encoding '{encoding}' is not known. Names are, for example, utf-8, utf-16, windows-1252, iso-8859-15, gbk, big5, shift_jis and euc-kr.");
+        $"The encoding '{encoding}' is not known. "
+            + $"Names are, for example, utf-8, utf-16, windows-1252, iso-8859-15, gbk, big5, shift_jis and euc-kr.");
 
     private static void CheckWords(WordCountOptions words)
     {
         Check(
-            Enum.IsDefined(words.Words), nameof(words.Words), $"Words must be one of {string.Join(", ", Enum.GetNames<WordDefinition>())}.");
+            Enum.IsDefined(words.Words), nameof(words.Words),
+                $"Words must be one of {string.Join(", ", Enum.GetNames<WordDefinition>())}.");
         Check(words.StopWords is not null, nameof(words.StopWords), "StopWords must not be null; leave it out for none.");
         foreach (var word in words.StopWords!)
         {

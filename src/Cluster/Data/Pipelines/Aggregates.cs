@@ -25,8 +25,8 @@ internal interface IAggregates<T>
 }
 
 /// <summary>
-/// The aggregates of a single item, which it puts out as pairs. Sums of fractions are put out in digits of 32 bits, whose sums are whole numbers: so the result is
-/// exact, and the same in whatever order the silos add.
+/// The aggregates of a single item, which it puts out as pairs. Sums of fractions are put out in digits of 32 bits, whose sums are whole
+/// numbers: so the result is exact, and the same in whatever order the silos add.
 /// </summary>
 internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggregates<T>
 {
@@ -177,7 +177,9 @@ internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggr
         HasFailed = false;
     }
 
-    /// <summary>Tells functions apart by a number that other builds give them too, since streams store it. It is remembered, as finding it is slow.</summary>
+    /// <summary>
+    /// Tells functions apart by a number that other builds give them too, since streams store it. It is remembered, as finding it is slow.
+    /// </summary>
     internal static int NumberOf(List<(Delegate? Function, int Number)> known, int call, Delegate? function)
     {
         if (call == known.Count)
@@ -291,7 +293,8 @@ internal sealed class FoldedAggregates<T>(CodecSet keys) : IAggregates<T>
         return pairs.Count > 0 || mayLack || _members is not null
             ? pairs
             : throw new InvalidOperationException(
-                "The function given to Select asks a whole group for other aggregates than a group of one item. Ask for all aggregates first, and decide by their values then.");
+                "The function given to Select asks a whole group for other aggregates than a group of one item. "
+                + "Ask for all aggregates first, and decide by their values then.");
     }
 
     private readonly record struct Folded(int Call, int Number, int Start, int Length, long Value);

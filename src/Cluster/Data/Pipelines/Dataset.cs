@@ -27,7 +27,8 @@ public sealed class Dataset<T>
     public Dataset<TResult> Select<TResult>(Func<T, TResult> selector) => Then(new SelectNode<T, TResult>(Parts(selector)));
 
     /// <summary>Projects each item to a sequence and flattens the sequences.</summary>
-    public Dataset<TResult> SelectMany<TResult>(Func<T, IEnumerable<TResult>> selector) => Then(new SelectManyNode<T, TResult>(Parts(selector)));
+    public Dataset<TResult> SelectMany<TResult>(Func<T, IEnumerable<TResult>> selector) =>
+        Then(new SelectManyNode<T, TResult>(Parts(selector)));
 
     /// <summary>Filters the items by a predicate.</summary>
     public Dataset<T> Where(Func<T, bool> predicate) => Then(new WhereNode<T>(Parts(predicate)));
@@ -68,7 +69,8 @@ public sealed class Dataset<T>
         ArgumentNullException.ThrowIfNull(keySelector);
         ArgumentNullException.ThrowIfNull(otherKeySelector);
         ArgumentNullException.ThrowIfNull(resultSelector);
-        return Then(new JoinNode<T, TOther, TKey, TResult>(new NodeParts([Node, other.Node], [keySelector, otherKeySelector, resultSelector])));
+        return Then(
+            new JoinNode<T, TOther, TKey, TResult>(new NodeParts([Node, other.Node], [keySelector, otherKeySelector, resultSelector])));
     }
 
     /// <summary>
@@ -94,7 +96,8 @@ public sealed class Dataset<T>
     /// <exception cref="ArgumentException">
     /// A function captures a variable that cannot be sent to the silos. The message names it.
     /// </exception>
-    public Task<IReadOnlyList<T>> ToListAsync(CancellationToken cancellationToken = default) => PipelineJob.ListAsync(Data, Node, cancellationToken);
+    public Task<IReadOnlyList<T>> ToListAsync(CancellationToken cancellationToken = default) =>
+        PipelineJob.ListAsync(Data, Node, cancellationToken);
 
     /// <summary>Runs the pipeline and returns the number of items.</summary>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
@@ -113,7 +116,8 @@ public sealed class Dataset<T>
     /// <param name="path">An absolute path in an existing folder that all silos can write to.</param>
     /// <param name="cancellationToken">Cancels the wait and the job.</param>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
-    public Task<JobResult> WriteCsvAsync(string path, CancellationToken cancellationToken = default) => WriteAsync(path, ItemFormats.Csv, cancellationToken);
+    public Task<JobResult> WriteCsvAsync(string path, CancellationToken cancellationToken = default) =>
+        WriteAsync(path, ItemFormats.Csv, cancellationToken);
 
     /// <summary>Runs the pipeline and writes its items to a CSV file, optionally making it safe to open in a spreadsheet.</summary>
     /// <param name="path">An absolute path in an existing folder that all silos can write to.</param>
@@ -133,7 +137,8 @@ public sealed class Dataset<T>
     /// </summary>
     /// <inheritdoc cref="WriteCsvAsync(string, CancellationToken)" path="/param"/>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
-    public Task<JobResult> WriteJsonAsync(string path, CancellationToken cancellationToken = default) => WriteAsync(path, ItemFormats.Json, cancellationToken);
+    public Task<JobResult> WriteJsonAsync(string path, CancellationToken cancellationToken = default) =>
+        WriteAsync(path, ItemFormats.Json, cancellationToken);
 
     /// <summary>
     /// Runs the pipeline and writes its items to a Parquet file, with one column per property. Decimals get 6 to 18 decimal places, as
@@ -141,7 +146,8 @@ public sealed class Dataset<T>
     /// </summary>
     /// <inheritdoc cref="WriteCsvAsync(string, CancellationToken)" path="/param"/>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
-    public Task<JobResult> WriteParquetAsync(string path, CancellationToken cancellationToken = default) => WriteAsync(path, ItemFormats.Parquet, cancellationToken);
+    public Task<JobResult> WriteParquetAsync(string path, CancellationToken cancellationToken = default) =>
+        WriteAsync(path, ItemFormats.Parquet, cancellationToken);
 
     private Task<JobResult> WriteAsync(string path, string format, CancellationToken cancellationToken, bool escapeFormulas = false)
     {

@@ -4,8 +4,8 @@ using System.Numerics;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// A floating-point number as digits of 32 bits, from the least place that there is. Sums of these are whole numbers, so that they do not depend on the order, and
-/// the number nearest to the exact sum is made of them at the end.
+/// A floating-point number as digits of 32 bits, from the least place that there is. Sums of these are whole numbers, so that they do not
+/// depend on the order, and the number nearest to the exact sum is made of them at the end.
 /// </summary>
 internal readonly struct DoubleDigits(double value) : IEnumerable<(byte Place, long Digit)>
 {

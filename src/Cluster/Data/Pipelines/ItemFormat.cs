@@ -104,7 +104,8 @@ internal sealed class CsvFormat<T> : ItemFormat<T>
         var members = Columns.Of(typeof(T));
         _titles = [.. members.Select(member => member.Name)];
         _write = Expression.Lambda<Action<CsvLine, T>>(
-            Expression.Block(members.Select(member => Expression.Call(line, nameof(CsvLine.Add), [RecordShape.TypeOf(member)], Expression.MakeMemberAccess(item, member)))),
+            Expression.Block(members.Select(member =>
+                Expression.Call(line, nameof(CsvLine.Add), [RecordShape.TypeOf(member)], Expression.MakeMemberAccess(item, member)))),
             line,
             item).Compile();
     }
@@ -135,7 +136,8 @@ internal static class Columns
     {
         var members = RecordShape.Of(type).Members;
         return members.FirstOrDefault(member => !CsvLine.IsValue(RecordShape.TypeOf(member))) is { } nested
-            ? throw new CannotTravelException(type, $"its property {nested.Name} has several values, which do not fit into a column. Select its parts before, or write JSON.")
+            ? throw new CannotTravelException(type,
+                $"its property {nested.Name} has several values, which do not fit into a column. Select its parts before, or write JSON.")
             : members;
     }
 
@@ -150,7 +152,9 @@ internal static class Columns
     }
 }
 
-/// <summary>A line of a CSV file, as RFC 4180 has it but for its end, which is a line feed. Numbers and dates are written alike everywhere.</summary>
+/// <summary>
+/// A line of a CSV file, as RFC 4180 has it but for its end, which is a line feed. Numbers and dates are written alike everywhere.
+/// </summary>
 /// <remarks>Null is an empty field, and an empty string is <c>""</c>.</remarks>
 internal sealed class CsvLine(bool escapeFormulas)
 {
@@ -162,7 +166,8 @@ internal sealed class CsvLine(bool escapeFormulas)
 
     public static bool IsValue(Type type) => Nullable.GetUnderlyingType(type) is { } value
         ? IsValue(value)
-        : type.IsPrimitive || type.IsEnum || type == typeof(string) || type == typeof(decimal) || type == typeof(DateTime) || type == typeof(DateTimeOffset)
+        : type.IsPrimitive || type.IsEnum || type == typeof(string) || type == typeof(decimal) || type == typeof(DateTime)
+            || type == typeof(DateTimeOffset)
             || type == typeof(DateOnly) || type == typeof(TimeOnly) || type == typeof(TimeSpan) || type == typeof(Guid);
 
     public void Add<T>(T value) => _values.Add(value switch

@@ -12,7 +12,10 @@ internal static class PipelineCheck
         }
         catch (CannotTravelException e)
         {
-            throw new ArgumentException($"The type {TypeNames.Of(e.Type)}, which the pipeline works with, cannot be {(format is null ? "sent between silos" : "sent between silos or written")}: {e.Reason}", e);
+            throw new ArgumentException(
+                $"The type {TypeNames.Of(e.Type)}, which the pipeline works with, cannot be "
+                    + $"{(format is null ? "sent between silos" : "sent between silos or written")}: {e.Reason}",
+                e);
         }
     }
 

@@ -11,7 +11,8 @@ internal static class PipelineJob
     public static async Task<IReadOnlyList<T>> ListAsync<T>(ClusterData data, Node<T> node, CancellationToken cancellationToken)
     {
         var result = await RunAsync(data, node, null, null, false, cancellationToken).ConfigureAwait(false);
-        return Unpack<T>(result.Rows ?? throw new JobFailedException("The silos have run the pipeline without yielding its items: they are of an earlier version."));
+        return Unpack<T>(result.Rows
+            ?? throw new JobFailedException("The silos have run the pipeline without yielding its items: they are of an earlier version."));
     }
 
     /// <summary>Uploads the code of a pipeline and runs it as a job, with the mapper of word counts where it begins as one.</summary>
@@ -51,13 +52,17 @@ internal static class PipelineJob
     /// <summary>The same pipeline without its first steps when they are a word count, which has a mapper of its own; else null.</summary>
     private static Node? WordCount(Node node) => node switch
     {
-        CountByKeyNode<string> { Parts.Inputs: [SelectManyNode<string, string> { Parts: { Inputs: [TextNode text], Functions: [var words] } }] }
+        CountByKeyNode<string>
+        {
+            Parts.Inputs: [SelectManyNode<string, string> { Parts: { Inputs: [TextNode text], Functions: [var words] } }],
+        }
             when MethodCode.IsCallOf(words, Words) => new CountByKeyNode<string>(new NodeParts([text], [])),
         { Parts.Inputs: [var input] } when WordCount(input) is { } counted => node.With([counted]),
         _ => null,
     };
 
-    private static IEnumerable<ISourceNode> Sources(Node node) => node is ISourceNode source ? [source] : node.Parts.Inputs.SelectMany(Sources);
+    private static IEnumerable<ISourceNode> Sources(Node node) =>
+        node is ISourceNode source ? [source] : node.Parts.Inputs.SelectMany(Sources);
 
     private static List<T> Unpack<T>(byte[] rows)
     {

@@ -27,7 +27,9 @@ public sealed partial class ClusterData
     {
         options ??= new CsvOptions();
         JobOptionsValidation.ThrowIfInvalid(path, options.Encoding);
-        return new(this, new CsvNode<T>(new NodeParts([], [], new SourceSettings { Path = path, Encoding = options.Encoding, Csv = options }.Write())));
+        return new(
+            this,
+            new CsvNode<T>(new NodeParts([], [], new SourceSettings { Path = path, Encoding = options.Encoding, Csv = options }.Write())));
     }
 
     /// <summary>

@@ -36,5 +36,6 @@ public sealed class TextOutput
     }
 
     /// <summary>Most words are. The framework's checks take longer to begin than this takes.</summary>
-    private static bool IsShortAscii(ReadOnlySpan<byte> text) => text.Length <= sizeof(ulong) && (ShortBytes.Load(text) & 0x8080808080808080) == 0;
+    private static bool IsShortAscii(ReadOnlySpan<byte> text) =>
+        text.Length <= sizeof(ulong) && (ShortBytes.Load(text) & 0x8080808080808080) == 0;
 }

@@ -9,7 +9,9 @@ internal interface IJobGrain : IGrainWithStringKey
     [Alias("Submit"), Idempotent, ResponseTimeout("00:00:30")]
     Task SubmitAsync(JobOptions options, CancellationToken cancellationToken);
 
-    /// <summary>The job as it stands, or null when there is none. Answers after <paramref name="wait"/>, or sooner when the job has ended.</summary>
+    /// <summary>
+    /// The job as it stands, or null when there is none. Answers after <paramref name="wait"/>, or sooner when the job has ended.
+    /// </summary>
     [Alias("GetStatus"), Idempotent]
     Task<JobStatus?> GetStatusAsync(TimeSpan wait, CancellationToken cancellationToken);
 
@@ -17,7 +19,9 @@ internal interface IJobGrain : IGrainWithStringKey
     [Alias("GetOptions"), Idempotent]
     Task<JobOptions?> GetOptionsAsync(CancellationToken cancellationToken);
 
-    /// <summary>Ends the job without a result, unless it has ended or its result is being put in place. Returns when the end is durable.</summary>
+    /// <summary>
+    /// Ends the job without a result, unless it has ended or its result is being put in place. Returns when the end is durable.
+    /// </summary>
     [Alias("Cancel"), Idempotent]
     Task CancelAsync(CancellationToken cancellationToken);
 

@@ -4,7 +4,10 @@ namespace Cluster.Data;
 [Alias("Cluster.Data.IJobIndexGrain")]
 internal interface IJobIndexGrain : IGrainWithIntegerKey
 {
-    /// <summary>Adds a job, or updates what is listed of it. A job that has ended stays ended. When there are too many, those that ended first are forgotten.</summary>
+    /// <summary>
+    /// Adds a job, or updates what is listed of it. A job that has ended stays ended. When there are too many, those that ended first are
+    /// forgotten.
+    /// </summary>
     [Alias("Record"), Idempotent]
     Task RecordAsync(JobStatus summary, CancellationToken cancellationToken);
 

@@ -68,16 +68,20 @@ internal static class ExternalData
     // Null if the message has no external tensor.
     private static ProtoWriter? Rewrite(ReadOnlyMemory<byte> message, Part part, int depth, Func<Dictionary<string, string>, byte[]> read)
     {
-        if (depth > MostDepth) throw new InvalidDataException("Its graphs are nested too deeply.");
-        if (part == Part.Tensor) return RewriteTensor(message, read);
+        if (depth > MostDepth)
+            throw new InvalidDataException("Its graphs are nested too deeply.");
+        if (part == Part.Tensor)
+            return RewriteTensor(message, read);
         ProtoWriter? changed = null;
         var (copied, place) = (0, 0);
         foreach (var field in ProtoField.Read(message))
         {
             var start = place;
             place += field.Size;
-            if (Inner(part, field.Number) is not { } inner || field.Bytes is not { } bytes) continue;
-            if (Rewrite(bytes, inner, depth + 1, read) is not { } content) continue;
+            if (Inner(part, field.Number) is not { } inner || field.Bytes is not { } bytes)
+                continue;
+            if (Rewrite(bytes, inner, depth + 1, read) is not { } content)
+                continue;
             changed = (changed ?? new ProtoWriter()).Encoded(message[copied..start]).Message(field.Number, content);
             copied = place;
         }
@@ -87,12 +91,15 @@ internal static class ExternalData
 
     private static ProtoWriter? RewriteTensor(ReadOnlyMemory<byte> tensor, Func<Dictionary<string, string>, byte[]> read)
     {
-        if (!ProtoField.Read(tensor).Any(field => field is { Number: Location, Value: not 0 })) return null;
+        if (!ProtoField.Read(tensor).Any(field => field is { Number: Location, Value: not 0 }))
+            return null;
         var (embedded, entries, place) = (new ProtoWriter(), new Dictionary<string, string>(), 0);
         foreach (var field in ProtoField.Read(tensor))
         {
-            if (field.Number == Entries) entries[field.TextOf(1)] = field.TextOf(2);
-            if (field.Number is not (RawData or Entries or Location)) embedded.Encoded(tensor.Slice(place, field.Size));
+            if (field.Number == Entries)
+                entries[field.TextOf(1)] = field.TextOf(2);
+            if (field.Number is not (RawData or Entries or Location))
+                embedded.Encoded(tensor.Slice(place, field.Size));
             place += field.Size;
         }
 
@@ -114,12 +121,14 @@ internal static class ExternalData
     private static string Find(FileInfo model, string location)
     {
         var steps = location.Split('/', '\\');
-        if (Path.IsPathRooted(location) || steps.Any(step => step is "" or "..")) throw Outside();
+        if (Path.IsPathRooted(location) || steps.Any(step => step is "" or ".."))
+            throw Outside();
         var path = model.DirectoryName!;
         foreach (var step in steps)
         {
             path = Path.Join(path, step);
-            if (Path.Exists(path) && new FileInfo(path).LinkTarget is not null) throw Outside();
+            if (Path.Exists(path) && new FileInfo(path).LinkTarget is not null)
+                throw Outside();
         }
 
         return File.Exists(path) ? path : throw new InvalidDataException($"Its weights are in {path}, which is missing. Copy both files.");

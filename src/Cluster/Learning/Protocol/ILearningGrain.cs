@@ -3,18 +3,21 @@ using Orleans.Concurrency;
 namespace Cluster.Learning.Protocol;
 
 /// <summary>
-/// Drives one piece of work over a table; the key is made for it. What it does depends on the task alone, so another silo can begin anew when its silo has died,
-/// and comes to the same result.
+/// Drives one piece of work over a table; the key is made for it. What it does depends on the task alone, so another silo can begin anew
+/// when its silo has died, and comes to the same result.
 /// </summary>
 [Alias("Cluster.Learning.ILearningGrain")]
 internal interface ILearningGrain : IGrainWithGuidKey
 {
     /// <summary>
-    /// Begins the task unless it runs, and tells how it stands: at once when it has gone on since <paramref name="seen"/>, and after <paramref name="wait"/> in any case.
-    /// Work that nobody asks for any more is stopped.
+    /// Begins the task unless it runs, and tells how it stands: at once when it has gone on since <paramref name="seen"/>, and after
+    /// <paramref name="wait"/> in any case. Work that nobody asks for any more is stopped.
     /// </summary>
     /// <param name="task">What to do; null when it was told before. The answer says when it must be told again.</param>
-    /// <param name="seen">The last version that the caller has seen; -1 for none. A driver that is told a task of which there was one goes on where that one's driver ended.</param>
+    /// <param name="seen">
+    /// The last version that the caller has seen; -1 for none. A driver that is told a task of which there was one goes on where that one's
+    /// driver ended.
+    /// </param>
     /// <param name="wait">How long to wait for news.</param>
     /// <param name="cancellationToken">Gives up waiting.</param>
     [Alias("Run"), Idempotent, AlwaysInterleave]
@@ -64,7 +67,8 @@ internal sealed record ReadTask([property: Id(0)] IReadOnlyList<string> Paths, [
 
 /// <summary>Train a model.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.FitTask")]
-internal sealed record FitTask([property: Id(0)] TableRows Train, [property: Id(1)] string Target, [property: Id(2)] Estimator Estimator) : LearningTask;
+internal sealed record FitTask([property: Id(0)] TableRows Train, [property: Id(1)] string Target, [property: Id(2)] Estimator Estimator)
+    : LearningTask;
 
 /// <summary>Find out what a saved model is.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.OpenTask")]
@@ -100,7 +104,11 @@ internal sealed record PredictTask([property: Id(0)] TableRows Rows, [property: 
 /// <param name="Dropped">The names of columns that are left out.</param>
 /// <param name="Name">The paths of the files, for people.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TableRows")]
-internal sealed record TableRows([property: Id(0)] byte[] Source, [property: Id(1)] IReadOnlyList<RowSelection> Selections, [property: Id(2)] IReadOnlyList<string> Dropped, [property: Id(3)] string Name);
+internal sealed record TableRows(
+    [property: Id(0)] byte[] Source,
+    [property: Id(1)] IReadOnlyList<RowSelection> Selections,
+    [property: Id(2)] IReadOnlyList<string> Dropped,
+    [property: Id(3)] string Name);
 
 /// <summary>One part of a division of rows, or the rows that have a value in a column.</summary>
 /// <param name="RandomState">Scikit-learn's <c>random_state</c>, for a division at random.</param>
@@ -140,7 +148,8 @@ internal abstract record LearningResult;
 
 /// <summary>The result of a <see cref="ReadTask"/>.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ReadResult")]
-internal sealed record ReadResult([property: Id(0)] byte[] Source, [property: Id(1)] TableSchema Schema, [property: Id(2)] long Rows) : LearningResult;
+internal sealed record ReadResult([property: Id(0)] byte[] Source, [property: Id(1)] TableSchema Schema, [property: Id(2)] long Rows)
+    : LearningResult;
 
 /// <summary>The result of a <see cref="FitTask"/> or <see cref="OpenTask"/>.</summary>
 /// <param name="Model">The model as an ONNX file.</param>
@@ -160,6 +169,8 @@ internal sealed record StateDictResult([property: Id(0)] byte[] File) : Learning
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ScoreResult")]
 internal sealed record ScoreResult([property: Id(0)] ModelScore Score) : LearningResult;
 
-/// <summary>The result of a <see cref="PredictTask"/>: a number for each row in order, which is a place among the classes for a classifier.</summary>
+/// <summary>
+/// The result of a <see cref="PredictTask"/>: a number for each row in order, which is a place among the classes for a classifier.
+/// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.PredictResult")]
 internal sealed record PredictResult([property: Id(0)] double[] Values) : LearningResult;

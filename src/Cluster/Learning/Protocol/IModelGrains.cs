@@ -67,7 +67,8 @@ internal interface IModelServerGrain : IGrainWithStringKey
 /// <param name="Bytes">Its size.</param>
 /// <param name="Options">What the file does not say.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelUpload")]
-internal sealed record ModelUpload([property: Id(0)] Guid Id, [property: Id(1)] int Pieces, [property: Id(2)] long Bytes, [property: Id(3)] OnnxOptions Options)
+internal sealed record ModelUpload(
+    [property: Id(0)] Guid Id, [property: Id(1)] int Pieces, [property: Id(2)] long Bytes, [property: Id(3)] OnnxOptions Options)
 {
     /// <summary>The key of the grain that has a piece.</summary>
     public string KeyOf(int piece) => $"{Id:N}/{piece}";
@@ -87,7 +88,8 @@ internal static class ModelNames
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (name.Length > MostLetters || name.Any(letter => !char.IsAsciiLetterOrDigit(letter) && letter is not ('-' or '_' or '.')))
         {
-            throw new ArgumentException($"'{name}' cannot be the name of a model. Use 1 to {MostLetters} letters, digits, -, _ or .", nameof(name));
+            throw new ArgumentException(
+                $"'{name}' cannot be the name of a model. Use 1 to {MostLetters} letters, digits, -, _ or .", nameof(name));
         }
     }
 }

@@ -14,7 +14,8 @@ internal static class Pieces
         for (var offset = 0; offset < length;)
         {
             // Grain services call this too, and their calls must stay on their scheduler.
-            if (await read(offset).ConfigureAwait(TaskScheduler.Current != TaskScheduler.Default) is not { } piece) return null;
+            if (await read(offset).ConfigureAwait(TaskScheduler.Current != TaskScheduler.Default) is not { } piece)
+                return null;
             piece.CopyTo(all, offset);
             offset += piece.Length;
         }

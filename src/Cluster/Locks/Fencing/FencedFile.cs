@@ -102,7 +102,10 @@ public sealed class FencedFile
         }
     }
 
-    /// <summary>.NET has the operating system lock a file that is opened for one alone, and lets go of it when the process ends, however that happens.</summary>
+    /// <summary>
+    /// .NET has the operating system lock a file that is opened for one alone, and lets go of it when the process ends, however that
+    /// happens.
+    /// </summary>
     private async Task<FileStream> OpenAsync(CancellationToken cancellationToken)
     {
         while (true)
@@ -128,7 +131,8 @@ public sealed class FencedFile
         {
             0 => 0, // just made, or its maker was killed before it wrote anything, here or into the file
             TokenDigits when long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var newest) => newest,
-            _ => throw new InvalidDataException($"{_fence} should hold a fencing token of {TokenDigits} digits, and does not. Only FencedFile may write to it."),
+            _ => throw new InvalidDataException(
+                $"{_fence} should hold a fencing token of {TokenDigits} digits, and does not. Only FencedFile may write to it."),
         };
     }
 

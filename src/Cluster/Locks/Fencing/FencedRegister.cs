@@ -84,9 +84,11 @@ public sealed class FencedRegister<T>
     public async ValueTask<FencedValue<T>> PeekAsync(ConsistencyLevel? level = null, CancellationToken cancellationToken = default) =>
         Held(await _register.ReadAsync(level, cancellationToken).ConfigureAwait(false));
 
-    private static FencedValue<T> Held(RegisterValue<FencedValue<T>> read) => read is { Exists: true, Value: { } held } ? held : FencedValue<T>.None;
+    private static FencedValue<T> Held(RegisterValue<FencedValue<T>> read) =>
+        read is { Exists: true, Value: { } held } ? held : FencedValue<T>.None;
 
-    private async ValueTask<FencedValue<T>> ChangeAsync(Func<FencedValue<T>, FencedValue<T>> change, long token, CancellationToken cancellationToken)
+    private async ValueTask<FencedValue<T>> ChangeAsync(
+        Func<FencedValue<T>, FencedValue<T>> change, long token, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(token);
         var read = await _register.ReadAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
@@ -98,7 +100,8 @@ public sealed class FencedRegister<T>
             var next = change(now);
             if (ReferenceEquals(next, now))
                 return now;
-            var swapped = await _register.CompareAndSetAsync(read.Exists ? read.Version : RegisterVersion.None, next, cancellationToken: cancellationToken).ConfigureAwait(false);
+            var swapped = await _register.CompareAndSetAsync(
+                read.Exists ? read.Version : RegisterVersion.None, next, cancellationToken: cancellationToken).ConfigureAwait(false);
             if (swapped.Succeeded)
                 return next;
             read = swapped.Current;

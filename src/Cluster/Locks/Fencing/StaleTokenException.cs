@@ -9,7 +9,9 @@ public sealed class StaleTokenException : ClusterException
 {
     /// <summary>Initializes the exception with the resource and both tokens.</summary>
     public StaleTokenException(string resource, long token, long newest)
-        : base($"{resource} refuses the fencing token {token}, because it has seen {newest}, which is newer: the lock has had another holder since. Nothing was changed.")
+        : base(
+            $"{resource} refuses the fencing token {token}, because it has seen {newest}, which is newer: "
+            + $"the lock has had another holder since. Nothing was changed.")
     {
         Resource = resource;
         Token = token;

@@ -2,7 +2,9 @@ using Cluster.Locks.Local;
 
 namespace Cluster.Locks.FileSystem;
 
-/// <summary>A lock in a folder. One who waits looks again from time to time, each time after another while, so that many do not look in step.</summary>
+/// <summary>
+/// A lock in a folder. One who waits looks again from time to time, each time after another while, so that many do not look in step.
+/// </summary>
 internal sealed class FileLock(FileSystemLocks locks, string name, LocalTurns turns) : FencedLock(name, turns, locks.Time)
 {
     protected override async ValueTask<FencedLockHandle?> TakeAsync(LocalTurn turn, Deadline deadline, CancellationToken cancellationToken)
@@ -20,7 +22,8 @@ internal sealed class FileLock(FileSystemLocks locks, string name, LocalTurns tu
                 return new FileLockHandle(locks, Name, grant, turn);
             if (deadline.HasPassed)
                 return null;
-            await Task.Delay(deadline.AtMost(locks.Options.LookEvery * (0.5 + Random.Shared.NextDouble())), Time, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(deadline.AtMost(locks.Options.LookEvery * (0.5 + Random.Shared.NextDouble())), Time, cancellationToken)
+                .ConfigureAwait(false);
         }
     }
 }

@@ -1,8 +1,8 @@
 namespace Cluster.Locks.FileSystem;
 
 /// <summary>
-/// One who wants a lock, as a state machine over files and a monotonic clock. What is granted is decided by <see cref="ILockFolder.TryReplace"/> alone; what
-/// is known of time only decides when a grant of somebody else may be ended.
+/// One who wants a lock, as a state machine over files and a monotonic clock. What is granted is decided by
+/// <see cref="ILockFolder.TryReplace"/> alone; what is known of time only decides when a grant of somebody else may be ended.
 /// </summary>
 /// <param name="folder">The lock's folder.</param>
 /// <param name="owner">Makes the record of this process.</param>
@@ -16,8 +16,8 @@ internal sealed class FileLockClaim(
     private TimeSpan _seenSince;
 
     /// <summary>
-    /// How long an owner must be seen silent before its lease counts as over: longer than the lease by what two clocks may differ that are each
-    /// wrong by up to one per cent.
+    /// How long an owner must be seen silent before its lease counts as over: longer than the lease by what two clocks may differ that are
+    /// each wrong by up to one per cent.
     /// </summary>
     public static TimeSpan Patience(TimeSpan lease) => lease * 1.03;
 
@@ -45,8 +45,9 @@ internal sealed class FileLockClaim(
     }
 
     /// <summary>
-    /// The holder is known to be dead, or was silent for longer than its lease. Neither its clock nor the time of day matters: the silence is measured
-    /// here, from the end of the first look at what has not changed since to the beginning (<paramref name="asked"/>) of this one.
+    /// The holder is known to be dead, or was silent for longer than its lease. Neither its clock nor the time of day matters: the silence
+    /// is measured here, from the end of the first look at what has not changed since to the beginning (<paramref name="asked"/>) of this
+    /// one.
     /// </summary>
     private bool MayEnd(FileLockState state, TimeSpan asked)
     {

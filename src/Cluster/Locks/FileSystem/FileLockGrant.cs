@@ -1,8 +1,8 @@
 namespace Cluster.Locks.FileSystem;
 
 /// <summary>
-/// A lock as its holder sees it. It is held up to a moment of the holder's clock, and no renewal that ends after that moment revives it: by then others
-/// may have measured the holder's silence to its end.
+/// A lock as its holder sees it. It is held up to a moment of the holder's clock, and no renewal that ends after that moment revives it: by
+/// then others may have measured the holder's silence to its end.
 /// </summary>
 internal sealed class FileLockGrant(ILockFolder folder, FileLockState state, TimeSpan heldUntil, Func<TimeSpan> now)
 {

@@ -8,8 +8,8 @@ namespace Cluster.Locks.FileSystem;
 
 /// <summary>
 /// Provides locks in a folder, for processes that share only a file system. A lock's state is the name of a file. The process that wins the
-/// rename gets the lock, and the same rename durably increases the fencing token. See docs/lock-providers.md for the requirements on network file
-/// systems.
+/// rename gets the lock, and the same rename durably increases the fencing token. See docs/lock-providers.md for the requirements on
+/// network file systems.
 /// </summary>
 /// <remarks>
 /// <para>A name's tokens increase across all process and machine crashes, as long as the folder is kept and the file system retains flushed
@@ -30,7 +30,8 @@ public sealed class FileSystemLocks : IFencedLockProvider
     /// <param name="time">The clock. Defaults to the system clock.</param>
     /// <param name="logger">The logger for leases that cannot be renewed.</param>
     /// <exception cref="OptionsValidationException">An option is out of range.</exception>
-    public FileSystemLocks(string folder, FileSystemLocksOptions? options = null, TimeProvider? time = null, ILogger<FileSystemLocks>? logger = null)
+    public FileSystemLocks(
+        string folder, FileSystemLocksOptions? options = null, TimeProvider? time = null, ILogger<FileSystemLocks>? logger = null)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(folder);
         Options = options ?? new FileSystemLocksOptions();

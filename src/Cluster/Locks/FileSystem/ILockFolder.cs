@@ -1,13 +1,16 @@
 namespace Cluster.Locks.FileSystem;
 
-/// <summary>The folder of one lock: one file whose name is the state, and beside it a file for the owner. What the protocol needs of a file system.</summary>
+/// <summary>
+/// The folder of one lock: one file whose name is the state, and beside it a file for the owner. What the protocol needs of a file system.
+/// </summary>
 internal interface ILockFolder
 {
     /// <summary>The state by a look that may be old by the time it returns.</summary>
     FileLockState Look();
 
     /// <summary>
-    /// Replaces a state by its successor, in one step and durably: false when that state was not there any more. Of many who try from the same state one succeeds.
+    /// Replaces a state by its successor, in one step and durably: false when that state was not there any more. Of many who try from the
+    /// same state one succeeds.
     /// </summary>
     bool TryReplace(FileLockState from, FileLockState to);
 

@@ -6,7 +6,8 @@ using Cluster.Storage;
 namespace Cluster.Locks.FileSystem;
 
 /// <summary>
-/// The folder of a lock on a disk or a network file system. It needs of it what every one has: a rename that happens once, and fails when there is nothing (any more) to rename.
+/// The folder of a lock on a disk or a network file system. It needs of it what every one has: a rename that happens once, and fails when
+/// there is nothing (any more) to rename.
 /// </summary>
 internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
 {
@@ -22,7 +23,8 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
             try
             {
                 // A listing during a rename may show both names, or none.
-                var states = Directory.EnumerateFiles(_path).Select(file => FileLockState.TryParse(Path.GetFileName(file))).OfType<FileLockState>().ToList();
+                var states = Directory.EnumerateFiles(_path).Select(file => FileLockState.TryParse(Path.GetFileName(file)))
+                    .OfType<FileLockState>().ToList();
                 if (states.Count > 0)
                     return states.MaxBy(state => state.Token);
             }
@@ -33,8 +35,11 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
         }
 
         throw new ClusterException(
-            $"The folder {_path} of the lock {name} has no file that says how it stands (TOKEN.free or TOKEN.held.LEASE). Somebody deleted it; " +
-            "put it back with a token no smaller than the newest that was given, or delete the folder if what the lock guards may begin anew.");
+            $"The folder {_path} of the lock {name} has no file that says how it stands (TOKEN.free or TOKEN.held.LEASE). "
+            + $"Somebody deleted it; "
+                +
+            "put it back with a token no smaller than the newest that was given, or delete the folder if what the lock "
+            + "guards may begin anew.");
     }
 
     public bool TryReplace(FileLockState from, FileLockState to)
@@ -83,7 +88,8 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
     {
         try
         {
-            using var file = new StreamReader(new FileStream(OwnerFile(token), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+            using var file = new StreamReader(
+                new FileStream(OwnerFile(token), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
             return file.ReadToEnd();
         }
         catch (FileNotFoundException)
@@ -96,14 +102,17 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
     {
         foreach (var file in Directory.EnumerateFiles(_path, "*" + OwnerEnding))
         {
-            if (long.TryParse(Path.GetFileNameWithoutExtension(file), NumberStyles.None, CultureInfo.InvariantCulture, out var token) && token <= upTo)
+            if (long.TryParse(Path.GetFileNameWithoutExtension(file), NumberStyles.None, CultureInfo.InvariantCulture, out var token)
+                && token <= upTo)
                 File.Delete(file);
         }
     }
 
     private string OwnerFile(long token) => Path.Combine(_path, string.Create(CultureInfo.InvariantCulture, $"{token}{OwnerEnding}"));
 
-    /// <summary>The folder comes into being together with its first state, by one rename: a state is never created where there has been one before.</summary>
+    /// <summary>
+    /// The folder comes into being together with its first state, by one rename: a state is never created where there has been one before.
+    /// </summary>
     private void Create()
     {
         Directory.CreateDirectory(root);

@@ -7,11 +7,14 @@ internal readonly struct Deadline
     private readonly long _began;
     private readonly TimeSpan _timeout;
 
-    /// <exception cref="ArgumentOutOfRangeException">The timeout is negative and not <see cref="Timeout.InfiniteTimeSpan"/>, or longer than a timer can be (24 days).</exception>
+    /// <exception cref="ArgumentOutOfRangeException">
+    /// The timeout is negative and not <see cref="Timeout.InfiniteTimeSpan"/>, or longer than a timer can be (24 days).
+    /// </exception>
     public Deadline(TimeSpan timeout, TimeProvider time)
     {
         if (timeout != Timeout.InfiniteTimeSpan && (timeout < TimeSpan.Zero || timeout.TotalMilliseconds > int.MaxValue))
-            throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "A timeout is zero, positive up to 24 days, or Timeout.InfiniteTimeSpan.");
+            throw new ArgumentOutOfRangeException(
+                nameof(timeout), timeout, "A timeout is zero, positive up to 24 days, or Timeout.InfiniteTimeSpan.");
         _time = time;
         _began = time.GetTimestamp();
         _timeout = timeout;

@@ -2,7 +2,9 @@ using Medallion.Threading;
 
 namespace Cluster.Locks.Local;
 
-/// <summary>What the locks of the providers outside the cluster share: the callers of a process take turns, and the first of them asks the outside.</summary>
+/// <summary>
+/// What the locks of the providers outside the cluster share: the callers of a process take turns, and the first of them asks the outside.
+/// </summary>
 internal abstract class FencedLock(string name, LocalTurns turns, TimeProvider time) : IFencedLock
 {
     public string Name { get; } = ClusterLocks.Checked(name);
@@ -33,13 +35,16 @@ internal abstract class FencedLock(string name, LocalTurns turns, TimeProvider t
 
     public async ValueTask<IFencedLockHandle> AcquireAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default) =>
         await TryAcquireAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false)
-        ?? throw new TimeoutException($"The lock {Name} was not granted within {timeout}. The request is withdrawn: it will not be granted later.");
+        ?? throw new TimeoutException(
+            $"The lock {Name} was not granted within {timeout}. The request is withdrawn: it will not be granted later.");
 
-    async ValueTask<IDistributedSynchronizationHandle?> IDistributedLock.TryAcquireAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
-        await TryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
+    async ValueTask<IDistributedSynchronizationHandle?> IDistributedLock.TryAcquireAsync(
+        TimeSpan timeout, CancellationToken cancellationToken) =>
+            await TryAcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
 
-    async ValueTask<IDistributedSynchronizationHandle> IDistributedLock.AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        await AcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
+    async ValueTask<IDistributedSynchronizationHandle> IDistributedLock.AcquireAsync(
+        TimeSpan? timeout, CancellationToken cancellationToken) =>
+            await AcquireAsync(timeout, cancellationToken).ConfigureAwait(false);
 
     IDistributedSynchronizationHandle? IDistributedLock.TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
         DistributedLockCalls.Wait(() => TryAcquireAsync(timeout, cancellationToken));
@@ -48,7 +53,8 @@ internal abstract class FencedLock(string name, LocalTurns turns, TimeProvider t
         DistributedLockCalls.Wait(() => AcquireAsync(timeout, cancellationToken));
 
     /// <summary>
-    /// Asks the outside for the lock; null when it is not to be had by the deadline. Whoever ends with null or an exception has left nothing behind.
+    /// Asks the outside for the lock; null when it is not to be had by the deadline. Whoever ends with null or an exception has left
+    /// nothing behind.
     /// </summary>
     protected abstract ValueTask<FencedLockHandle?> TakeAsync(LocalTurn turn, Deadline deadline, CancellationToken cancellationToken);
 }

@@ -2,8 +2,13 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Cluster.Locks.Local;
 
-/// <summary>A lock of a provider outside the cluster that is held. It ends once: by its disposal or by its loss, whichever comes first.</summary>
-[SuppressMessage("Design", "CA1063:Implement IDisposable correctly", Justification = "There is no finalizer: a lock is let go of by its holder, or by the holder's end.")]
+/// <summary>
+/// A lock of a provider outside the cluster that is held. It ends once: by its disposal or by its loss, whichever comes first.
+/// </summary>
+[SuppressMessage(
+    "Design",
+    "CA1063:Implement IDisposable correctly",
+    Justification = "There is no finalizer: a lock is let go of by its holder, or by the holder's end.")]
 [SuppressMessage("Usage", "CA1816:Dispose methods should call SuppressFinalize", Justification = "There is no finalizer.")]
 internal abstract class FencedLockHandle(string name, long token, LocalTurn turn) : IFencedLockHandle
 {

@@ -1,8 +1,8 @@
 namespace Cluster.Locks.Local;
 
 /// <summary>
-/// Lines up the callers of one process, first come, first served, so that at most one of them at a time asks the outside for a lock. A name that
-/// nobody uses takes no memory.
+/// Lines up the callers of one process, first come, first served, so that at most one of them at a time asks the outside for a lock. A name
+/// that nobody uses takes no memory.
 /// </summary>
 internal sealed class LocalTurns
 {

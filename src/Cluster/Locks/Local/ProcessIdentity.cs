@@ -4,19 +4,21 @@ using System.Runtime.InteropServices;
 namespace Cluster.Locks.Local;
 
 /// <summary>
-/// Which process of which start of which machine. A process id alone is given again to others; together with the process's start time, the machine's boot
-/// and the namespace in which the id counts, it is not.
+/// Which process of which start of which machine. A process id alone is given again to others; together with the process's start time, the
+/// machine's boot and the namespace in which the id counts, it is not.
 /// </summary>
 internal sealed record ProcessIdentity(string Host, string? Boot, string? PidNamespace, int Pid, long? Started)
 {
     private const int NoSuchProcess = 3;
 
     public static ProcessIdentity Own { get; } = OperatingSystem.IsLinux()
-        ? new(Environment.MachineName, BootOfThisMachine(), OwnPidNamespace(), Environment.ProcessId, ReadStat(Environment.ProcessId)?.Started)
+        ? new(Environment.MachineName, BootOfThisMachine(), OwnPidNamespace(), Environment.ProcessId, ReadStat(Environment.ProcessId)
+            ?.Started)
         : new(Environment.MachineName, null, null, Environment.ProcessId, null);
 
     /// <summary>
-    /// That process exists no longer. False when that cannot be told from here: it is on another machine or in another container, or this is not Linux.
+    /// That process exists no longer. False when that cannot be told from here: it is on another machine or in another container, or this
+    /// is not Linux.
     /// </summary>
     public bool IsSurelyDead
     {

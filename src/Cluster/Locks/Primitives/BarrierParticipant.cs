@@ -62,7 +62,9 @@ public sealed class BarrierParticipant : IAsyncDisposable
 
         return await WithdrawAsync().ConfigureAwait(false)
             ? Phase
-            : throw new TimeoutException($"Not all {Barrier.Participants} participants have reached the end of phase {Phase} of the barrier {Barrier.Name} within {timeout}.");
+            : throw new TimeoutException(
+                $"Not all {Barrier.Participants} participants have reached the end of phase {Phase} of the barrier "
+                + $"{Barrier.Name} within {timeout}.");
     }
 
     /// <summary>

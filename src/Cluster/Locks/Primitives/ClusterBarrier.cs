@@ -29,9 +29,11 @@ public sealed class ClusterBarrier
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (name.Length > LongestName)
-            throw new ArgumentException($"The name of a barrier may have at most {LongestName} characters; this one has {name.Length}.", nameof(name));
+            throw new ArgumentException(
+                $"The name of a barrier may have at most {LongestName} characters; this one has {name.Length}.", nameof(name));
         if (participants is < 1 or > MaxParticipants)
-            throw new ArgumentOutOfRangeException(nameof(participants), participants, $"A barrier has 1 to {MaxParticipants} participants.");
+            throw new ArgumentOutOfRangeException(
+                nameof(participants), participants, $"A barrier has 1 to {MaxParticipants} participants.");
         _session = session;
         Name = name;
         Participants = participants;
@@ -53,10 +55,13 @@ public sealed class ClusterBarrier
     {
         // The lock tells that the participant lives: the barrier waits behind it, and gets it when the participant is gone.
         var id = Guid.NewGuid();
-        var life = await _session.ClaimAsync(new LockTerms(LifeLock(Name, id), LockMode.Exclusive), label: null, Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
+        var life = await _session
+            .ClaimAsync(new LockTerms(LifeLock(Name, id), LockMode.Exclusive), label: null, Timeout.InfiniteTimeSpan, cancellationToken)
+            .ConfigureAwait(false);
         try
         {
-            var joined = await _session.Grains.GetGrain<IBarrierGrain>(Name).JoinAsync(id, LockSession.Label, Participants).WaitAsync(cancellationToken).ConfigureAwait(false);
+            var joined = await _session.Grains.GetGrain<IBarrierGrain>(Name).JoinAsync(id, LockSession.Label, Participants)
+                .WaitAsync(cancellationToken).ConfigureAwait(false);
             return joined.Standing switch
             {
                 BarrierStanding.Whole => new BarrierParticipant(_session, this, id, joined.Phase, life!),

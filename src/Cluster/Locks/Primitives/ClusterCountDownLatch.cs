@@ -46,7 +46,8 @@ public sealed class ClusterCountDownLatch
         await Grain.CountDownAsync(Guid.NewGuid()).WaitAsync(cancellationToken).ConfigureAwait(false);
 
     /// <summary>Gets the current count.</summary>
-    public async Task<int> GetCountAsync(CancellationToken cancellationToken = default) => await Grain.GetCountAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+    public async Task<int> GetCountAsync(CancellationToken cancellationToken = default) =>
+        await Grain.GetCountAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// Waits until the count is zero. Returns false if <paramref name="timeout"/> elapses first. A zero timeout checks once.

@@ -26,7 +26,8 @@ public sealed class ClusterLeaderElection
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (name.Length > LongestName)
-            throw new ArgumentException($"The name of an election may have at most {LongestName} characters; this one has {name.Length}.", nameof(name));
+            throw new ArgumentException(
+                $"The name of an election may have at most {LongestName} characters; this one has {name.Length}.", nameof(name));
         _session = session;
         _terms = new LockTerms($"election:{name}", LockMode.Exclusive);
         Name = name;
@@ -46,7 +47,8 @@ public sealed class ClusterLeaderElection
     /// Campaigns like <see cref="CampaignAsync"/>, but withdraws the candidacy and returns null if this candidate is not elected within
     /// <paramref name="timeout"/>.
     /// </summary>
-    public async Task<Leadership?> TryCampaignAsync(TimeSpan timeout, string? candidate = null, CancellationToken cancellationToken = default)
+    public async Task<Leadership?> TryCampaignAsync(
+        TimeSpan timeout, string? candidate = null, CancellationToken cancellationToken = default)
     {
         var name = candidate ?? LockSession.Label;
         var held = await _session.ClaimAsync(_terms, name, timeout, cancellationToken).ConfigureAwait(false);
@@ -96,7 +98,8 @@ public sealed class ClusterLeaderElection
         }
     }
 
-    private async Task<HolderNews> AskAsync(Patience patience) => (await patience.AskAsync(() => _session.WatchHolderAsync(_terms.Key)).ConfigureAwait(false))!;
+    private async Task<HolderNews> AskAsync(Patience patience) =>
+        (await patience.AskAsync(() => _session.WatchHolderAsync(_terms.Key)).ConfigureAwait(false))!;
 
     /// <summary>Until the shard tells of a change, and no longer than it goes on telling.</summary>
     private async Task AnyAsync(Task change, CancellationToken cancellationToken)

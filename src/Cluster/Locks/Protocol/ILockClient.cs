@@ -14,7 +14,9 @@ internal interface ILockClient : IGrainObserver
     [Alias("HolderChanged"), OneWay]
     Task HolderChangedAsync(LockKey key);
 
-    /// <summary>Whether claims of this client stand as a shard has them, one answer for each: the shard may not have heard of the newest yet.</summary>
+    /// <summary>
+    /// Whether claims of this client stand as a shard has them, one answer for each: the shard may not have heard of the newest yet.
+    /// </summary>
     [Alias("Confirm"), ResponseTimeout("00:00:01")]
     Task<bool[]> ConfirmAsync(ClaimQuestion[] claims);
 }

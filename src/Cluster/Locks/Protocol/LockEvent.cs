@@ -32,7 +32,8 @@ internal readonly record struct LockEvent
     [Id(6)]
     public string? Detail { get; init; }
 
-    public override string ToString() => $"{Kind} {Claim} {(Token == 0 ? "" : LockToken.Format(Token))} {(Reason == LockReason.None ? "" : Reason)}".TrimEnd();
+    public override string ToString() =>
+        $"{Kind} {Claim} {(Token == 0 ? "" : LockToken.Format(Token))} {(Reason == LockReason.None ? "" : Reason)}".TrimEnd();
 }
 
 /// <summary>What a shard tells a client about one of its claims.</summary>

@@ -43,7 +43,8 @@ internal sealed record LockReply
     public TimeSpan Lease { get; init; }
 
     public override string ToString() =>
-        $"reply s{Shard} e{Epoch} l{Link} {Kind} ops {OpsThrough} beat {HeardBeat.TotalMilliseconds:F1} {FirstEvent}:[{string.Join(", ", Events)}]";
+        $"reply s{Shard} e{Epoch} l{Link} {Kind} ops {OpsThrough} beat {HeardBeat.TotalMilliseconds:F1} "
+        + $"{FirstEvent}:[{string.Join(", ", Events)}]";
 }
 
 /// <summary>What a message from a shard is about.</summary>

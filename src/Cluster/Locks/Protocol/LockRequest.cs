@@ -52,7 +52,8 @@ internal sealed record LockRequest
     public string? Label { get; init; }
 
     public override string ToString() =>
-        $"request s{Shard} e{Epoch} l{Link} {(Key == 0 ? "greeting" : $"{FirstOp}:[{string.Join(", ", Ops)}]")} beat {Beat.TotalMilliseconds:F1} events {EventsThrough}";
+        $"request s{Shard} e{Epoch} l{Link} {(Key == 0 ? "greeting" : $"{FirstOp}:[{string.Join(", ", Ops)}]")} beat "
+        + $"{Beat.TotalMilliseconds:F1} events {EventsThrough}";
 }
 
 /// <summary>One operation of a client on a shard.</summary>
@@ -90,7 +91,10 @@ internal readonly record struct LockOp
     [Id(7)]
     public long Token { get; init; }
 
-    /// <summary>With <see cref="LockOpKind.Reclaim"/>: the place in the queue that the waiter was told. With <see cref="LockOpKind.Upgrade"/>: which attempt it is.</summary>
+    /// <summary>
+    /// With <see cref="LockOpKind.Reclaim"/>: the place in the queue that the waiter was told. With <see cref="LockOpKind.Upgrade"/>: which
+    /// attempt it is.
+    /// </summary>
     [Id(8)]
     public long Ticket { get; init; }
 
@@ -102,7 +106,8 @@ internal readonly record struct LockOp
     [Id(10)]
     public TransactionOrigin? Transaction { get; init; }
 
-    public override string ToString() => $"{Kind} {Claim} {Terms?.Mode} {Terms?.Name} {(Token == 0 ? "" : LockToken.Format(Token))}".TrimEnd();
+    public override string ToString() =>
+        $"{Kind} {Claim} {Terms?.Mode} {Terms?.Name} {(Token == 0 ? "" : LockToken.Format(Token))}".TrimEnd();
 }
 
 /// <summary>What a client asks of a shard. Operations of one link are applied in order, each exactly once.</summary>

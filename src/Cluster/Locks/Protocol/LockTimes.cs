@@ -20,11 +20,16 @@ internal class LockTimes
     /// <summary>The share by which a clock may run faster or slower than true time. 0.01 is 36 s in an hour.</summary>
     public double MaxDrift { get; init; } = 0.01;
 
-    /// <summary>Until when, by its own clock, a shard leaves a client its locks, given when it handled the message that renewed them.</summary>
+    /// <summary>
+    /// Until when, by its own clock, a shard leaves a client its locks, given when it handled the message that renewed them.
+    /// </summary>
     public virtual TimeSpan LeaseEnd(TimeSpan handledAt) => handledAt + Lease;
 
-    /// <summary>Until when, by its own clock, a client may take its locks as held, given when it sent the message that renewed them.</summary>
-    public virtual TimeSpan HeldUntil(TimeSpan sentAt, TimeSpan receivedAt, TimeSpan lease) => sentAt + (lease * ((1 - MaxDrift) / (1 + MaxDrift)));
+    /// <summary>
+    /// Until when, by its own clock, a client may take its locks as held, given when it sent the message that renewed them.
+    /// </summary>
+    public virtual TimeSpan HeldUntil(TimeSpan sentAt, TimeSpan receivedAt, TimeSpan lease) =>
+        sentAt + (lease * ((1 - MaxDrift) / (1 + MaxDrift)));
 
     /// <summary>Whether a shard may still grant and renew by its own clock, given when the check that it last passed began.</summary>
     public virtual bool HasAuthority(TimeSpan checkedAt, TimeSpan now) => now < checkedAt + Authority;
@@ -41,6 +46,8 @@ internal class LockTimes
     /// </summary>
     public virtual TimeSpan RecoveryWait => Lease + AuthorityWait;
 
-    /// <summary>How long a new activation waits until the one before it, that has not noticed yet, surely grants nothing any more.</summary>
+    /// <summary>
+    /// How long a new activation waits until the one before it, that has not noticed yet, surely grants nothing any more.
+    /// </summary>
     public virtual TimeSpan AuthorityWait => Authority * ((1 + MaxDrift) / (1 - MaxDrift));
 }

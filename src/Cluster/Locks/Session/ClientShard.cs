@@ -2,7 +2,9 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Locks.Session;
 
-/// <summary>One shard as a client process sees it: the link, the locks of its names that callers here share, and the way messages go.</summary>
+/// <summary>
+/// One shard as a client process sees it: the link, the locks of its names that callers here share, and the way messages go.
+/// </summary>
 internal sealed class ClientShard
 {
     private readonly Lock _gate = new();
@@ -23,7 +25,10 @@ internal sealed class ClientShard
 
     public LockLink Link { get; }
 
-    /// <summary>The shard in the cluster. It is looked up once, while its first caller can be told of a failure: a client that reaches no silo any more knows no grains.</summary>
+    /// <summary>
+    /// The shard in the cluster. It is looked up once, while its first caller can be told of a failure: a client that reaches no silo any
+    /// more knows no grains.
+    /// </summary>
     public ILockShardGrain Grain { get; }
 
     /// <summary>Exclusive locks that callers of this process share a claim for.</summary>
@@ -34,7 +39,9 @@ internal sealed class ClientShard
 
     public LockSession Session => _session;
 
-    /// <summary>Begins a piece of work; everything here but <see cref="Enter"/> is for use within one. Its end sends what is to be sent.</summary>
+    /// <summary>
+    /// Begins a piece of work; everything here but <see cref="Enter"/> is for use within one. Its end sends what is to be sent.
+    /// </summary>
     public Work Enter()
     {
         _gate.Enter();

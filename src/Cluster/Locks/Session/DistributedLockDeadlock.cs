@@ -14,7 +14,9 @@ internal struct DistributedLockDeadlock
 [RegisterConverter]
 internal sealed class DistributedLockDeadlockConverter : IConverter<Medallion.Threading.DeadlockException, DistributedLockDeadlock>
 {
-    public Medallion.Threading.DeadlockException ConvertFromSurrogate(in DistributedLockDeadlock surrogate) => new(surrogate.Message, surrogate.Cause!);
+    public Medallion.Threading.DeadlockException ConvertFromSurrogate(in DistributedLockDeadlock surrogate) =>
+        new(surrogate.Message, surrogate.Cause!);
 
-    public DistributedLockDeadlock ConvertToSurrogate(in Medallion.Threading.DeadlockException value) => new() { Message = value.Message, Cause = value.InnerException };
+    public DistributedLockDeadlock ConvertToSurrogate(in Medallion.Threading.DeadlockException value) =>
+        new() { Message = value.Message, Cause = value.InnerException };
 }

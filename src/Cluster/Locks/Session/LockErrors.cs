@@ -7,14 +7,17 @@ internal static class LockErrors
     public static ClusterException Refused(LockTerms terms, LockReason reason, string? detail) => reason switch
     {
         LockReason.LimitDiffers => new LockRefusedException(
-            $"A permit of a semaphore with a limit of {terms.Limit} was asked for, but {detail}. All users of a semaphore must agree on its limit."),
+            $"A permit of a semaphore with a limit of {terms.Limit} was asked for, but {detail}. "
+            + $"All users of a semaphore must agree on its limit."),
         LockReason.Deadlock => new DeadlockException(
-            $"{Subject(terms)} was not granted, because that would complete a deadlock: {detail}. Release the locks that are held, and begin anew."),
+            $"{Subject(terms)} was not granted, because that would complete a deadlock: {detail}. "
+            + $"Release the locks that are held, and begin anew."),
         _ => new LockRefusedException($"The lock {terms.Name} was refused: {reason}. {detail}"),
     };
 
     public static TimeoutException TimedOut(LockTerms terms, TimeSpan timeout) =>
         new($"{Subject(terms)} was not granted within {timeout}. The request is withdrawn: it will not be granted later.");
 
-    private static string Subject(LockTerms terms) => terms.Mode == LockMode.Permits ? $"The semaphore {terms.Name}" : $"The lock {terms.Name}";
+    private static string Subject(LockTerms terms) =>
+        terms.Mode == LockMode.Permits ? $"The semaphore {terms.Name}" : $"The lock {terms.Name}";
 }

@@ -4,7 +4,10 @@ using Cluster.Messaging.Hosting;
 
 namespace Cluster.Locks.Session;
 
-/// <summary>Sends for all shards on one silo, one message at a time. The shards wait in an outbox, and are asked for their requests when a message leaves.</summary>
+/// <summary>
+/// Sends for all shards on one silo, one message at a time. The shards wait in an outbox, and are asked for their requests when a message
+/// leaves.
+/// </summary>
 internal sealed class LockSender
 {
     private const long NotSending = long.MaxValue;
@@ -25,7 +28,10 @@ internal sealed class LockSender
     public LockSender(LockSession session, ILockShardGrain grain)
     {
         (_session, _grain, _route) = (session, grain, new LinkRoute(session.Links, grain.OfferLinkAsync));
-        _outbox = new(new OutboxLimits(UnderWay: 1), Departure.BehindCallers, SendAsync, (_, failure) => Lost(failure)) { CanWait = item => item.CanWait };
+        _outbox = new(new OutboxLimits(UnderWay: 1), Departure.BehindCallers, SendAsync, (_, failure) => Lost(failure))
+        {
+            CanWait = item => item.CanWait,
+        };
     }
 
     /// <summary>The silo did not answer in time, and this sender sends nothing any more.</summary>
@@ -51,7 +57,8 @@ internal sealed class LockSender
         if (_sent.Length == 0)
             return;
         Volatile.Write(ref _stuckAt, (_session.Now + _session.Settings.RetransmitAfter).Ticks);
-        var answer = await _route.AskAsync(LinkKind.LockRequests, new LockBatch(_sent), AnswerWithin, _grain.ExchangeAsync).ConfigureAwait(false);
+        var answer = await _route.AskAsync(LinkKind.LockRequests, new LockBatch(_sent), AnswerWithin, _grain.ExchangeAsync)
+            .ConfigureAwait(false);
         Volatile.Write(ref _stuckAt, NotSending);
         _session.Hear(answer, this);
     }

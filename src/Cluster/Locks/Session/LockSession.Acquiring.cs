@@ -17,11 +17,14 @@ internal sealed partial class LockSession
             : AskAsync(terms, sticky, timeout, cancellationToken);
 
     /// <summary>Refuses what no timer takes, before a request is made that nobody would withdraw.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">The timeout is negative and not <see cref="Timeout.InfiniteTimeSpan"/>, or longer than a timer can be (49 days).</exception>
+    /// <exception cref="ArgumentOutOfRangeException">
+    /// The timeout is negative and not <see cref="Timeout.InfiniteTimeSpan"/>, or longer than a timer can be (49 days).
+    /// </exception>
     public static void CheckTimeout(TimeSpan timeout)
     {
         if (timeout != Timeout.InfiniteTimeSpan && (timeout < TimeSpan.Zero || timeout > LongestTimeout))
-            throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "A timeout is zero, positive up to 49 days, or Timeout.InfiniteTimeSpan.");
+            throw new ArgumentOutOfRangeException(
+                nameof(timeout), timeout, "A timeout is zero, positive up to 49 days, or Timeout.InfiniteTimeSpan.");
     }
 
     /// <summary>Gives the lock.</summary>
@@ -74,13 +77,17 @@ internal sealed partial class LockSession
             : WaitAsync(shard, asked, waiter, timeout, cancellationToken);
     }
 
-    /// <summary>A claim of its own, whatever owner there is: neither shared with other callers of this process nor part of what an owner holds and waits for.</summary>
+    /// <summary>
+    /// A claim of its own, whatever owner there is: neither shared with other callers of this process nor part of what an owner holds and
+    /// waits for.
+    /// </summary>
     public ValueTask<LockHandle?> ClaimAsync(LockTerms terms, string? label, TimeSpan timeout, CancellationToken cancellationToken) =>
         LockTelemetry.IsObserved
             ? LockTelemetry.ObserveAsync(terms, () => AskAloneAsync(terms, label, timeout, cancellationToken))
             : AskAloneAsync(terms, label, timeout, cancellationToken);
 
-    private async ValueTask<LockHandle?> AskAloneAsync(LockTerms terms, string? label, TimeSpan timeout, CancellationToken cancellationToken)
+    private async ValueTask<LockHandle?> AskAloneAsync(
+        LockTerms terms, string? label, TimeSpan timeout, CancellationToken cancellationToken)
     {
         CheckTimeout(timeout);
         cancellationToken.ThrowIfCancellationRequested();

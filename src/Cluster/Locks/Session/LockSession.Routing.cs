@@ -2,7 +2,9 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Locks.Session;
 
-/// <summary>Which shards are reached together. What is believed here may be wrong at any time: a silo says which shards it does not have.</summary>
+/// <summary>
+/// Which shards are reached together. What is believed here may be wrong at any time: a silo says which shards it does not have.
+/// </summary>
 internal sealed partial class LockSession
 {
     private static readonly TimeSpan AskElsewhereAfter = TimeSpan.FromMilliseconds(20);

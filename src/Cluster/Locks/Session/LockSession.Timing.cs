@@ -31,7 +31,8 @@ internal sealed partial class LockSession
 
     private void LetGoOfIdle(ClientShard shard)
     {
-        foreach (var pooled in shard.Pooled.Values.Where(p => p.IdleSince != TimeSpan.MaxValue && p.IdleSince + Options.StickyFor <= Now).ToArray())
+        foreach (var pooled in shard.Pooled.Values.Where(p => p.IdleSince != TimeSpan.MaxValue && p.IdleSince + Options.StickyFor <= Now)
+            .ToArray())
             pooled.LetGoWhenIdle(Now);
     }
 

@@ -11,7 +11,9 @@ internal sealed partial class LockSession
     public Task<HolderNews> WatchHolderAsync(LockKey key) =>
         Grains.GetGrain<ILockShardGrain>(LockShards.Of(key.Name)).WatchHolderAsync(key, _route.Value);
 
-    /// <summary>Ends when the shard next tells that a lock has another holder. Take it before asking, so that no change falls in between.</summary>
+    /// <summary>
+    /// Ends when the shard next tells that a lock has another holder. Take it before asking, so that no change falls in between.
+    /// </summary>
     public Task HolderChanges(LockKey key)
     {
         lock (_changes)

@@ -23,7 +23,8 @@ internal sealed partial class LockSession : ILockClient, IDisposable
     private readonly Lazy<string> _route;
     private long _claims;
 
-    public LockSession(IGrainFactory grains, TimeProvider time, ILogger<LockSession> logger, ClusterLocksClientOptions options, Links? links = null)
+    public LockSession(
+        IGrainFactory grains, TimeProvider time, ILogger<LockSession> logger, ClusterLocksClientOptions options, Links? links = null)
     {
         Grains = grains;
         Links = links;
@@ -33,8 +34,8 @@ internal sealed partial class LockSession : ILockClient, IDisposable
         _began = _time.GetTimestamp();
         _timer = _time.CreateTimer(_ => HostWork.Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
-        // The runtime keeps no strong reference to an observer: this object is kept by whoever locks. Nor does it make one on a thread that is a grain's just
-        // then: so it is made on a thread of its own, once, which a task that is waited for need not be.
+        // The runtime keeps no strong reference to an observer: this object is kept by whoever locks. Nor does it make one on a thread that
+        // is a grain's just then: so it is made on a thread of its own, once, which a task that is waited for need not be.
         _route = new Lazy<string>(() => Task.Factory.StartNew(
             () => grains.CreateObjectReference<ILockClient>(this).GetGrainId().ToString(),
             CancellationToken.None,

@@ -5,7 +5,8 @@ using Cluster.Locks.Protocol;
 namespace Cluster.Locks.Session;
 
 /// <summary>
-/// What a client process tells of its locks: the meter and the activity source <c>Cluster.Locks</c>. Nothing is measured while nobody listens.
+/// What a client process tells of its locks: the meter and the activity source <c>Cluster.Locks</c>. Nothing is measured while nobody
+/// listens.
 /// </summary>
 internal static class LockTelemetry
 {
@@ -40,7 +41,8 @@ internal static class LockTelemetry
             var handle = await acquire().ConfigureAwait(false);
             outcome = handle is null ? "busy" : "acquired";
             activity?.SetTag("cluster.lock.fencing_token", handle?.FencingToken);
-            handle?.Observe(new LockHold(Activities.StartActivity("lock hold", ActivityKind.Internal, caller, Tags(terms)), Stopwatch.GetTimestamp()));
+            handle?.Observe(
+                new LockHold(Activities.StartActivity("lock hold", ActivityKind.Internal, caller, Tags(terms)), Stopwatch.GetTimestamp()));
             return handle;
         }
         catch (OperationCanceledException)
@@ -57,7 +59,9 @@ internal static class LockTelemetry
         {
             activity?.SetTag("cluster.lock.outcome", outcome);
             AcquireDuration.Record(
-                Stopwatch.GetElapsedTime(asked).TotalSeconds, new("mode", Mode(terms.Mode)), new KeyValuePair<string, object?>("outcome", outcome));
+                Stopwatch.GetElapsedTime(asked).TotalSeconds,
+                new("mode", Mode(terms.Mode)),
+                new KeyValuePair<string, object?>("outcome", outcome));
         }
     }
 

@@ -18,7 +18,8 @@ internal readonly record struct OnBehalf(LockOwner? Owner, TransactionOrigin? Tr
             if (scope.IsOpen || (owner is not null && !scope.IsOfCaller(owner)))
                 return new OnBehalf(owner, scope.Context.Origin);
 
-            // The transaction has ended without this code, which stands alone from now on: what it takes is no more kept by what else the caller waits for.
+            // The transaction has ended without this code, which stands alone from now on: what it takes is no more kept by what else the
+            // caller waits for.
             return new OnBehalf(LockOwner.Apart(owner?.Name), scope.Context.Origin);
         }
     }

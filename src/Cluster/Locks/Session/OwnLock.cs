@@ -7,7 +7,9 @@ namespace Cluster.Locks.Session;
 /// A lock that one caller claims for itself; a reentrant owner may have several handles to it. Everything here is called within a piece of
 /// work of the shard.
 /// </summary>
-internal sealed class OwnLock(ClientShard shard, LockTerms terms, LocalWaiter waiter, LockOwner? owner, TransactionOrigin? transaction = null) : IClaimListener, ILockOwner
+internal sealed class OwnLock(
+    ClientShard shard, LockTerms terms, LocalWaiter waiter, LockOwner? owner, TransactionOrigin? transaction = null)
+    : IClaimListener, ILockOwner
 {
     private readonly List<LockHandle> _handles = new(1);
     private Claim? _claim;
@@ -36,7 +38,8 @@ internal sealed class OwnLock(ClientShard shard, LockTerms terms, LocalWaiter wa
         if (mode != LockMode.Shared && !(mode == LockMode.Exclusive && _claim.Mode == LockMode.Exclusive))
         {
             throw LockErrors.Refused(
-                terms, LockReason.Deadlock, $"{owner} asked for it in mode {mode}, which its own holding in mode {_claim.Mode} keeps it from");
+                terms, LockReason.Deadlock,
+                    $"{owner} asked for it in mode {mode}, which its own holding in mode {_claim.Mode} keeps it from");
         }
 
         return NewHandle(_claim);
@@ -59,7 +62,9 @@ internal sealed class OwnLock(ClientShard shard, LockTerms terms, LocalWaiter wa
         shard.Link.Release(_claim!, lazily: !_isWanted, now);
     }
 
-    /// <summary>Asks to be alone; the task ends with true when that is so, and with false when it is not <paramref name="atOnce"/> but was to be.</summary>
+    /// <summary>
+    /// Asks to be alone; the task ends with true when that is so, and with false when it is not <paramref name="atOnce"/> but was to be.
+    /// </summary>
     public Task<bool> Upgrade(bool atOnce, TimeSpan now)
     {
         if (_claim!.State != ClaimState.Held)

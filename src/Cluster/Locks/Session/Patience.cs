@@ -3,8 +3,8 @@ using Orleans.Runtime;
 namespace Cluster.Locks.Session;
 
 /// <summary>
-/// Waiting for something in the cluster until it happens, a timeout ends or the caller cancels. A grain is asked, which keeps the question for a while; when no
-/// answer comes, because a silo crashed or cannot be reached, it is asked again.
+/// Waiting for something in the cluster until it happens, a timeout ends or the caller cancels. A grain is asked, which keeps the question
+/// for a while; when no answer comes, because a silo crashed or cannot be reached, it is asked again.
 /// </summary>
 internal sealed class Patience : IDisposable
 {
@@ -50,7 +50,8 @@ internal sealed class Patience : IDisposable
     }
 
     /// <summary>A failure of the way to the grain and back, with the client's deadlines or without.</summary>
-    public static bool IsNoAnswer(Exception e) => e is ClusterUnreachableException or OutcomeUnknownException or TimeoutException or OrleansException;
+    public static bool IsNoAnswer(Exception e) =>
+        e is ClusterUnreachableException or OutcomeUnknownException or TimeoutException or OrleansException;
 
     public void Dispose()
     {

@@ -6,10 +6,11 @@ namespace Cluster.Locks.Session;
 /// <summary>
 /// An exclusive lock that the callers of this process share one claim for. The process takes its turn among processes; within its turn it
 /// passes the lock from caller to caller, each with a token of its own, without a message: for as long as nobody else waits, and then for
-/// <see cref="ClusterLocksClientOptions.PassedOnLocally"/> callers more. A sticky lock is kept when the last caller is done, until another process asks.
-/// Everything here is called within a piece of work of the shard.
+/// <see cref="ClusterLocksClientOptions.PassedOnLocally"/> callers more. A sticky lock is kept when the last caller is done, until another
+/// process asks. Everything here is called within a piece of work of the shard.
 /// </summary>
-[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The handle is its user's to dispose of.")]
+[SuppressMessage(
+    "Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The handle is its user's to dispose of.")]
 internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimListener, ILockOwner
 {
     private const int FirstTokens = 64;
@@ -156,7 +157,8 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
     }
 
     private bool IsHere(TimeSpan now) =>
-        _claim is { State: ClaimState.Held } && now < shard.Link.HeldUntil && !(_isWanted && _passedOn >= shard.Session.Options.PassedOnLocally)
+        _claim is { State: ClaimState.Held } && now < shard.Link.HeldUntil
+            && !(_isWanted && _passedOn >= shard.Session.Options.PassedOnLocally)
         && (_tokens.Count > 0 || _nextTokens.Count > 0);
 
     private LockHandle Take(TimeSpan now)

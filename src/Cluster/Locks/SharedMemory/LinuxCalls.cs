@@ -6,7 +6,8 @@ namespace Cluster.Locks.SharedMemory;
 /// <summary>System calls of Linux that .NET has no name for.</summary>
 internal static unsafe class LinuxCalls
 {
-    // fcntl(2), open file description locks: of the one who opened the file, not of the process, and let go of by the kernel when that one is gone.
+    // fcntl(2), open file description locks: of the one who opened the file, not of the process, and let go of by the kernel when that one
+    // is gone.
     private const int OfdGetLock = 36;
     private const int OfdSetLock = 37;
     private const int OfdSetLockWait = 38;
@@ -26,7 +27,8 @@ internal static unsafe class LinuxCalls
     {
         Architecture.X64 => 202,
         Architecture.Arm64 or Architecture.RiscV64 or Architecture.LoongArch64 => 98,
-        var other => throw new PlatformNotSupportedException($"Locks in shared memory do not know the system calls of {other}; use FileSystemLocks there."),
+        var other => throw new PlatformNotSupportedException(
+            $"Locks in shared memory do not know the system calls of {other}; use FileSystemLocks there."),
     };
 
     /// <summary>Locks one byte against all others; false when somebody has it.</summary>
@@ -50,7 +52,8 @@ internal static unsafe class LinuxCalls
     /// <summary>Sleeps while the word has this value, until it is woken or the time is over; it may also wake for no reason.</summary>
     public static void Wait(int* word, int value, TimeSpan atMost)
     {
-        var time = new TimeSpecification { Seconds = (long)atMost.TotalSeconds, Nanoseconds = atMost.Ticks % TimeSpan.TicksPerSecond * 100 };
+        var time =
+            new TimeSpecification { Seconds = (long)atMost.TotalSeconds, Nanoseconds = atMost.Ticks % TimeSpan.TicksPerSecond * 100 };
         _ = SystemCall(Futex, word, FutexWait, value, &time);
     }
 

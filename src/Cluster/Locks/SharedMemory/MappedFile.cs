@@ -12,7 +12,9 @@ internal sealed unsafe class MappedFile : SharedWords, IDisposable
     private readonly MemoryMappedViewAccessor _view;
     private readonly byte* _start;
 
-    /// <summary>Opens a file, or creates it full of zeros. It appears whole: whoever is killed here leaves none, or a stray one of another name.</summary>
+    /// <summary>
+    /// Opens a file, or creates it full of zeros. It appears whole: whoever is killed here leaves none, or a stray one of another name.
+    /// </summary>
     public MappedFile(string path, int words)
     {
         if (!File.Exists(path))
@@ -22,10 +24,13 @@ internal sealed unsafe class MappedFile : SharedWords, IDisposable
         {
             var length = stream.Length;
             stream.Dispose();
-            throw new ClusterException($"{path} has {length} bytes where {words * WordSize} were expected: it is not of this program, or of another version of it.");
+            throw new ClusterException(
+                $"{path} has {length} bytes where {words * WordSize} were expected: "
+                + $"it is not of this program, or of another version of it.");
         }
 
-        _file = MemoryMappedFile.CreateFromFile(stream, null, 0, MemoryMappedFileAccess.ReadWrite, HandleInheritability.None, leaveOpen: false);
+        _file = MemoryMappedFile.CreateFromFile(
+            stream, null, 0, MemoryMappedFileAccess.ReadWrite, HandleInheritability.None, leaveOpen: false);
         _view = _file.CreateViewAccessor(0, words * WordSize);
         _view.SafeMemoryMappedViewHandle.AcquirePointer(ref _start);
     }

@@ -4,13 +4,16 @@ namespace Cluster.Locks.SharedMemory;
 
 /// <summary>
 /// The protocol of one lock in shared memory, for one session. The word <see cref="Holder"/> alone decides who holds it: a session enters
-/// itself by one compare-and-swap where nobody stands, or one that is dead. Numbers of sessions are never used twice, so a dead one cannot be mistaken for a living one.
-/// The queue only decides who tries; it may be wrong for a moment, or leave out whoever finds no room in it, and then the order suffers and nothing else.
+/// itself by one compare-and-swap where nobody stands, or one that is dead. Numbers of sessions are never used twice, so a dead one cannot
+/// be mistaken for a living one. The queue only decides who tries; it may be wrong for a moment, or leave out whoever finds no room in it,
+/// and then the order suffers and nothing else.
 /// </summary>
 /// <param name="words">The page of the lock.</param>
 /// <param name="session">The number of this session, not 0.</param>
 /// <param name="isAlive">Whether the process of a session exists. Once false, it stays so.</param>
-/// <param name="floor">Tokens are greater than this: it is raised with each start of the machine, since memory may not outlive that.</param>
+/// <param name="floor">
+/// Tokens are greater than this: it is raised with each start of the machine, since memory may not outlive that.
+/// </param>
 internal sealed class SharedLock(SharedWords words, long session, Func<long, bool> isAlive, long floor)
 {
     private const long Last = long.MaxValue;

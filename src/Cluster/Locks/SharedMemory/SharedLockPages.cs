@@ -2,7 +2,9 @@ using Cluster.Locks.Local;
 
 namespace Cluster.Locks.SharedMemory;
 
-/// <summary>The pages that this process has mapped: those in use, and some that were used lately, since mapping one costs more than taking a lock.</summary>
+/// <summary>
+/// The pages that this process has mapped: those in use, and some that were used lately, since mapping one costs more than taking a lock.
+/// </summary>
 internal sealed class SharedLockPages(string folder, SharedMemorySession session) : IDisposable
 {
     private const int MostUnused = 1024;

@@ -1,7 +1,8 @@
 namespace Cluster.Locks.SharedMemory;
 
 /// <summary>A caller that waits for a lock in shared memory. Completes with a token, or with null when it was told to give up.</summary>
-internal sealed class SharedLockWaiter(SharedLock protocol, TimeProvider time) : TaskCompletionSource<long?>(TaskCreationOptions.RunContinuationsAsynchronously)
+internal sealed class SharedLockWaiter(SharedLock protocol, TimeProvider time)
+    : TaskCompletionSource<long?>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
     /// <summary>How long a free lock is left to whoever is before this one in the queue, and may be stopped.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(100);

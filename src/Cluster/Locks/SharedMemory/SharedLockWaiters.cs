@@ -1,9 +1,9 @@
 namespace Cluster.Locks.SharedMemory;
 
 /// <summary>
-/// All callers of a process that wait for locks in shared memory, served by one thread that sleeps at the session's bell. The bell is rung by whoever releases
-/// a lock that is waited for, and by the kernel's word that its holder has died. The thread also wakes now and then by itself, for the rare case that a process
-/// was stopped between letting go and ringing.
+/// All callers of a process that wait for locks in shared memory, served by one thread that sleeps at the session's bell. The bell is rung
+/// by whoever releases a lock that is waited for, and by the kernel's word that its holder has died. The thread also wakes now and then by
+/// itself, for the rare case that a process was stopped between letting go and ringing.
 /// </summary>
 internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvider time) : IDisposable
 {
@@ -116,7 +116,8 @@ internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvide
             else if (!_holders[holder])
             {
                 _holders[holder] = true;
-                new Thread(() => Watch(holder), WatcherStack) { IsBackground = true, Name = $"Cluster locks: watch of session {holder}" }.Start();
+                new Thread(() => Watch(holder), WatcherStack) { IsBackground = true, Name = $"Cluster locks: watch of session {holder}" }
+                    .Start();
             }
         }
 

@@ -2,7 +2,9 @@ using Cluster.Locks.Local;
 
 namespace Cluster.Locks.SharedMemory;
 
-/// <summary>A lock in shared memory. Where it is free and nobody waits it is taken by one compare-and-swap, without a system call.</summary>
+/// <summary>
+/// A lock in shared memory. Where it is free and nobody waits it is taken by one compare-and-swap, without a system call.
+/// </summary>
 internal sealed class SharedMemoryLock(SharedMemoryLocks locks, string name, LocalTurns turns) : FencedLock(name, turns, locks.Time)
 {
     protected override async ValueTask<FencedLockHandle?> TakeAsync(LocalTurn turn, Deadline deadline, CancellationToken cancellationToken)
@@ -31,7 +33,8 @@ internal sealed class SharedMemoryLock(SharedMemoryLocks locks, string name, Loc
         await ((Task)waiter.Task).WaitAsync(deadline.Left, Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         locks.Waiters.GiveUp(waiter, protocol);
 
-        // It has ended by now: with a token, it may be, that came together with the cancellation. Nobody is to be left alone with a lock then.
+        // It has ended by now: with a token, it may be, that came together with the cancellation. Nobody is to be left alone with a lock
+        // then.
         var token = await waiter.Task.ConfigureAwait(false);
         if (token is not null && cancellationToken.IsCancellationRequested)
         {

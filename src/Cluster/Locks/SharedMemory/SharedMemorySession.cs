@@ -6,16 +6,17 @@ using Microsoft.Win32.SafeHandles;
 namespace Cluster.Locks.SharedMemory;
 
 /// <summary>
-/// The presence of one process (one provider in it) in a folder of locks. A session has a number that is never used again, and keeps the byte of that number
-/// in a file locked. The kernel lets go of the byte when the process ends, however it ends: that is how others know, at once and for sure, and without
-/// process ids, which are given again and mean nothing across containers.
+/// The presence of one process (one provider in it) in a folder of locks. A session has a number that is never used again, and keeps the
+/// byte of that number in a file locked. The kernel lets go of the byte when the process ends, however it ends: that is how others know, at
+/// once and for sure, and without process ids, which are given again and mean nothing across containers.
 /// </summary>
 internal sealed class SharedMemorySession : IDisposable
 {
     private const int EpochBits = 40;
     private const int NumberBits = 32;
 
-    // Of the file of sessions: the newest number of this epoch, then the bells. Sessions whose bells are the same wake each other for nothing, and that is all.
+    // Of the file of sessions: the newest number of this epoch, then the bells. Sessions whose bells are the same wake each other for
+    // nothing, and that is all.
     private const int NewestNumber = 0;
     private const int FirstBell = 8;
     private const int Bells = 256;
@@ -41,10 +42,13 @@ internal sealed class SharedMemorySession : IDisposable
         Floor = epoch << EpochBits;
         Number = (epoch << NumberBits) + _words.Increment(NewestNumber);
         if (!LinuxCalls.TryLock(_file, Number))
-            throw new ClusterException($"The session {Number} of {_path} exists already: the file has been replaced while processes were using it.");
+            throw new ClusterException(
+                $"The session {Number} of {_path} exists already: the file has been replaced while processes were using it.");
     }
 
-    /// <summary>All tokens that were given before this machine was started are less than this, and so are those before the newest 2^40.</summary>
+    /// <summary>
+    /// All tokens that were given before this machine was started are less than this, and so are those before the newest 2^40.
+    /// </summary>
     public long Floor { get; }
 
     public long Number { get; }
@@ -91,7 +95,9 @@ internal sealed class SharedMemorySession : IDisposable
             if (File.ReadAllText(path).Split(' ', StringSplitOptions.TrimEntries) is not [var number, var of]
                 || !long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out epoch))
             {
-                throw new ClusterException($"{path} should hold a number and the identity of a start of the machine. Put a number there that is greater than the one before, or delete the whole folder if tokens may begin anew.");
+                throw new ClusterException(
+                    $"{path} should hold a number and the identity of a start of the machine. "
+                    + $"Put a number there that is greater than the one before, or delete the whole folder if tokens may begin anew.");
             }
 
             if (of == boot)

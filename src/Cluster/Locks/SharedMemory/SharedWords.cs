@@ -1,6 +1,9 @@
 namespace Cluster.Locks.SharedMemory;
 
-/// <summary>64-bit words that several processes see. Each operation is atomic and sequentially consistent, and is done whole or not at all when its process is killed.</summary>
+/// <summary>
+/// 64-bit words that several processes see. Each operation is atomic and sequentially consistent, and is done whole or not at all when its
+/// process is killed.
+/// </summary>
 internal abstract class SharedWords
 {
     public abstract long Read(int word);

@@ -14,7 +14,8 @@ public sealed record LockWait(string Lock, bool IsSemaphore, LockParty Waiter, I
         Contender? ahead = null;
         foreach (var waiter in contended.Waiters)
         {
-            var before = contended.Holders.Where(holder => LockConflict.Between(holder, waiter)).Select(holder => Party(holder, holds: true));
+            var before = contended.Holders.Where(holder => LockConflict.Between(holder, waiter))
+                .Select(holder => Party(holder, holds: true));
             if (ahead is not null)
                 before = before.Append(Party(ahead, holds: false));
             yield return new LockWait(contended.Key.Name, contended.Key.IsSemaphore, Party(waiter, holds: false), [.. before]);

@@ -30,7 +30,8 @@ internal sealed class LimitedTransport(IDuplexPipe transport, MessageLimit limit
     {
         if (_isAfterPreamble)
         {
-            if (_restOfFrame == 0) _restOfFrame = LengthOf(_buffer.Span);
+            if (_restOfFrame == 0)
+                _restOfFrame = LengthOf(_buffer.Span);
             _restOfFrame -= bytes;
         }
 

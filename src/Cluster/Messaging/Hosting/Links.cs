@@ -11,8 +11,12 @@ using Orleans.Serialization;
 
 namespace Cluster.Messaging.Hosting;
 
-/// <summary>The links of this process, and the handlers of their messages. Messages are encoded by Orleans' serializer, as in grain calls; bytes go as they are. Safe for use by many threads at once.</summary>
-internal sealed partial class Links(Serializer serializer, TimeProvider time, ILogger<Links> logger, TlsConnections? tls = null) : IDisposable
+/// <summary>
+/// The links of this process, and the handlers of their messages. Messages are encoded by Orleans' serializer, as in grain calls; bytes go
+/// as they are. Safe for use by many threads at once.
+/// </summary>
+internal sealed partial class Links(Serializer serializer, TimeProvider time, ILogger<Links> logger, TlsConnections? tls = null)
+    : IDisposable
 {
     /// <summary>How long either side waits for the other one's first bytes.</summary>
     private const int HelloMilliseconds = 5000;
@@ -55,14 +59,18 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
     /// <summary>How many messages of a kind have come over links.</summary>
     public long Received(LinkKind kind) => Interlocked.Read(ref _received[(int)kind]);
 
-    /// <summary>Answers questions of a kind, by the rules of <see cref="LinkHandler"/>. A handler that returns null has done nothing, and the question comes again as a grain call.</summary>
-    public void Handle<TQuestion, TAnswer>(LinkKind kind, Func<Link, TQuestion, Task<TAnswer>?> handler) => Add(kind, async (link, number, question) =>
-    {
-        if (handler(link, Decode<TQuestion>(question)) is { } answer)
-            link.Answer(number, Encode(await answer.ConfigureAwait(false)));
-        else
-            link.Refuse(number);
-    });
+    /// <summary>
+    /// Answers questions of a kind, by the rules of <see cref="LinkHandler"/>. A handler that returns null has done nothing, and the
+    /// question comes again as a grain call.
+    /// </summary>
+    public void Handle<TQuestion, TAnswer>(LinkKind kind, Func<Link, TQuestion, Task<TAnswer>?> handler) =>
+        Add(kind, async (link, number, question) =>
+        {
+            if (handler(link, Decode<TQuestion>(question)) is { } answer)
+                link.Answer(number, Encode(await answer.ConfigureAwait(false)));
+            else
+                link.Refuse(number);
+        });
 
     /// <summary>Handles messages of a kind that get no answer, by the rules of <see cref="LinkHandler"/>.</summary>
     public void Handle<TMessage>(LinkKind kind, Action<Link, TMessage> handler) => Add(kind, (link, _, message) =>
@@ -82,7 +90,8 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
     }
 
     /// <summary>Sends a message that gets no answer; false when the caller has to make a grain call.</summary>
-    public bool TryTell<TMessage>(Link? link, LinkKind kind, TMessage message) => link is { IsUsable: true } && link.TryTell((byte)kind, Encode(message));
+    public bool TryTell<TMessage>(Link? link, LinkKind kind, TMessage message) =>
+        link is { IsUsable: true } && link.TryTell((byte)kind, Encode(message));
 
     /// <summary>The bytes are valid until this thread encodes again.</summary>
     public ReadOnlySpan<byte> Encode<T>(T message)
@@ -105,7 +114,8 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
         {
             if (await askOffer().ConfigureAwait(false) is not { } offer || offer == Offer || offer.IsEncrypted != (tls is not null))
                 return null;
-            var (at, opening) = (IPEndPoint.Parse(offer.Endpoint), new TaskCompletionSource<Link?>(TaskCreationOptions.RunContinuationsAsynchronously));
+            var (at, opening) =
+                (IPEndPoint.Parse(offer.Endpoint), new TaskCompletionSource<Link?>(TaskCreationOptions.RunContinuationsAsynchronously));
             var opened = _opened.GetOrAdd(offer, opening.Task);
             if (opened == opening.Task)
                 new Thread(() => Connect(offer, at, opening)) { IsBackground = true, Name = "link" }.UnsafeStart();
@@ -200,7 +210,10 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
     private void Read(Socket socket, TlsLinkConnection? encrypted, bool isFromProgram, TimeSpan idle, TaskCompletionSource<Link?>? opening)
     {
         socket.ReceiveTimeout = 0;
-        var link = new Link((ILinkConnection?)encrypted ?? new SocketLinkConnection(socket), _handlers, time) { IsFromProgram = isFromProgram };
+        var link = new Link((ILinkConnection?)encrypted ?? new SocketLinkConnection(socket), _handlers, time)
+        {
+            IsFromProgram = isFromProgram,
+        };
         var other = $"{socket.RemoteEndPoint}";
         lock (_gate)
         {
@@ -253,6 +266,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
     [LoggerMessage(3, LogLevel.Warning, "A message of kind {Kind} came over a link, and its handler failed")]
     private static partial void LogFailed(ILogger logger, Exception failure, LinkKind kind);
 
-    [LoggerMessage(4, LogLevel.Warning, "A message from {Endpoint} has been handled for {Duration}, and later ones wait: a handler blocks, or the process has stalled")]
+    [LoggerMessage(4, LogLevel.Warning,
+        "A message from {Endpoint} has been handled for {Duration}, and later ones wait: a handler blocks, or the process has stalled")]
     private static partial void LogBlocked(ILogger logger, string endpoint, TimeSpan duration);
 }

@@ -27,7 +27,8 @@ internal sealed class MessageLimit
 
     public static void AddToClient(IServiceCollection services)
     {
-        if (Add<ClientMessagingOptions>(services) is not { } limit) return;
+        if (Add<ClientMessagingOptions>(services) is not { } limit)
+            return;
         services.PostConfigure<ClientConnectionOptions>(connections => connections.ConfigureConnection(limit.Enforce));
     }
 
@@ -35,7 +36,8 @@ internal sealed class MessageLimit
     public static MessageLimit? Add<TOptions>(IServiceCollection services)
         where TOptions : MessagingOptions
     {
-        if (services.Any(service => service.ServiceType == typeof(MessageLimit))) return null;
+        if (services.Any(service => service.ServiceType == typeof(MessageLimit)))
+            return null;
         var limit = new MessageLimit();
         services.Complete<TOptions>((options, _) => (limit.Bytes, options.MaxMessageBodySize) = (options.MaxMessageBodySize, int.MaxValue));
         services.AddSingleton(provider =>

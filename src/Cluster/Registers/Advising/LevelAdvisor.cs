@@ -3,10 +3,13 @@ using System.Globalization;
 namespace Cluster.Registers.Advising;
 
 /// <summary>
-/// Weighs levels by what silos measured (after Bailis et al., Probabilistically Bounded Staleness for Practical Partial Quorums, VLDB 2012): how long writes took to reach another replica gives
-/// the probability that a read, so long after a write, sees it at whichever replica it comes to.
+/// Weighs levels by what silos measured (after Bailis et al., Probabilistically Bounded Staleness for Practical Partial Quorums, VLDB
+/// 2012): how long writes took to reach another replica gives the probability that a read, so long after a write, sees it at whichever
+/// replica it comes to.
 /// </summary>
-/// <remarks>The part of writes that another replica had within t bounds that probability from below: who reads where it was written sees it at once.</remarks>
+/// <remarks>
+/// The part of writes that another replica had within t bounds that probability from below: who reads where it was written sees it at once.
+/// </remarks>
 internal static class LevelAdvisor
 {
     /// <summary>Fewer observations than these say nothing about a tail.</summary>
@@ -27,7 +30,8 @@ internal static class LevelAdvisor
         return best < 0 ? new ObservedAdvice(null, null, levels) : new ObservedAdvice(pairs[best].Read, pairs[best].Write, levels);
     }
 
-    private static ObservedLevel Weigh(ObservedTarget target, RegisterStatistics observed, ConsistencyKind read, ConsistencyKind write, bool isPromised)
+    private static ObservedLevel Weigh(
+        ObservedTarget target, RegisterStatistics observed, ConsistencyKind read, ConsistencyKind write, bool isPromised)
     {
         var spread = observed.Spread;
 
@@ -42,23 +46,32 @@ internal static class LevelAdvisor
         else if (!isPromised && target.Confidence >= 1)
             problems.Add("it promises no staleness, and nothing observed makes it one");
         else if (fresh < target.Confidence)
-            problems.Add(Invariant($"{fresh:P2} of weaker writes had spread after {target.MaxStaleness.TotalMilliseconds:0.###} ms, and {target.Confidence:P2} are wanted"));
+            problems.Add(Invariant(
+                $"{fresh:P2} of weaker writes had spread after {target.MaxStaleness.TotalMilliseconds:0.###} ms, and "
+                + $"{target.Confidence:P2} are wanted"));
         Judge("reads", target.ReadLatency, readLatency, reads, target, problems);
         Judge("writes", target.WriteLatency, writeLatency, writes, target, problems);
         return new ObservedLevel(
-            read, write, fresh, readLatency, writeLatency, problems.Count == 0, problems.Count == 0 ? "It meets the target." : $"It does not meet the target: {string.Join("; ", problems)}.");
+            read, write, fresh, readLatency, writeLatency, problems.Count == 0, problems.Count == 0
+                ? "It meets the target."
+                : $"It does not meet the target: {string.Join("; ", problems)}.");
     }
 
-    private static void Judge(string what, TimeSpan? wanted, TimeSpan? latency, RegisterUse? use, ObservedTarget target, List<string> problems)
+    private static void Judge(
+        string what, TimeSpan? wanted, TimeSpan? latency, RegisterUse? use, ObservedTarget target, List<string> problems)
     {
         if (wanted is null)
             return;
         if (latency is null)
             problems.Add(Invariant($"only {Count(use)} {what} were seen, and {Enough} are needed to judge"));
         else if (latency == TimeSpan.MaxValue)
-            problems.Add(Invariant($"{use!.Failed} of {Count(use)} {what} failed, and {target.LatencyConfidence:P1} are to end within {wanted.Value.TotalMilliseconds:0.###} ms"));
+            problems.Add(Invariant(
+                $"{use!.Failed} of {Count(use)} {what} failed, and {target.LatencyConfidence:P1} are to end within "
+                + $"{wanted.Value.TotalMilliseconds:0.###} ms"));
         else if (latency > wanted)
-            problems.Add(Invariant($"{target.LatencyConfidence:P1} of {what} took up to {latency.Value.TotalMilliseconds:0.###} ms, and {wanted.Value.TotalMilliseconds:0.###} ms are wanted"));
+            problems.Add(Invariant(
+                $"{target.LatencyConfidence:P1} of {what} took up to {latency.Value.TotalMilliseconds:0.###} ms, and "
+                + $"{wanted.Value.TotalMilliseconds:0.###} ms are wanted"));
     }
 
     /// <summary>Operations that failed took longer than any target.</summary>

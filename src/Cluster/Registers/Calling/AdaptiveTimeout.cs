@@ -1,7 +1,8 @@
 namespace Cluster.Registers.Calling;
 
 /// <summary>
-/// How long an answer of one silo is waited for before others are asked. It grows while none comes, so that a silo that merely lacks processor time is heard in the end, and is short again after the next answer. Safe for use by many threads at once.
+/// How long an answer of one silo is waited for before others are asked. It grows while none comes, so that a silo that merely lacks
+/// processor time is heard in the end, and is short again after the next answer. Safe for use by many threads at once.
 /// </summary>
 /// <param name="first">How long at first: several times what an answer takes.</param>
 internal sealed class AdaptiveTimeout(TimeSpan first)
@@ -12,7 +13,8 @@ internal sealed class AdaptiveTimeout(TimeSpan first)
 
     /// <summary>How long to wait now.</summary>
     /// <param name="left">
-    /// What is left of the time of whoever waits. There is always time for another question before that is over: who is told too late that a silo is silent takes the operation's fate for unknown, and not the cluster for unreachable.
+    /// What is left of the time of whoever waits. There is always time for another question before that is over: who is told too late that
+    /// a silo is silent takes the operation's fate for unknown, and not the cluster for unreachable.
     /// </param>
     public TimeSpan Within(TimeSpan left)
     {

@@ -14,7 +14,9 @@ internal interface IRegisterRoute
     /// <inheritdoc cref="ExecuteAsync"/>
     Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left);
 
-    /// <summary>Who is at the other end, as far as is known: not equal to who was there before another silo, or a restarted one, took its place.</summary>
+    /// <summary>
+    /// Who is at the other end, as far as is known: not equal to who was there before another silo, or a restarted one, took its place.
+    /// </summary>
     object? Destination { get; }
 
     /// <summary>The clock of deadlines.</summary>

@@ -24,7 +24,9 @@ internal sealed class RegisterCall(RegisterOp op, TimeSpan deadline)
     /// <summary>How often it was passed on.</summary>
     public int Attempts { get; set; }
 
-    /// <summary>What sent it last: the silo that it leads to can know what no other one does. Null for an operation that was only asked about.</summary>
+    /// <summary>
+    /// What sent it last: the silo that it leads to can know what no other one does. Null for an operation that was only asked about.
+    /// </summary>
     public RegisterSender? SentBy { get; set; }
 
     /// <summary>Who was there to take it when it was sent, as far as was known.</summary>
@@ -34,13 +36,16 @@ internal sealed class RegisterCall(RegisterOp op, TimeSpan deadline)
     public TimeSpan Pause => FirstPause * Math.Clamp(_timesNotKnown, 1, 8);
 
     /// <summary>
-    /// The silo that it was sent to does not know it. Returns whether to ask again after a moment: messages keep no order, so the question can have overtaken the operation, above all when the silo
-    /// had stalled or has too little processor time. The silo that was there all the time will know it sooner or later; another one in its place will not.
+    /// The silo that it was sent to does not know it. Returns whether to ask again after a moment: messages keep no order, so the question
+    /// can have overtaken the operation, above all when the silo had stalled or has too little processor time. The silo that was there all
+    /// the time will know it sooner or later; another one in its place will not.
     /// </summary>
     /// <param name="there">Who is there now.</param>
     public bool MayHaveBeenOvertaken(object? there) => ++_timesNotKnown < Questions || SentTo is null || SentTo.Equals(there);
 
-    /// <summary>Why registers are not served, as a silo said while the operation was pending. The silo's final reply may come after the deadline.</summary>
+    /// <summary>
+    /// Why registers are not served, as a silo said while the operation was pending. The silo's final reply may come after the deadline.
+    /// </summary>
     public string? Obstacle { get; set; }
 
     public RegisterOpKey Key => new(Op.Id, Op.Name, Op.Durability);

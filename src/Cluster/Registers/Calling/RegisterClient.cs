@@ -4,7 +4,8 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Registers.Calling;
 
 /// <summary>
-/// A client process's way to all registers: a few senders, each over another silo where it can be, so that what is lost one way is asked for another way.
+/// A client process's way to all registers: a few senders, each over another silo where it can be, so that what is lost one way is asked
+/// for another way.
 /// </summary>
 internal sealed class RegisterClient
 {
@@ -24,7 +25,8 @@ internal sealed class RegisterClient
     /// <param name="options">How long an operation may take.</param>
     /// <param name="near">The replicas of this process, if it is a silo.</param>
     /// <param name="links">The links of this process, if it has any.</param>
-    public RegisterClient(Func<int, IRegisterGateway> gateways, TimeProvider time, RegistersClientOptions options, INearRegisters? near, Links? links = null)
+    public RegisterClient(
+        Func<int, IRegisterGateway> gateways, TimeProvider time, RegistersClientOptions options, INearRegisters? near, Links? links = null)
     {
         _near = near;
         (_time, _silent, Timeout, _began) = (time, new SilentSilos(time), options.Timeout, time.GetTimestamp());
@@ -40,7 +42,9 @@ internal sealed class RegisterClient
     public Task<RegisterReply> ExecuteAsync(RegisterOp op, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return RegisterTelemetry.IsObserved ? RegisterTelemetry.ObserveAsync(op, () => SendAsync(op, cancellationToken)) : SendAsync(op, cancellationToken);
+        return RegisterTelemetry.IsObserved
+            ? RegisterTelemetry.ObserveAsync(op, () => SendAsync(op, cancellationToken))
+            : SendAsync(op, cancellationToken);
     }
 
     private Task<RegisterReply> SendAsync(RegisterOp op, CancellationToken cancellationToken)
@@ -59,14 +63,17 @@ internal sealed class RegisterClient
         var calls = ops.Select(op => new RegisterCall(op, Now + op.Timeout)).ToList();
         foreach (var way in calls.GroupBy(call => RouteTo(call.Op.Shard)))
             way.Key.Sender.Send([.. way]);
-        var replies = RegisterTelemetry.IsObserved ? calls.Select(call => RegisterTelemetry.ObserveAsync(call.Op, () => call.Reply)) : calls.Select(call => call.Reply);
+        var replies = RegisterTelemetry.IsObserved
+            ? calls.Select(call => RegisterTelemetry.ObserveAsync(call.Op, () => call.Reply))
+            : calls.Select(call => call.Reply);
         return await Task.WhenAll(replies).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public RegisterOpId NextId() => new(_id, Interlocked.Increment(ref _ops));
 
     /// <summary>
-    /// The way that leads to the shard's home, as far as answers have told: the same one for all shards of that home, so that what goes to one silo goes in few messages.
+    /// The way that leads to the shard's home, as far as answers have told: the same one for all shards of that home, so that what goes to
+    /// one silo goes in few messages.
     /// </summary>
     private GatewayRoute RouteTo(int shard)
     {
@@ -122,7 +129,10 @@ internal sealed class RegisterClient
         }
     }
 
-    /// <summary>A read is begun anew, another way; of anything else others are asked what became of it, and then the silo that it was sent to, until one knows or its time is over.</summary>
+    /// <summary>
+    /// A read is begun anew, another way; of anything else others are asked what became of it, and then the silo that it was sent to, until
+    /// one knows or its time is over.
+    /// </summary>
     private void Detour(GatewayRoute failed, RegisterCall call)
     {
         var left = call.Deadline - Now;
@@ -180,10 +190,12 @@ internal sealed class RegisterClient
         public object? Destination => Silo;
 
         public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops, TimeSpan left) =>
-            _link.AskAsync(LinkKind.RegisterOperations, ops, _answerTimeout.Within(left), sent => _gateway.ExecuteAsync(sent).WaitAsync(_answerTimeout.Within(left), _client._time));
+            _link.AskAsync(LinkKind.RegisterOperations, ops, _answerTimeout.Within(left), sent => _gateway.ExecuteAsync(sent)
+                .WaitAsync(_answerTimeout.Within(left), _client._time));
 
         public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) =>
-            _link.AskAsync(LinkKind.RegisterOutcomes, ops, _answerTimeout.Within(left), sent => _gateway.CollectAsync(sent).WaitAsync(_answerTimeout.Within(left), _client._time));
+            _link.AskAsync(LinkKind.RegisterOutcomes, ops, _answerTimeout.Within(left), sent => _gateway.CollectAsync(sent)
+                .WaitAsync(_answerTimeout.Within(left), _client._time));
 
         public void Heard(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
         {

@@ -26,7 +26,10 @@ internal sealed class RegisterSender
     public RegisterSender(IRegisterRoute route)
     {
         _route = route;
-        _outbox = new Outbox<RegisterCall>(Limits, Departure.BehindCallers, SendAsync, Lost) { SizeOf = call => call.Op.Value?.Length ?? 0 };
+        _outbox = new Outbox<RegisterCall>(Limits, Departure.BehindCallers, SendAsync, Lost)
+        {
+            SizeOf = call => call.Op.Value?.Length ?? 0,
+        };
     }
 
     /// <summary>Sends operations.</summary>

@@ -5,7 +5,8 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Registers.Calling;
 
 /// <summary>
-/// What a client process tells of its operations on registers: the meter and the activity source <c>Cluster.Registers</c>. Nothing is measured while nobody listens.
+/// What a client process tells of its operations on registers: the meter and the activity source <c>Cluster.Registers</c>. Nothing is
+/// measured while nobody listens.
 /// </summary>
 internal static class RegisterTelemetry
 {
@@ -25,7 +26,8 @@ internal static class RegisterTelemetry
     /// <summary>Does what <paramref name="send"/> does, and measures it.</summary>
     public static async Task<RegisterReply> ObserveAsync(RegisterOp op, Func<Task<RegisterReply>> send)
     {
-        using var activity = Activities.StartActivity($"register {Operation(op)}", ActivityKind.Client, Activity.Current?.Context ?? default, Tags(op));
+        using var activity = Activities.StartActivity(
+            $"register {Operation(op)}", ActivityKind.Client, Activity.Current?.Context ?? default, Tags(op));
         var began = Stopwatch.GetTimestamp();
         var outcome = "failed";
         try
@@ -52,7 +54,11 @@ internal static class RegisterTelemetry
         finally
         {
             activity?.SetTag("cluster.register.outcome", outcome);
-            OperationDuration.Record(Stopwatch.GetElapsedTime(began).TotalSeconds, new("operation", Operation(op)), new("level", Level(op)), new KeyValuePair<string, object?>("outcome", outcome));
+            OperationDuration.Record(
+                Stopwatch.GetElapsedTime(began).TotalSeconds,
+                new("operation", Operation(op)),
+                new("level", Level(op)),
+                new KeyValuePair<string, object?>("outcome", outcome));
         }
     }
 

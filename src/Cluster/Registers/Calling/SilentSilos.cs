@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace Cluster.Registers.Calling;
 
 /// <summary>
-/// Silos that did not answer of late, and are passed over: a paused silo is silent for seconds before membership finds it dead. Safe for use by many
-/// threads at once.
+/// Silos that did not answer of late, and are passed over: a paused silo is silent for seconds before membership finds it dead. Safe for
+/// use by many threads at once.
 /// </summary>
 internal sealed class SilentSilos(TimeProvider time)
 {

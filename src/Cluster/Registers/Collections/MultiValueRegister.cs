@@ -24,14 +24,16 @@ public sealed class MultiValueRegister<T>
     /// The silo was lost. The write may have taken effect, may still do so, or may never do so.
     /// </exception>
     public ValueTask WriteAsync(T value, CancellationToken cancellationToken = default) =>
-        _registers.ChangeAsync(Name, new ConvergentChange(ConvergentType.MultiValue) { Value = _registers.Bytes(value) }, cancellationToken);
+        _registers.ChangeAsync(
+            Name, new ConvergentChange(ConvergentType.MultiValue) { Value = _registers.Bytes(value) }, cancellationToken);
 
     /// <summary>
     /// Reads the values from the nearest replica. There are none before the first write, and several after concurrent writes.
     /// </summary>
     public async ValueTask<IReadOnlyList<T>> ReadAsync(CancellationToken cancellationToken = default)
     {
-        var reply = await _registers.ReadAsync(Name, new ConvergentChange(ConvergentType.MultiValue), cancellationToken).ConfigureAwait(false);
+        var reply = await _registers.ReadAsync(Name, new ConvergentChange(ConvergentType.MultiValue), cancellationToken)
+            .ConfigureAwait(false);
         return [.. reply.Entries!.Select(entry => _registers.Value<T>(entry.Value))];
     }
 }

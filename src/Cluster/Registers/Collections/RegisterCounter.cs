@@ -11,7 +11,8 @@ public sealed class RegisterCounter
     private readonly ClusterRegisters _registers;
     private readonly ConvergentType _type;
 
-    internal RegisterCounter(ClusterRegisters registers, string name, ConvergentType type) => (_registers, Name, _type) = (registers, name, type);
+    internal RegisterCounter(ClusterRegisters registers, string name, ConvergentType type) =>
+        (_registers, Name, _type) = (registers, name, type);
 
     /// <summary>Gets the name of the counter. Other register types with the same name are unrelated.</summary>
     public string Name { get; }

@@ -23,12 +23,20 @@ public sealed class RegisterMap<T>
     /// The silo was lost. The change may have taken effect, may still do so, or may never do so.
     /// </exception>
     public ValueTask PutAsync(string key, T value, CancellationToken cancellationToken = default) =>
-        _registers.ChangeAsync(Name, new ConvergentChange(ConvergentType.Map) { Key = ClusterRegisters.CheckLength(key, "key of a map"), Value = _registers.Bytes(value) }, cancellationToken);
+        _registers.ChangeAsync(
+            Name,
+            new ConvergentChange(ConvergentType.Map)
+            {
+                Key = ClusterRegisters.CheckLength(key, "key of a map"),
+                Value = _registers.Bytes(value),
+            },
+            cancellationToken);
 
     /// <summary>Removes a key.</summary>
     /// <inheritdoc cref="PutAsync" path="/exception"/>
     public ValueTask RemoveAsync(string key, CancellationToken cancellationToken = default) =>
-        _registers.ChangeAsync(Name, new ConvergentChange(ConvergentType.Map) { Key = ClusterRegisters.CheckLength(key, "key of a map") }, cancellationToken);
+        _registers.ChangeAsync(
+            Name, new ConvergentChange(ConvergentType.Map) { Key = ClusterRegisters.CheckLength(key, "key of a map") }, cancellationToken);
 
     /// <summary>Reads the values of each key from the nearest replica. A key has several values after concurrent puts.</summary>
     public async ValueTask<ILookup<string, T>> ReadAsync(CancellationToken cancellationToken = default)

@@ -25,13 +25,17 @@ public sealed class RegisterSet<T>
     public ValueTask AddAsync(T element, CancellationToken cancellationToken = default)
     {
         var bytes = _registers.Bytes(element);
-        return _registers.ChangeAsync(Name, new ConvergentChange(ConvergentType.Set) { Key = KeyOf(bytes), Value = bytes[TypedValue.LengthOf(bytes)..] }, cancellationToken);
+        return _registers.ChangeAsync(
+            Name,
+            new ConvergentChange(ConvergentType.Set) { Key = KeyOf(bytes), Value = bytes[TypedValue.LengthOf(bytes)..] },
+            cancellationToken);
     }
 
     /// <summary>Removes an element.</summary>
     /// <inheritdoc cref="AddAsync" path="/exception"/>
     public ValueTask RemoveAsync(T element, CancellationToken cancellationToken = default) =>
-        _registers.ChangeAsync(Name, new ConvergentChange(ConvergentType.Set) { Key = KeyOf(_registers.Bytes(element)) }, cancellationToken);
+        _registers.ChangeAsync(
+            Name, new ConvergentChange(ConvergentType.Set) { Key = KeyOf(_registers.Bytes(element)) }, cancellationToken);
 
     /// <summary>Reads the elements from the nearest replica.</summary>
     public async ValueTask<IReadOnlySet<T>> ReadAsync(CancellationToken cancellationToken = default)
@@ -40,6 +44,8 @@ public sealed class RegisterSet<T>
         return reply.Entries!.Select(entry => _registers.Value<T>([.. Convert.FromBase64String(entry.Key), .. entry.Value])).ToHashSet();
     }
 
-    /// <summary>Elements are told apart by their bytes; what describes their type stands beside them, since not all programs write it.</summary>
+    /// <summary>
+    /// Elements are told apart by their bytes; what describes their type stands beside them, since not all programs write it.
+    /// </summary>
     private static string KeyOf(byte[] element) => Convert.ToBase64String(element.AsSpan(0, TypedValue.LengthOf(element)));
 }

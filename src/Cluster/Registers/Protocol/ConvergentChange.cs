@@ -1,6 +1,9 @@
 namespace Cluster.Registers.Protocol;
 
-/// <summary>What is asked of a register whose replicas merge: of a counter to add, of a map to put or remove. Sets and multi-value registers are maps, too.</summary>
+/// <summary>
+/// What is asked of a register whose replicas merge: of a counter to add, of a map to put or remove. Sets and multi-value registers are
+/// maps, too.
+/// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.ConvergentChange")]
 internal sealed record ConvergentChange([property: Id(0)] ConvergentType Type)
 {

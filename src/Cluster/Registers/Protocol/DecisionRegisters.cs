@@ -3,12 +3,12 @@ using System.Buffers.Binary;
 namespace Cluster.Registers.Protocol;
 
 /// <summary>
-/// The registers that hold decisions. They are few and shared, since a register that was written once stays on the silos' disks for ever, even absent;
-/// each holds a table of the decisions that somebody may still ask for.
+/// The registers that hold decisions. They are few and shared, since a register that was written once stays on the silos' disks for ever,
+/// even absent; each holds a table of the decisions that somebody may still ask for.
 /// </summary>
 /// <remarks>
-/// The first entry of a transaction stays until it is forgotten. Who keeps promises may forget an entry only when none of its promises stands any more; so one who finds no entry, and then finds
-/// the promise still standing, knows that there was none yet.
+/// The first entry of a transaction stays until it is forgotten. Who keeps promises may forget an entry only when none of its promises
+/// stands any more; so one who finds no entry, and then finds the promise still standing, knows that there was none yet.
 /// </remarks>
 internal static class DecisionRegisters
 {

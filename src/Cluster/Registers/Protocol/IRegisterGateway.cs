@@ -9,9 +9,12 @@ namespace Cluster.Registers.Protocol;
 [Alias("Cluster.Registers.IRegisterGateway")]
 internal interface IRegisterGateway : IGrainWithIntegerKey
 {
-    /// <summary>Begins operations and answers soon, with what is done by then; the rest is <see cref="RegisterReplyKind.Pending"/>.</summary>
+    /// <summary>
+    /// Begins operations and answers soon, with what is done by then; the rest is <see cref="RegisterReplyKind.Pending"/>.
+    /// </summary>
     /// <remarks>
-    /// Orleans drops a message that a silo takes up later than the time-out here, and then nobody could tell what became of it. A silo that stalled is to carry it out all the same, so clients look elsewhere much sooner than that.
+    /// Orleans drops a message that a silo takes up later than the time-out here, and then nobody could tell what became of it. A silo that
+    /// stalled is to carry it out all the same, so clients look elsewhere much sooner than that.
     /// </remarks>
     [Alias("Execute"), ResponseTimeout("00:01:00")]
     Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops);

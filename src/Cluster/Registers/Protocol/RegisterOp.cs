@@ -54,7 +54,10 @@ internal sealed record RegisterOp
     [Id(12)]
     public ConvergentChange? Convergent { get; init; }
 
-    /// <summary>The promise that the operation is about; with <see cref="RegisterOpKind.Read"/> the one on whose behalf it is looked whether a value still stands.</summary>
+    /// <summary>
+    /// The promise that the operation is about; with <see cref="RegisterOpKind.Read"/> the one on whose behalf it is looked whether a value
+    /// still stands.
+    /// </summary>
     [Id(13)]
     public RegisterPromise? Promise { get; init; }
 
@@ -66,7 +69,9 @@ internal sealed record RegisterOp
     [Id(15)]
     public bool ExpectsAny { get; init; }
 
-    /// <summary>With <see cref="ConsistencyKind.BoundedStaleness"/>: how many versions behind a read may be; null where its age is bounded.</summary>
+    /// <summary>
+    /// With <see cref="ConsistencyKind.BoundedStaleness"/>: how many versions behind a read may be; null where its age is bounded.
+    /// </summary>
     [Id(16)]
     public int? MaxVersions { get; init; }
 

@@ -17,7 +17,9 @@ internal enum RegisterOpKind : byte
     /// <summary>Put a promise beside the value if the register has the expected version, or whatever it has.</summary>
     Promise,
 
-    /// <summary>End a promise, if it still stands: the promised value takes its place, or the one before comes back with its version.</summary>
+    /// <summary>
+    /// End a promise, if it still stands: the promised value takes its place, or the one before comes back with its version.
+    /// </summary>
     Settle,
 
     /// <summary>Of a decision register: decide a promise, unless it is decided.</summary>

@@ -3,10 +3,12 @@ using System.Globalization;
 namespace Cluster.Registers.Protocol;
 
 /// <summary>
-/// Names a set of changes that happen together or not at all: one attempt at a transaction. Each change stands as a promise in its register until it
-/// is decided, by one entry in the decision register that the name leads to.
+/// Names a set of changes that happen together or not at all: one attempt at a transaction. Each change stands as a promise in its register
+/// until it is decided, by one entry in the decision register that the name leads to.
 /// </summary>
-/// <param name="StartedAt">When the first attempt began, by the clock of its coordinator. Clocks that differ cost fairness, never correctness.</param>
+/// <param name="StartedAt">
+/// When the first attempt began, by the clock of its coordinator. Clocks that differ cost fairness, never correctness.
+/// </param>
 /// <param name="Coordinator">Belongs to one coordinator object, for ever.</param>
 /// <param name="Number">The transaction's number at its coordinator.</param>
 /// <param name="Attempt">1 for the first.</param>
@@ -20,7 +22,10 @@ internal sealed record RegisterPromise(
     /// <summary>The register that says whether the promise is kept.</summary>
     public string DecisionRegister => DecisionRegisters.NameOf(this);
 
-    /// <summary>Whether this one goes first where the two collide. A total order; of two attempts at one transaction the later, since the earlier is over.</summary>
+    /// <summary>
+    /// Whether this one goes first where the two collide. A total order; of two attempts at one transaction the later, since the earlier is
+    /// over.
+    /// </summary>
     public bool IsOlderThan(RegisterPromise other) =>
         (StartedAt, Coordinator, Number, -Attempt).CompareTo((other.StartedAt, other.Coordinator, other.Number, -other.Attempt)) < 0;
 
@@ -39,5 +44,6 @@ internal sealed record RegisterPromise(
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{StartedAt:x}-{Coordinator:x}-{Number:x}-{Attempt}");
 
-    private static bool Hexadecimal(string text, out long number) => long.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out number);
+    private static bool Hexadecimal(string text, out long number) =>
+        long.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out number);
 }

@@ -1,8 +1,8 @@
 namespace Cluster.Registers.Protocol;
 
 /// <summary>
-/// Which shard a name falls into. Replicas are chosen for shards, not for names. The number is the same for all clusters and for ever: it is
-/// part of the files on disk.
+/// Which shard a name falls into. Replicas are chosen for shards, not for names. The number is the same for all clusters and for ever: it
+/// is part of the files on disk.
 /// </summary>
 internal static class RegisterShards
 {
@@ -14,7 +14,8 @@ internal static class RegisterShards
     /// <summary>Whether the shard's registers are kept in memory only.</summary>
     public static bool IsInMemory(int shard) => shard >= Durable;
 
-    public static int Of(string name, RegisterDurability durability) => durability == RegisterDurability.Durable ? Of(name) : Durable + Of(name);
+    public static int Of(string name, RegisterDurability durability) =>
+        durability == RegisterDurability.Durable ? Of(name) : Durable + Of(name);
 
     /// <summary>The shard of a durable register: FNV-1a over the UTF-16 code units. It must never change, so it is no library's.</summary>
     public static int Of(string name)

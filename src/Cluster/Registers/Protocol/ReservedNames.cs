@@ -17,7 +17,8 @@ internal static class ReservedNames
 
     private static readonly string[] OfSilos = [Participants, Sagas, SagaIndex, Locks];
 
-    private static readonly string[] All = [DecisionRegisters.Prefix, DecisionRegisters.FencePrefix, DecisionRegisters.OutboxPrefix, .. OfSilos];
+    private static readonly string[] All =
+        [DecisionRegisters.Prefix, DecisionRegisters.FencePrefix, DecisionRegisters.OutboxPrefix, .. OfSilos];
 
     /// <summary>Whether a register is the platform's.</summary>
     public static bool Has(ReadOnlySpan<char> name) => Begins(name, All);
@@ -29,7 +30,9 @@ internal static class ReservedNames
     public static void Refuse(string name)
     {
         if (Has(name))
-            throw new ArgumentException($"Register '{name}' belongs to the platform itself, as do all whose names begin with {string.Join(", ", All.Select(prefix => $"'{prefix}'"))}. Choose another name.");
+            throw new ArgumentException(
+                $"Register '{name}' belongs to the platform itself, as do all whose names begin with "
+                + $"{string.Join(", ", All.Select(prefix => $"'{prefix}'"))}. Choose another name.");
     }
 
     private static bool Begins(ReadOnlySpan<char> name, string[] prefixes)

@@ -4,13 +4,19 @@ using System.Text;
 namespace Cluster.Registers.Sessions;
 
 /// <summary>
-/// What a session has seen: for each register a version below which no answer may be. The client carries it from call to call, and may hand it to
-/// another process, which then goes on in the same session (Terry et al., Session Guarantees for Weakly Consistent Replicated Data, 1994).
+/// What a session has seen: for each register a version below which no answer may be. The client carries it from call to call, and may hand
+/// it to another process, which then goes on in the same session (Terry et al., Session Guarantees for Weakly Consistent Replicated Data,
+/// 1994).
 /// </summary>
 /// <remarks>
-/// <para>A read is served by a replica that has reached the register's version in the token (monotonic reads, read your writes). A write gets a version above
-/// what the session saw of the register and a time above all that it saw anywhere (monotonic writes, writes follow reads).</para>
-/// <para>Not guaranteed: that a reader of one register's write finds what its writer had read of <em>another</em> register. Registers travel on their own.</para>
+/// <para>
+/// A read is served by a replica that has reached the register's version in the token (monotonic reads, read your writes). A write gets a
+/// version above what the session saw of the register and a time above all that it saw anywhere (monotonic writes, writes follow reads).
+/// </para>
+/// <para>
+/// Not guaranteed: that a reader of one register's write finds what its writer had read of <em>another</em> register. Registers travel on
+/// their own.
+/// </para>
 /// <para>The token grows by some 60 bytes per register that the session touches.</para>
 /// </remarks>
 internal sealed class SessionToken
@@ -18,13 +24,16 @@ internal sealed class SessionToken
     private const byte Format = 1;
     private readonly ImmutableSortedDictionary<string, RegisterVersion> _seen;
 
-    private SessionToken(ImmutableSortedDictionary<string, RegisterVersion> seen, RegisterVersion newest) => (_seen, Newest) = (seen, newest);
+    private SessionToken(ImmutableSortedDictionary<string, RegisterVersion> seen, RegisterVersion newest) =>
+        (_seen, Newest) = (seen, newest);
 
     /// <summary>A session that has seen nothing.</summary>
-    public static SessionToken Empty { get; } = new(ImmutableSortedDictionary.Create<string, RegisterVersion>(StringComparer.Ordinal), default);
+    public static SessionToken Empty { get; } = new(
+        ImmutableSortedDictionary.Create<string, RegisterVersion>(StringComparer.Ordinal), default);
 
     /// <summary>
-    /// The newest time of a weaker write that the session has seen, as a version over nothing: the clock that stamps its next write must have witnessed it.
+    /// The newest time of a weaker write that the session has seen, as a version over nothing: the clock that stamps its next write must
+    /// have witnessed it.
     /// </summary>
     public RegisterVersion Newest { get; }
 

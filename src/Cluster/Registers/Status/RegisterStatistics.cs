@@ -5,7 +5,8 @@ namespace Cluster.Registers;
 /// <param name="Owed">The number of registers with changes that are waiting to be sent to unreachable replicas.</param>
 /// <param name="Spread">How long weaker writes took to reach another replica, measured between the two silos' clocks.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.RegisterStatistics")]
-public sealed record RegisterStatistics([property: Id(0)] IReadOnlyList<RegisterUse> Levels, [property: Id(1)] int Owed, [property: Id(2)] DurationHistogram Spread)
+public sealed record RegisterStatistics(
+    [property: Id(0)] IReadOnlyList<RegisterUse> Levels, [property: Id(1)] int Owed, [property: Id(2)] DurationHistogram Spread)
 {
     /// <summary>Gets an instance with no measurements.</summary>
     public static RegisterStatistics None { get; } = new([], 0, DurationHistogram.Empty);
@@ -19,7 +20,8 @@ public sealed record RegisterStatistics([property: Id(0)] IReadOnlyList<Register
         var parts = all.ToList();
         return new RegisterStatistics(
             [
-                .. parts.SelectMany(part => part.Levels).GroupBy(use => (use.Level, use.IsRead)).OrderBy(group => group.Key.Level).ThenByDescending(group => group.Key.IsRead)
+                .. parts.SelectMany(part => part.Levels).GroupBy(use => (use.Level, use.IsRead)).OrderBy(group => group.Key.Level)
+                    .ThenByDescending(group => group.Key.IsRead)
                     .Select(group => group.Aggregate((one, other) => one with
                     {
                         Failed = one.Failed + other.Failed,

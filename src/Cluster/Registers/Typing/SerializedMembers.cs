@@ -14,17 +14,20 @@ internal static class SerializedMembers
             .Concat(type.GetFields(Own).Select(field => (Member: (MemberInfo)field, Type: field.FieldType)))
             .Where(member => !member.Member.IsDefined(typeof(NonSerializedAttribute)))
             .ToList();
-        var named = members.Where(member => IdOf(member.Member) is not null).Select(member => (MemberKey.Of(layer, IdOf(member.Member)!.Value, isParameter: false), member.Type)).ToList();
+        var named = members.Where(member => IdOf(member.Member) is not null)
+            .Select(member => (MemberKey.Of(layer, IdOf(member.Member)!.Value, isParameter: false), member.Type)).ToList();
         var positional = PrimaryParameters(type)
             .Where(parameter => members.Exists(member => member.Member.Name == parameter.Name && IdOf(member.Member) is null))
-            .Select(parameter => (MemberKey.Of(layer, IdOf(parameter) ?? (uint)parameter.Position, isParameter: true), parameter.ParameterType))
+            .Select(
+                parameter => (MemberKey.Of(layer, IdOf(parameter) ?? (uint)parameter.Position, isParameter: true), parameter.ParameterType))
             .ToList();
         return named.Count + positional.Count > 0 ? [.. named, .. positional] : Implicit(type, layer);
     }
 
     /// <summary>With ids that the generator makes of the names, the name stands for the id.</summary>
     private static IEnumerable<(uint Key, Type Type)> Implicit(Type type, int layer) =>
-        type.GetProperties(Own).Where(property => property.GetMethod is { IsPublic: true }).Select(property => (MemberKey.Of(layer, StableHash.ComputeHash(property.Name), isParameter: false), property.PropertyType));
+        type.GetProperties(Own).Where(property => property.GetMethod is { IsPublic: true })
+            .Select(property => (MemberKey.Of(layer, StableHash.ComputeHash(property.Name), isParameter: false), property.PropertyType));
 
     private static uint? IdOf(MemberInfo member) => member.GetCustomAttribute<IdAttribute>()?.Id;
 
@@ -37,7 +40,8 @@ internal static class SerializedMembers
         if (!(type.GetCustomAttribute<GenerateSerializerAttribute>(inherit: false)!.IncludePrimaryConstructorParameters || isRecord))
             return [];
         return type.GetConstructors(Own).Select(constructor => constructor.GetParameters())
-            .Where(parameters => Array.TrueForAll(parameters, parameter => type.GetProperty(parameter.Name!, Own)?.PropertyType == parameter.ParameterType))
+            .Where(parameters =>
+                Array.TrueForAll(parameters, parameter => type.GetProperty(parameter.Name!, Own)?.PropertyType == parameter.ParameterType))
             .MaxBy(parameters => parameters.Length) ?? [];
     }
 }

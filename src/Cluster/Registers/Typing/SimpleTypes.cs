@@ -6,10 +6,14 @@ using Orleans.Serialization;
 
 namespace Cluster.Registers.Typing;
 
-/// <summary>Types whose values are one thing: numbers, texts, dates. They can be read without a type that the program has, shown as text, and numbers converted.</summary>
+/// <summary>
+/// Types whose values are one thing: numbers, texts, dates. They can be read without a type that the program has, shown as text, and
+/// numbers converted.
+/// </summary>
 internal static class SimpleTypes
 {
-    private static readonly MethodInfo Converter = typeof(SimpleTypes).GetMethod(nameof(ConvertExactly), BindingFlags.NonPublic | BindingFlags.Static)!;
+    private static readonly MethodInfo Converter = typeof(SimpleTypes).GetMethod(
+        nameof(ConvertExactly), BindingFlags.NonPublic | BindingFlags.Static)!;
 
     private static readonly FrozenDictionary<ValueKind, SimpleType> ByKind = new Dictionary<ValueKind, SimpleType>
     {
@@ -41,7 +45,8 @@ internal static class SimpleTypes
         [ValueKind.Decimal] = SimpleType.Of<decimal>(),
     }.ToFrozenDictionary();
 
-    private static readonly FrozenDictionary<Type, ValueKind> ByType = ByKind.ToFrozenDictionary(simple => simple.Value.Type, simple => simple.Key);
+    private static readonly FrozenDictionary<Type, ValueKind> ByType = ByKind.ToFrozenDictionary(
+        simple => simple.Value.Type, simple => simple.Key);
 
     /// <summary>The kind of a simple type, of an enumeration that of its numbers; <see cref="ValueKind.Other"/> for all others.</summary>
     public static ValueKind KindOf(Type type) => ByType.GetValueOrDefault(type.IsEnum ? type.GetEnumUnderlyingType() : type);
@@ -57,7 +62,10 @@ internal static class SimpleTypes
     /// <summary>A value as people read it, whatever the machine's language; null for bytes, and for null.</summary>
     public static string? TextOf(ValueKind kind, Serializer serializer, ReadOnlySpan<byte> value) => ByKind[kind].Text(serializer, value);
 
-    /// <summary>Whether Orleans' serializer reads a member of one kind as another without changing a value: it converts within signed integers and within unsigned ones, where too large a number fails, and to wider fractions.</summary>
+    /// <summary>
+    /// Whether Orleans' serializer reads a member of one kind as another without changing a value: it converts within signed integers and
+    /// within unsigned ones, where too large a number fails, and to wider fractions.
+    /// </summary>
     public static bool IsReadExactly(ValueKind stored, ValueKind own) => stored == own || (stored, own) switch
     {
         ( >= ValueKind.SByte and <= ValueKind.Int128, >= ValueKind.SByte and <= ValueKind.Int128) => true,
@@ -72,7 +80,8 @@ internal static class SimpleTypes
     {
         var wanted = Nullable.GetUnderlyingType(typeof(T)) ?? typeof(T);
         var number = wanted.IsEnum ? wanted.GetEnumUnderlyingType() : wanted;
-        var converted = Converter.MakeGenericMethod(ByKind[stored].Type, number).Invoke(null, BindingFlags.DoNotWrapExceptions, null, [Read(stored, serializer, value)], null)!;
+        var converted = Converter.MakeGenericMethod(
+            ByKind[stored].Type, number).Invoke(null, BindingFlags.DoNotWrapExceptions, null, [Read(stored, serializer, value)], null)!;
         return (T)(wanted.IsEnum ? Enum.ToObject(wanted, converted) : converted);
     }
 
@@ -81,14 +90,17 @@ internal static class SimpleTypes
         where TTo : INumber<TTo>
     {
         var converted = TTo.CreateChecked(number);
-        return TFrom.CreateChecked(converted).Equals(number) ? converted : throw new OverflowException($"{typeof(TTo).Name} has no number {number.ToString(null, CultureInfo.InvariantCulture)}.");
+        return TFrom.CreateChecked(converted).Equals(number)
+            ? converted
+            : throw new OverflowException($"{typeof(TTo).Name} has no number {number.ToString(null, CultureInfo.InvariantCulture)}.");
     }
 
     private abstract class SimpleType(Type type)
     {
         public Type Type => type;
 
-        public static SimpleType Of<T>(Func<T, string?>? text = null) => new SimpleType<T>(text ?? (value => Convert.ToString(value, CultureInfo.InvariantCulture)));
+        public static SimpleType Of<T>(Func<T, string?>? text = null) =>
+            new SimpleType<T>(text ?? (value => Convert.ToString(value, CultureInfo.InvariantCulture)));
 
         public abstract object? Read(Serializer serializer, ReadOnlySpan<byte> value);
 
@@ -99,6 +111,7 @@ internal static class SimpleTypes
     {
         public override object? Read(Serializer serializer, ReadOnlySpan<byte> value) => serializer.Deserialize<T>(value);
 
-        public override string? Text(Serializer serializer, ReadOnlySpan<byte> value) => serializer.Deserialize<T>(value) is { } read ? text(read) : null;
+        public override string? Text(Serializer serializer, ReadOnlySpan<byte> value) =>
+            serializer.Deserialize<T>(value) is { } read ? text(read) : null;
     }
 }

@@ -7,12 +7,15 @@ namespace Cluster.Registers.Typing;
 /// <param name="Key">Which part of its parent it is: the member's id, or the place of a type argument.</param>
 /// <param name="Kind">What it is.</param>
 /// <param name="MayBeNull">Whether it may hold null.</param>
-/// <param name="Detail">Of a composite the number of its layers, base classes included; of a generic type a hash of its name; of a repeated one the index of its first description.</param>
+/// <param name="Detail">
+/// Of a composite the number of its layers, base classes included; of a generic type a hash of its name; of a repeated one the index of its
+/// first description.
+/// </param>
 internal readonly record struct ShapePart(int Parent, uint Key, ValueKind Kind, bool MayBeNull, uint Detail);
 
 /// <summary>
-/// What a value was made of when it was written: the types of its members by their ids, which is all that Orleans' serializer goes by and does not write down. Names play no part, so classes and
-/// members may be renamed; members that only one side knows are passed over.
+/// What a value was made of when it was written: the types of its members by their ids, which is all that Orleans' serializer goes by and
+/// does not write down. Names play no part, so classes and members may be renamed; members that only one side knows are passed over.
 /// </summary>
 /// <param name="Name">The type's name, for people.</param>
 /// <param name="Parts">The parts, each after its parent. The first is the type as a whole.</param>
@@ -70,15 +73,19 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
         {
             var (parent, key, coded) = (reader.Read7BitEncodedInt() - 1, (uint)reader.Read7BitEncodedInt(), reader.ReadByte());
             var kind = (ValueKind)(coded & ~Nullable);
-            parts[index] = new ShapePart(parent, key, kind, (coded & Nullable) != 0, HasDetail(kind) ? (uint)reader.Read7BitEncodedInt() : 0);
+            parts[index] = new ShapePart(
+                parent, key, kind, (coded & Nullable) != 0, HasDetail(kind) ? (uint)reader.Read7BitEncodedInt() : 0);
         }
 
-        return parts.Length > 0 ? new TypeShape(name, parts) : throw new FormatException("The description of a stored value's type is empty.");
+        return parts.Length > 0
+            ? new TypeShape(name, parts)
+            : throw new FormatException("The description of a stored value's type is empty.");
     }
 
     private static bool HasDetail(ValueKind kind) => kind is ValueKind.Composite or ValueKind.Generic or ValueKind.Repeated;
 
-    private static int First(TypeShape shape, int index) => shape.Parts[index].Kind == ValueKind.Repeated ? (int)shape.Parts[index].Detail : index;
+    private static int First(TypeShape shape, int index) =>
+        shape.Parts[index].Kind == ValueKind.Repeated ? (int)shape.Parts[index].Detail : index;
 
     private static string Describe(ShapePart part) => part.Kind switch
     {
@@ -100,19 +107,23 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
         if (there.Kind != here.Kind || !HasDetail(there.Kind))
             return SimpleTypes.IsReadExactly(there.Kind, here.Kind) ? null : $"{what} was {Describe(there)} and is {Describe(here)} here";
         if (there.Detail != here.Detail)
-            return there.Kind == ValueKind.Composite ? $"{what} had {there.Detail} serialized classes above each other and has {here.Detail} here" : $"{what} was another generic type";
+            return there.Kind == ValueKind.Composite
+                ? $"{what} had {there.Detail} serialized classes above each other and has {here.Detail} here"
+                : $"{what} was another generic type";
         if (mayBeNull && path.Length > 0)
             return $"{what} could be null and can't be here";
         foreach (var part in own.PartsOf(wanted))
         {
             var before = PartsOf(stored).FirstOrDefault(other => Parts[other].Key == own.Parts[part].Key, -1);
             var place = there.Kind == ValueKind.Composite ? MemberKey.Describe(own.Parts[part].Key) : $"<{own.Parts[part].Key}>";
-            if (before >= 0 && Differs(own, before, part, path.Length == 0 || place[0] == '<' ? path + place : $"{path}.{place}", compared) is { } why)
+            if (before >= 0
+                && Differs(own, before, part, path.Length == 0 || place[0] == '<' ? path + place : $"{path}.{place}", compared) is { } why)
                 return why;
         }
 
         return null;
     }
 
-    private IEnumerable<int> PartsOf(int parent) => Enumerable.Range(parent + 1, Parts.Count - parent - 1).Where(index => Parts[index].Parent == parent);
+    private IEnumerable<int> PartsOf(int parent) =>
+        Enumerable.Range(parent + 1, Parts.Count - parent - 1).Where(index => Parts[index].Parent == parent);
 }

@@ -60,7 +60,8 @@ internal static class TypeShapes
         if (SurrogateOf(type, codecs) is { } surrogate)
             return PartsOf(surrogate, codecs);
         return type.IsGenericType
-            ? (ValueKind.Generic, HashOf(type.GetGenericTypeDefinition()), type.GetGenericArguments().Select((argument, place) => ((uint)place, argument)))
+            ? (ValueKind.Generic, HashOf(type.GetGenericTypeDefinition()), type.GetGenericArguments()
+                .Select((argument, place) => ((uint)place, argument)))
             : null;
     }
 
@@ -80,7 +81,8 @@ internal static class TypeShapes
     /// <summary>The type that is written in the place of a foreign one, where the program has registered a converter.</summary>
     private static Type? SurrogateOf(Type type, ICodecProvider codecs) =>
         codecs.TryGetCodec(type)?.GetType() is { IsGenericType: true } codec
-        && (codec.GetGenericTypeDefinition() == typeof(SurrogateCodec<,,>) || codec.GetGenericTypeDefinition() == typeof(ValueTypeSurrogateCodec<,,>))
+        && (codec.GetGenericTypeDefinition() == typeof(SurrogateCodec<,,>)
+            || codec.GetGenericTypeDefinition() == typeof(ValueTypeSurrogateCodec<,,>))
             ? codec.GetGenericArguments()[1]
             : null;
 

@@ -8,13 +8,19 @@ using Orleans.Serialization.WireProtocol;
 namespace Cluster.Registers.Typing;
 
 /// <summary>
-/// Values as they are stored: as Orleans' serializer writes them, and behind that the shape of their type. Orleans itself does not write down what the reader is expected to know, and so reads 100
-/// as 200 when an <see cref="int"/> is taken for an <see cref="uint"/>.
+/// Values as they are stored: as Orleans' serializer writes them, and behind that the shape of their type. Orleans itself does not write
+/// down what the reader is expected to know, and so reads 100 as 200 when an <see cref="int"/> is taken for an <see cref="uint"/>.
 /// </summary>
 /// <remarks>
-/// <para>Orleans stops reading where the value ends. So programs that know nothing of shapes read these values as before, and values without a shape are read as those programs do.
-/// The last 12 bytes are the length of the value, the length of the shapes, and a mark; a value without a shape that ends like this by chance would have to name its own length, too.</para>
-/// <para>Types that Orleans writes by name within the value, because a member was declared as a base class or an interface, have their shapes behind the first, in the order of their names.</para>
+/// <para>
+/// Orleans stops reading where the value ends. So programs that know nothing of shapes read these values as before, and values without a
+/// shape are read as those programs do.
+/// The last 12 bytes are the length of the value, the length of the shapes, and a mark; a value without a shape that ends like this by
+/// chance would have to name its own length, too.</para>
+/// <para>
+/// Types that Orleans writes by name within the value, because a member was declared as a base class or an interface, have their shapes
+/// behind the first, in the order of their names.
+/// </para>
 /// </remarks>
 internal static class TypedValue
 {
@@ -32,7 +38,9 @@ internal static class TypedValue
             var length = writer.Position;
             writer.Commit();
             var shape = TypeShapes.Of(typeof(T).IsValueType ? Expected<T>.Type : value?.GetType() ?? typeof(T), session.CodecProvider);
-            List<Type?> names = SimpleTypes.IsSimple(shape.Shape.Kind) || !HasNames(session) ? [] : NamedTypes(serializer, writer.Output.ToArray());
+            List<Type?> names = SimpleTypes.IsSimple(shape.Shape.Kind) || !HasNames(session)
+                ? []
+                : NamedTypes(serializer, writer.Output.ToArray());
             writer.Write(shape.Bytes);
             foreach (var named in names)
                 writer.Write(ShapeOf(named, session).Bytes);
@@ -55,7 +63,8 @@ internal static class TypedValue
     {
         if (stored.Length <= TailBytes || BinaryPrimitives.ReadUInt32LittleEndian(stored[^4..]) != Mark)
             return stored.Length;
-        var (length, shapes) = (BinaryPrimitives.ReadUInt32LittleEndian(stored[^12..]), BinaryPrimitives.ReadUInt32LittleEndian(stored[^8..]));
+        var (length, shapes) =
+            (BinaryPrimitives.ReadUInt32LittleEndian(stored[^12..]), BinaryPrimitives.ReadUInt32LittleEndian(stored[^8..]));
         return (long)length + shapes + TailBytes == stored.Length && shapes > 0 ? (int)length : stored.Length;
     }
 
@@ -83,7 +92,8 @@ internal static class TypedValue
         catch (Exception exception) when (exception is not RegisterTypeException)
         {
             // Orleans' codecs and users' own fail in many ways over the bytes of another type.
-            throw new RegisterTypeException($"The stored value{Written(stored)} cannot be read as {typeof(T).Name}: {exception.Message}", exception);
+            throw new RegisterTypeException(
+                $"The stored value{Written(stored)} cannot be read as {typeof(T).Name}: {exception.Message}", exception);
         }
     }
 
@@ -99,7 +109,11 @@ internal static class TypedValue
             return isNull ? new AnyValue("", null, true, length) : DescribeUnshaped(serializer, value);
         var shape = TypeShape.Decode(stored[length..^TailBytes])[0];
         var isSimple = SimpleTypes.IsSimple(shape.Kind);
-        return new AnyValue(shape.Name.Length > 0 ? shape.Name : SimpleTypes.NameOf(shape.Kind), isNull || !isSimple ? null : SimpleTypes.TextOf(shape.Kind, serializer, value), isNull, length);
+        return new AnyValue(
+            shape.Name.Length > 0 ? shape.Name : SimpleTypes.NameOf(shape.Kind),
+            isNull || !isSimple ? null : SimpleTypes.TextOf(shape.Kind, serializer, value),
+            isNull,
+            length);
     }
 
     /// <summary>Without a shape a text can be told from numbers, but no number from another.</summary>
@@ -168,7 +182,8 @@ internal static class TypedValue
     }
 
     /// <summary>The shape of a type that was written by name; one that this program does not have is passed over.</summary>
-    private static KnownShape ShapeOf(Type? named, SerializerSession session) => TypeShapes.Of(named ?? typeof(object), session.CodecProvider);
+    private static KnownShape ShapeOf(Type? named, SerializerSession session) =>
+        TypeShapes.Of(named ?? typeof(object), session.CodecProvider);
 
     /// <summary>Whether Orleans has written types by name: it numbers them, and the next number tells how many there are.</summary>
     private static bool HasNames(SerializerSession session)

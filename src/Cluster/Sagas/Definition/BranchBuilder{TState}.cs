@@ -11,7 +11,8 @@ public sealed class BranchBuilder<TState>
 
     /// <inheritdoc cref="SagaBuilder{TState}.Branch"/>
     public BranchBuilder<TState> Branch(
-        string name, SagaStepBody<TState> attempt, SagaStepBody<TState> confirm, SagaStepBody<TState> cancel, Action<SagaStepOptions>? configure = null)
+        string name, SagaStepBody<TState> attempt, SagaStepBody<TState> confirm, SagaStepBody<TState> cancel,
+        Action<SagaStepOptions>? configure = null)
     {
         _stage.Branch(name, attempt, confirm, cancel, configure);
         return this;

@@ -28,7 +28,8 @@ public sealed partial class SagaBuilder<TState>
     /// <exception cref="ArgumentException">
     /// The name is invalid or already used, an option is out of range, or the step is not allowed at this position.
     /// </exception>
-    public SagaBuilder<TState> Step(string name, SagaStepBody<TState> run, SagaStepBody<TState>? compensate = null, Action<SagaStepOptions>? configure = null)
+    public SagaBuilder<TState> Step(
+        string name, SagaStepBody<TState> run, SagaStepBody<TState>? compensate = null, Action<SagaStepOptions>? configure = null)
     {
         AddStep(_stages++, name, run, compensate, configure);
         return this;
@@ -60,7 +61,8 @@ public sealed partial class SagaBuilder<TState>
     /// The name is invalid or already used, an option is out of range, or the branch comes after the pivot.
     /// </exception>
     public SagaBuilder<TState> Branch(
-        string name, SagaStepBody<TState> attempt, SagaStepBody<TState> confirm, SagaStepBody<TState> cancel, Action<SagaStepOptions>? configure = null)
+        string name, SagaStepBody<TState> attempt, SagaStepBody<TState> confirm, SagaStepBody<TState> cancel,
+        Action<SagaStepOptions>? configure = null)
     {
         AddBranch(_stages++, name, attempt, confirm, cancel, configure);
         return this;
@@ -80,19 +82,24 @@ public sealed partial class SagaBuilder<TState>
         return this;
     }
 
-    internal void AddStep(int stage, string name, SagaStepBody<TState> run, SagaStepBody<TState>? compensate, Action<SagaStepOptions>? configure)
+    internal void AddStep(
+        int stage, string name, SagaStepBody<TState> run, SagaStepBody<TState>? compensate, Action<SagaStepOptions>? configure)
     {
         if (_pivot is not null && compensate is not null)
-            throw new ArgumentException($"Saga '{_name}': '{name}' stands after the pivot, where nothing is undone any more: it takes no compensation.", nameof(compensate));
+            throw new ArgumentException(
+                $"Saga '{_name}': '{name}' stands after the pivot, where nothing is undone any more: it takes no compensation.",
+                nameof(compensate));
         _steps.Add(Defined(stage, name, name, SagaOperation.Run, run, compensate, configure));
     }
 
     internal void AddBranch(
-        int stage, string name, SagaStepBody<TState> attempt, SagaStepBody<TState> confirm, SagaStepBody<TState> cancel, Action<SagaStepOptions>? configure)
+        int stage, string name, SagaStepBody<TState> attempt, SagaStepBody<TState> confirm, SagaStepBody<TState> cancel,
+        Action<SagaStepOptions>? configure)
     {
         ArgumentNullException.ThrowIfNull(cancel);
         if (_pivot is not null)
-            throw new ArgumentException($"Saga '{_name}': the branch '{name}' stands after the pivot, where nothing can be cancelled any more.", nameof(name));
+            throw new ArgumentException(
+                $"Saga '{_name}': the branch '{name}' stands after the pivot, where nothing can be cancelled any more.", nameof(name));
         _steps.Add(Defined(stage, name, name, SagaOperation.Run, attempt, cancel, configure));
         _confirmations.Add(Defined(stage, $"{name}.confirm", name, SagaOperation.Confirm, confirm, null, configure));
     }
@@ -124,18 +131,21 @@ public sealed partial class SagaBuilder<TState>
                 Steps = steps,
                 PointOfNoReturn = confirmAt,
                 State = typeof(TState),
-                Check = static (data, serializer) => _ = TypedValue.Read<TState>(serializer, data) ?? throw new ArgumentException("The state is null."),
+                Check = static (data, serializer) =>
+                    _ = TypedValue.Read<TState>(serializer, data) ?? throw new ArgumentException("The state is null."),
                 FromJson = static (json, serializer) => TypedValue.Write(serializer, SagaJson.Read<TState>(json)),
                 ToJson = static (data, serializer) => SagaJson.Write(TypedValue.Read<TState>(serializer, data)),
             };
     }
 
     private DefinedStep Defined(
-        int stage, string name, string branch, SagaOperation operation, SagaStepBody<TState> run, SagaStepBody<TState>? compensate, Action<SagaStepOptions>? configure)
+        int stage, string name, string branch, SagaOperation operation, SagaStepBody<TState> run, SagaStepBody<TState>? compensate,
+        Action<SagaStepOptions>? configure)
     {
         ArgumentNullException.ThrowIfNull(run);
         if (!SagaNames.IsStep(branch))
-            throw new ArgumentException($"Saga '{_name}': '{branch}' is no name of a step: it has 1 to 64 letters, digits, '-' or '_'.", nameof(name));
+            throw new ArgumentException(
+                $"Saga '{_name}': '{branch}' is no name of a step: it has 1 to 64 letters, digits, '-' or '_'.", nameof(name));
         if (_steps.Concat(_confirmations).Any(step => step.Name == name))
             throw new ArgumentException($"Saga '{_name}' has two steps named '{name}'.", nameof(name));
         var options = new SagaStepOptions();

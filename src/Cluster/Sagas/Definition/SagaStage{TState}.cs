@@ -11,7 +11,8 @@ public sealed class SagaStage<TState>
     internal SagaStage(SagaBuilder<TState> saga, int stage) => (_saga, _stage) = (saga, stage);
 
     /// <inheritdoc cref="SagaBuilder{TState}.Step"/>
-    public SagaStage<TState> Step(string name, SagaStepBody<TState> run, SagaStepBody<TState>? compensate = null, Action<SagaStepOptions>? configure = null)
+    public SagaStage<TState> Step(
+        string name, SagaStepBody<TState> run, SagaStepBody<TState>? compensate = null, Action<SagaStepOptions>? configure = null)
     {
         _saga.AddStep(_stage, name, run, compensate, configure);
         return this;
@@ -19,7 +20,8 @@ public sealed class SagaStage<TState>
 
     /// <inheritdoc cref="SagaBuilder{TState}.Branch"/>
     public SagaStage<TState> Branch(
-        string name, SagaStepBody<TState> attempt, SagaStepBody<TState> confirm, SagaStepBody<TState> cancel, Action<SagaStepOptions>? configure = null)
+        string name, SagaStepBody<TState> attempt, SagaStepBody<TState> confirm, SagaStepBody<TState> cancel,
+        Action<SagaStepOptions>? configure = null)
     {
         _saga.AddBranch(_stage, name, attempt, confirm, cancel, configure);
         return this;

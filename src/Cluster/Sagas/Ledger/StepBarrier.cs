@@ -47,17 +47,26 @@ public static class StepBarrier
         ArgumentNullException.ThrowIfNull(transaction);
         ArgumentException.ThrowIfNullOrEmpty(key);
 
-        // The row comes first, so that of two requests for a new step the second waits here, on the first one's row, and then sees its mark.
-        await ExecuteAsync(transaction, "INSERT INTO cluster_step_barrier (step_key, mark) VALUES (@key, 0) ON CONFLICT (step_key) DO NOTHING", key, null, cancellationToken).ConfigureAwait(false);
-        await ExecuteAsync(transaction, "UPDATE cluster_step_barrier SET mark = mark WHERE step_key = @key", key, null, cancellationToken).ConfigureAwait(false);
-        var found = await ExecuteAsync(transaction, "SELECT mark FROM cluster_step_barrier WHERE step_key = @key", key, null, cancellationToken).ConfigureAwait(false);
-        var (verdict, mark) = LedgerRules.Judge((LedgerMark)Convert.ToInt32(found, System.Globalization.CultureInfo.InvariantCulture), operation);
+        // The row comes first, so that of two requests for a new step the second waits here, on the first one's row, and then sees its
+        // mark.
+        await ExecuteAsync(
+            transaction, "INSERT INTO cluster_step_barrier (step_key, mark) VALUES (@key, 0) ON CONFLICT (step_key) DO NOTHING", key, null,
+            cancellationToken).ConfigureAwait(false);
+        await ExecuteAsync(transaction, "UPDATE cluster_step_barrier SET mark = mark WHERE step_key = @key", key, null, cancellationToken)
+            .ConfigureAwait(false);
+        var found = await ExecuteAsync(
+            transaction, "SELECT mark FROM cluster_step_barrier WHERE step_key = @key", key, null, cancellationToken).ConfigureAwait(false);
+        var (verdict, mark) = LedgerRules.Judge(
+            (LedgerMark)Convert.ToInt32(found, System.Globalization.CultureInfo.InvariantCulture), operation);
         if (verdict is LedgerVerdict.Proceed or LedgerVerdict.NothingToUndo)
-            await ExecuteAsync(transaction, "UPDATE cluster_step_barrier SET mark = @mark, noted_at = CURRENT_TIMESTAMP WHERE step_key = @key", key, (int)mark, cancellationToken).ConfigureAwait(false);
+            await ExecuteAsync(
+                transaction, "UPDATE cluster_step_barrier SET mark = @mark, noted_at = CURRENT_TIMESTAMP WHERE step_key = @key", key,
+                (int)mark, cancellationToken).ConfigureAwait(false);
         return verdict;
     }
 
-    private static async Task<object?> ExecuteAsync(DbTransaction transaction, string sql, string key, int? mark, CancellationToken cancellationToken)
+    private static async Task<object?> ExecuteAsync(
+        DbTransaction transaction, string sql, string key, int? mark, CancellationToken cancellationToken)
     {
         var connection = transaction.Connection ?? throw new ArgumentException("The transaction has ended.", nameof(transaction));
         using var command = connection.CreateCommand();

@@ -5,7 +5,8 @@ namespace Cluster.Sagas;
 /// <summary>Extension methods with which saga steps change registers exactly once.</summary>
 public static class StepRegisters
 {
-    // Older than any attempt that may still be under way: the longest time-out of a step is an hour, and a saga's silos that are all down for longer come back within days.
+    // Older than any attempt that may still be under way: the longest time-out of a step is an hour, and a saga's silos that are all down
+    // for longer come back within days.
     private static readonly TimeSpan Remembered = TimeSpan.FromDays(7);
 
     /// <summary>
@@ -52,7 +53,8 @@ public static class StepRegisters
             guarded.Ledger.Forget(now - Remembered);
             var verdict = guarded.Ledger.Enter(step.Key, step.Operation, now);
             if (verdict == LedgerVerdict.TooLate)
-                throw new SagaStepRefusedException($"'{step.Name}' was refused or compensated before this attempt arrived.", isClosed: true);
+                throw new SagaStepRefusedException(
+                    $"'{step.Name}' was refused or compensated before this attempt arrived.", isClosed: true);
             if (verdict == LedgerVerdict.AlreadyDone)
             {
                 step.HasTakenEffect = true;
@@ -62,7 +64,8 @@ public static class StepRegisters
             SagaStepRefusedException? refusal = null;
             if (verdict == LedgerVerdict.Proceed)
                 (guarded, refusal) = Change(found.Value, guarded, step, change, now);
-            var written = await register.CompareAndSetAsync(found.Exists ? found.Version : RegisterVersion.None, guarded, cancellationToken: cancellationToken).ConfigureAwait(true);
+            var written = await register.CompareAndSetAsync(
+                found.Exists ? found.Version : RegisterVersion.None, guarded, cancellationToken: cancellationToken).ConfigureAwait(true);
             if (written.Succeeded)
             {
                 step.HasTakenEffect |= refusal is null && verdict == LedgerVerdict.Proceed;
@@ -73,7 +76,9 @@ public static class StepRegisters
         }
     }
 
-    /// <summary>The changed value; or, when a step refuses, the value as it was with the step closed, so that no attempt of it takes effect later.</summary>
+    /// <summary>
+    /// The changed value; or, when a step refuses, the value as it was with the step closed, so that no attempt of it takes effect later.
+    /// </summary>
     private static (Guarded<T> Guarded, SagaStepRefusedException? Refusal) Change<T>(
         Guarded<T>? found, Guarded<T> entered, SagaStep step, Func<T?, T> change, DateTimeOffset now)
     {

@@ -5,11 +5,16 @@ namespace Cluster.Sagas;
 internal interface ISagaGrain : IGrainWithStringKey
 {
     /// <summary>Makes the saga durable and starts it, unless there is one. Says whether it was this request that started it.</summary>
-    /// <exception cref="ArgumentException">The kind is not known or is another than the saga's, or the state cannot be read or is too large.</exception>
+    /// <exception cref="ArgumentException">
+    /// The kind is not known or is another than the saga's, or the state cannot be read or is too large.
+    /// </exception>
     [Alias("Start"), Idempotent, ResponseTimeout("00:00:30")]
     Task<bool> StartAsync(SagaStart start, CancellationToken cancellationToken);
 
-    /// <summary>The saga as it stands, or null when there is none. Answers at once unless <paramref name="known"/> is its revision; then when it changes, or after <paramref name="wait"/>.</summary>
+    /// <summary>
+    /// The saga as it stands, or null when there is none. Answers at once unless <paramref name="known"/> is its revision; then when it
+    /// changes, or after <paramref name="wait"/>.
+    /// </summary>
     [Alias("GetStatus"), Idempotent]
     Task<SagaStatus?> GetStatusAsync(string? known, TimeSpan wait, CancellationToken cancellationToken);
 
@@ -53,7 +58,8 @@ internal sealed record SagaStart(
 
 /// <summary>What an operator orders.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaOrder")]
-internal sealed record SagaOrder([property: Id(0)] SagaAction Action, [property: Id(1)] string? Step, [property: Id(2)] string By, [property: Id(3)] string Reason);
+internal sealed record SagaOrder(
+    [property: Id(0)] SagaAction Action, [property: Id(1)] string? Step, [property: Id(2)] string By, [property: Id(3)] string Reason);
 
 internal enum SagaAction
 {

@@ -14,11 +14,17 @@ internal interface ISagaShardGrain : IGrainWithIntegerKey
     [Alias("List"), Idempotent]
     Task<IReadOnlyList<SagaEntry>> ListAsync(int limit, CancellationToken cancellationToken);
 
-    /// <summary>Looks through the shard's sagas. The newest of those found come first; before them those that have not ended, and before all the one whose identity is just what was searched.</summary>
+    /// <summary>
+    /// Looks through the shard's sagas. The newest of those found come first; before them those that have not ended, and before all the one
+    /// whose identity is just what was searched.
+    /// </summary>
     [Alias("Find"), Idempotent]
     Task<SagaShardList> FindAsync(SagaFilter filter, int limit, CancellationToken cancellationToken);
 
-    /// <summary>How a saga stands that has not settled, for who looks for it. Not durable, and may get lost: the saga tells it again when it is checked.</summary>
+    /// <summary>
+    /// How a saga stands that has not settled, for who looks for it. Not durable, and may get lost: the saga tells it again when it is
+    /// checked.
+    /// </summary>
     [Alias("Note"), OneWay]
     Task NoteAsync(string sagaId, SagaState state, bool needsAttention);
 
@@ -50,4 +56,5 @@ internal sealed record SagaEntry(
 /// <param name="Total">How many there are.</param>
 /// <param name="EndedSince">See <see cref="SagaList.EndedSince"/>.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaShardList")]
-internal sealed record SagaShardList([property: Id(0)] IReadOnlyList<SagaEntry> Entries, [property: Id(1)] int Total, [property: Id(2)] DateTimeOffset? EndedSince);
+internal sealed record SagaShardList(
+    [property: Id(0)] IReadOnlyList<SagaEntry> Entries, [property: Id(1)] int Total, [property: Id(2)] DateTimeOffset? EndedSince);

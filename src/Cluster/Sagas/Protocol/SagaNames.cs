@@ -17,7 +17,8 @@ internal static partial class SagaNames
         ArgumentException.ThrowIfNullOrEmpty(id);
         return IsId(id)
             ? id
-            : throw new ArgumentException($"'{id}' is no identity of a saga: it has 1 to 128 letters, digits, '-', '_', '.', ':' or '@'.", nameof(id));
+            : throw new ArgumentException(
+                $"'{id}' is no identity of a saga: it has 1 to 128 letters, digits, '-', '_', '.', ':' or '@'.", nameof(id));
     }
 
     [GeneratedRegex(@"\A[A-Za-z0-9._-]{1,64}\z")]

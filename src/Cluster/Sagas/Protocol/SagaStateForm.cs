@@ -12,7 +12,10 @@ internal static class SagaStateForm
     /// <summary>As states are read, but for numbers, which may also be texts: that would only make the schema longer.</summary>
     private static readonly JsonSerializerOptions SchemaOptions = new(SagaJson.Options) { NumberHandling = JsonNumberHandling.Strict };
 
-    /// <summary>An example with all members that can be given, with the values that they have when they are left out; and the JSON schema. Null where the type cannot be read from JSON.</summary>
+    /// <summary>
+    /// An example with all members that can be given, with the values that they have when they are left out; and the JSON schema. Null
+    /// where the type cannot be read from JSON.
+    /// </summary>
     public static (string? Example, string? Schema) Of(Type state)
     {
         try
@@ -23,7 +26,8 @@ internal static class SagaStateForm
         }
         catch (Exception)
         {
-            // The serializer cannot read the type, or a property of the user's own threw: no reason for a silo not to start. Starting such a saga from JSON tells why.
+            // The serializer cannot read the type, or a property of the user's own threw: no reason for a silo not to start. Starting such
+            // a saga from JSON tells why.
             return (null, null);
         }
     }
@@ -49,10 +53,13 @@ internal static class SagaStateForm
         }
 
         value ??= Unset(info);
-        foreach (var member in info.Properties.Where(member => !member.IsExtensionData && (member.Set is not null || member.AssociatedParameter is not null)))
+        foreach (var member in info.Properties.Where(
+            member => !member.IsExtensionData && (member.Set is not null || member.AssociatedParameter is not null)))
         {
             var unset = value is null ? null : member.Get?.Invoke(value);
-            example[member.Name] = unset is null && member.IsSetNullable ? null : Example(member.PropertyType, unset, [.. within, type, info.Type]);
+            example[member.Name] = unset is null && member.IsSetNullable
+                ? null
+                : Example(member.PropertyType, unset, [.. within, type, info.Type]);
         }
 
         return example;
@@ -65,7 +72,8 @@ internal static class SagaStateForm
         {
             if (info.CreateObject is { } create)
                 return create();
-            var required = new JsonObject(info.Properties.Where(member => member.IsRequired).Select(member => KeyValuePair.Create(member.Name, Example(member.PropertyType, null, [info.Type]))));
+            var required = new JsonObject(info.Properties.Where(member => member.IsRequired)
+                .Select(member => KeyValuePair.Create(member.Name, Example(member.PropertyType, null, [info.Type]))));
             return required.Deserialize(info);
         }
         catch (Exception)
@@ -82,7 +90,8 @@ internal static class SagaStateForm
     {
         JsonTypeInfoKind.Enumerable => new JsonArray(),
         JsonTypeInfoKind.Dictionary => new JsonObject(),
-        _ when info.Type.IsValueType && Nullable.GetUnderlyingType(info.Type) is null => Plain(info.Type, Activator.CreateInstance(info.Type)!),
+        _ when info.Type.IsValueType && Nullable.GetUnderlyingType(info.Type) is null =>
+            Plain(info.Type, Activator.CreateInstance(info.Type)!),
         _ when info.Type == typeof(string) || info.Type == typeof(byte[]) => "",
         _ => null,
     };

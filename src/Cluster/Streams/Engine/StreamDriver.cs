@@ -41,8 +41,9 @@ internal interface IStreamSilos
 }
 
 /// <summary>
-/// Drives a stream from epoch to epoch. The order is what makes each event count once: all silos have stored the epoch; the record is stored, which commits it; the results are
-/// published; the next epoch ends. Whatever goes wrong on the way, the silos go back to the last committed epoch, in a new run.
+/// Drives a stream from epoch to epoch. The order is what makes each event count once: all silos have stored the epoch; the record is
+/// stored, which commits it; the results are published; the next epoch ends. Whatever goes wrong on the way, the silos go back to the last
+/// committed epoch, in a new run.
 /// </summary>
 /// <param name="record">The record as it was read.</param>
 /// <param name="silos">The cluster.</param>
@@ -111,8 +112,10 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             return Next.End;
         }
 
-        var shares = KeyGroups.Share(Record.State.ToDictionary(stored => stored.Silo, IReadOnlyList<int> (stored) => stored.Groups), active);
-        _owners = [.. Enumerable.Range(0, KeyGroups.Count).Select(group => shares.Index().First(share => share.Item.Contains(group)).Index)];
+        var shares = KeyGroups.Share(
+            Record.State.ToDictionary(stored => stored.Silo, IReadOnlyList<int> (stored) => stored.Groups), active);
+        _owners =
+            [.. Enumerable.Range(0, KeyGroups.Count).Select(group => shares.Index().First(share => share.Item.Contains(group)).Index)];
         _watermarks = Record.Watermarks;
         _epochs = 0;
         _assigned.Clear();

@@ -11,10 +11,11 @@ internal interface IStreamDocuments
 }
 
 /// <summary>
-/// A silo's share of a stream, from run to run. When a run begins, it goes back to the committed epoch in place, and reads from the shared storage only the state that it lacks.
-/// Calls may come at once and more than once, but for <see cref="ReadAsync"/>.
+/// A silo's share of a stream, from run to run. When a run begins, it goes back to the committed epoch in place, and reads from the shared
+/// storage only the state that it lacks. Calls may come at once and more than once, but for <see cref="ReadAsync"/>.
 /// </summary>
-internal sealed class StreamMember(StreamCode code, IConnections connections, IStreamDocuments documents, Func<long> clock, StreamRules rules) : IAsyncDisposable
+internal sealed class StreamMember(
+    StreamCode code, IConnections connections, IStreamDocuments documents, Func<long> clock, StreamRules rules) : IAsyncDisposable
 {
     private readonly Lock _gate = new();
     private readonly Lock _turnstile = new();
@@ -73,7 +74,8 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         var at = code.Views[view].Settings.IsLatest || !rules.ViewsCommitted ? (long?)null : epoch;
         using (Enter())
         {
-            if (_attempt is not { Worker: { } worker, Error: null } attempt || attempt.Share.Run != run || (at is not null && !worker.States.All(state => state.CanGoBackTo(epoch))))
+            if (_attempt is not { Worker: { } worker, Error: null } attempt || attempt.Share.Run != run
+                || (at is not null && !worker.States.All(state => state.CanGoBackTo(epoch))))
             {
                 return null;
             }
@@ -85,7 +87,8 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
     }
 
     /// <summary>The parts of all sources.</summary>
-    public Task<IReadOnlyList<AssignedPart>> FindPartsAsync(CancellationToken cancellationToken) => EventInput.FindPartsAsync(_inputs, cancellationToken);
+    public Task<IReadOnlyList<AssignedPart>> FindPartsAsync(CancellationToken cancellationToken) =>
+        EventInput.FindPartsAsync(_inputs, cancellationToken);
 
     /// <summary>Begins a run. False when the silo follows a later one.</summary>
     public Task<bool> OpenAsync(StreamShare share)
@@ -141,8 +144,8 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
     }
 
     /// <summary>
-    /// Reads on in one of the silo's parts, and hands what was read to the tasks. Yields how many events there were. Never called twice at once. What the source throws is in the next
-    /// report, too; the next call tries again.
+    /// Reads on in one of the silo's parts, and hands what was read to the tasks. Yields how many events there were. Never called twice at
+    /// once. What the source throws is in the next report, too; the next call tries again.
     /// </summary>
     /// <param name="index">Which part, less than <see cref="PartCount"/>.</param>
     /// <param name="limit">How many events at most.</param>
@@ -214,7 +217,9 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         }
     });
 
-    /// <summary>Takes messages. Yields, for each edge, the number of the message that is to come next; nothing when the silo is not in their run.</summary>
+    /// <summary>
+    /// Takes messages. Yields, for each edge, the number of the message that is to come next; nothing when the silo is not in their run.
+    /// </summary>
     public Dictionary<int, long> Receive(IReadOnlyList<StreamMessage> messages)
     {
         var next = new Dictionary<int, long>();
@@ -271,7 +276,10 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         bool IsKept(int group) => IsOwn(group) && before!.Share.Owners[group] == before.Share.Index;
 
         // After a run without this silo, an epoch of the same number may be another one.
-        var kept = before is { Worker: { } worker, Error: null } && before.Share.Run == share.Run - 1 && worker.States.All(state => state.CanGoBackTo(share.Epoch)) ? worker.States : null;
+        var kept = before is { Worker: { } worker, Error: null } && before.Share.Run == share.Run - 1
+            && worker.States.All(state => state.CanGoBackTo(share.Epoch))
+            ? worker.States
+            : null;
         foreach (var state in kept ?? [])
         {
             state.GoBackTo(share.Epoch, IsKept);
@@ -288,7 +296,9 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         return states;
     }
 
-    /// <summary>Takes the gate in turn. Without the turnstile, the reading loop would take it again before a caller that waits has woken up.</summary>
+    /// <summary>
+    /// Takes the gate in turn. Without the turnstile, the reading loop would take it again before a caller that waits has woken up.
+    /// </summary>
     private Lock.Scope Enter()
     {
         lock (_turnstile)
@@ -410,7 +420,9 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         Signal(attempt);
     }
 
-    /// <summary>Lets the report go on when the epoch is complete, or never will be. Not under the lock: what waits goes on from here.</summary>
+    /// <summary>
+    /// Lets the report go on when the epoch is complete, or never will be. Not under the lock: what waits goes on from here.
+    /// </summary>
     private void Signal(Attempt attempt)
     {
         SealedEpoch? ended;
@@ -443,7 +455,8 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
     /// <summary>The silo's part in one run.</summary>
     private sealed class Attempt(StreamShare share, List<PartInput> parts, ReadingMeter meter) : IAsyncDisposable
     {
-        private readonly Dictionary<string, PartPosition> _reported = share.Parts.Where(part => part.Position is not null).ToDictionary(part => part.Key, part => part.Position!);
+        private readonly Dictionary<string, PartPosition> _reported = share.Parts.Where(part => part.Position is not null)
+            .ToDictionary(part => part.Key, part => part.Position!);
 
         public StreamShare Share { get; } = share;
 
@@ -473,7 +486,8 @@ internal sealed class StreamMember(StreamCode code, IConnections connections, IS
         /// <summary>How far the parts have been read that were read since the last epoch.</summary>
         public Dictionary<string, PartPosition> TakePositions()
         {
-            var changed = Parts.Where(part => part.Position is { } position && _reported.GetValueOrDefault(part.Key) != position).ToDictionary(part => part.Key, part => part.Position!);
+            var changed = Parts.Where(part => part.Position is { } position && _reported.GetValueOrDefault(part.Key) != position)
+                .ToDictionary(part => part.Key, part => part.Position!);
             foreach (var (key, position) in changed)
             {
                 _reported[key] = position;

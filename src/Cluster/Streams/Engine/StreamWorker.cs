@@ -3,8 +3,9 @@ using Cluster.Streams.Pipelines;
 namespace Cluster.Streams.Protocol;
 
 /// <summary>
-/// A silo's tasks in one run of a stream. Task 0 reads; when an epoch ends, it sends a mark behind its pairs. Each other task has an epoch of its own: it holds back what
-/// belongs to the next one until it has the marks from all silos. Then it closes windows, writes down what has changed, and sends the mark on. For one thread at a time.
+/// A silo's tasks in one run of a stream. Task 0 reads; when an epoch ends, it sends a mark behind its pairs. Each other task has an epoch
+/// of its own: it holds back what belongs to the next one until it has the marks from all silos. Then it closes windows, writes down what
+/// has changed, and sends the mark on. For one thread at a time.
 /// </summary>
 internal sealed class StreamWorker
 {
@@ -20,7 +21,9 @@ internal sealed class StreamWorker
     /// <summary>How many documents with changes there are at most behind one that has all.</summary>
     private const int MostChanges = 200;
 
-    /// <summary>How many bytes of pairs and results a silo makes of its events in one epoch. It bounds memory while the driver waits for a sink.</summary>
+    /// <summary>
+    /// How many bytes of pairs and results a silo makes of its events in one epoch. It bounds memory while the driver waits for a sink.
+    /// </summary>
     private const long EpochBytes = 64 << 20;
 
     private readonly StreamCode _code;
@@ -179,7 +182,8 @@ internal sealed class StreamWorker
     }
 
     /// <summary>
-    /// Takes a message, unless one before it is missing or too many are waiting. Yields the number of the message that is to come next on its way: its sender repeats from there.
+    /// Takes a message, unless one before it is missing or too many are waiting. Yields the number of the message that is to come next on
+    /// its way: its sender repeats from there.
     /// </summary>
     public long Receive(StreamMessage message)
     {
@@ -303,7 +307,9 @@ internal sealed class StreamWorker
         if (ended.Tasks == _code.Tasks)
         {
             var bytes = ended.States.Sum(state => (long)state.Length);
-            (_wholeBytes, _changedBytes, _changes) = ended.IsWhole ? (bytes, 0, 0) : (_wholeBytes, _changedBytes + bytes, _changes + (bytes > 0 ? 1 : 0));
+            (_wholeBytes, _changedBytes, _changes) = ended.IsWhole
+                ? (bytes, 0, 0)
+                : (_wholeBytes, _changedBytes + bytes, _changes + (bytes > 0 ? 1 : 0));
             _isWholeNext = false;
         }
     }

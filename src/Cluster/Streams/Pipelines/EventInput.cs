@@ -8,12 +8,14 @@ internal abstract class EventInput
     public abstract ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken);
 
     /// <summary>The parts of all sources of a stream, without positions.</summary>
-    public static async Task<IReadOnlyList<AssignedPart>> FindPartsAsync(IReadOnlyList<EventInput> inputs, CancellationToken cancellationToken)
+    public static async Task<IReadOnlyList<AssignedPart>> FindPartsAsync(
+        IReadOnlyList<EventInput> inputs, CancellationToken cancellationToken)
     {
         var parts = new List<AssignedPart>();
         for (var i = 0; i < inputs.Count; i++)
         {
-            parts.AddRange((await inputs[i].FindPartsAsync(cancellationToken).ConfigureAwait(false)).Select(part => new AssignedPart(i, part, null)));
+            parts.AddRange(
+                (await inputs[i].FindPartsAsync(cancellationToken).ConfigureAwait(false)).Select(part => new AssignedPart(i, part, null)));
         }
 
         return parts;
@@ -29,7 +31,8 @@ internal abstract class EventInput
 /// <inheritdoc cref="EventInput"/>
 internal sealed class EventInput<T>(EventNode<T> node, IStreamSource<T> source) : EventInput
 {
-    public override ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) => source.FindPartsAsync(cancellationToken);
+    public override ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) =>
+        source.FindPartsAsync(cancellationToken);
 
     public override ValueTask ForgetAsync(string part, string position, CancellationToken cancellationToken) =>
         (source as IForgettingSource)?.ForgetAsync(part, position, cancellationToken) ?? default;

@@ -5,7 +5,9 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>How events and rows are written as JSON. Silos make options for each pipeline, since options keep the user's types from being unloaded.</summary>
+/// <summary>
+/// How events and rows are written as JSON. Silos make options for each pipeline, since options keep the user's types from being unloaded.
+/// </summary>
 internal static class EventJson
 {
     /// <summary>The options of clients.</summary>

@@ -7,7 +7,8 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Streams.Pipelines;
 
 /// <summary>
-/// A stream's pipeline, cut into tasks that each silo has: task 0 reads the sources, and each operator that gathers items by their keys is a task of its own.
+/// A stream's pipeline, cut into tasks that each silo has: task 0 reads the sources, and each operator that gathers items by their keys is
+/// a task of its own.
 /// </summary>
 internal sealed class StreamCode
 {
@@ -83,7 +84,8 @@ internal sealed class StreamCode
         }
         catch (CannotTravelException e)
         {
-            throw new ArgumentException($"The type {TypeNames.Of(e.Type)}, which the stream works with, cannot be sent between silos: {e.Reason}", e);
+            throw new ArgumentException(
+                $"The type {TypeNames.Of(e.Type)}, which the stream works with, cannot be sent between silos: {e.Reason}", e);
         }
 
         return plan;

@@ -35,7 +35,8 @@ internal abstract class EventNode<T>(NodeParts parts) : Node<T>(parts), IEventNo
     public abstract object Source { get; }
 
     public static EventNode<T> Of(StreamSource<T> source) => (EventNode<T>)Activator.CreateInstance(
-        typeof(EventNode<,>).MakeGenericType(typeof(T), source.GetType()), new NodeParts([], [], JsonSerializer.Serialize(source, source.GetType())))!;
+        typeof(EventNode<,>).MakeGenericType(typeof(T), source.GetType()),
+        new NodeParts([], [], JsonSerializer.Serialize(source, source.GetType())))!;
 
     public override void Connect(Flow flow, Receiver<T> next) => ((StreamFlow)flow).Read(this, next);
 
@@ -73,5 +74,6 @@ internal static class StreamNames
             .ToDictionary(type => type.FullName!, StringComparer.Ordinal));
 
     private static IEnumerable<Type> Descriptions => typeof(StreamNames).Assembly.GetTypes().Where(type =>
-        type.BaseType is { IsGenericType: true } parent && (parent.GetGenericTypeDefinition() == typeof(StreamSource<>) || parent.GetGenericTypeDefinition() == typeof(StreamSink<>)));
+        type.BaseType is { IsGenericType: true } parent
+            && (parent.GetGenericTypeDefinition() == typeof(StreamSource<>) || parent.GetGenericTypeDefinition() == typeof(StreamSink<>)));
 }

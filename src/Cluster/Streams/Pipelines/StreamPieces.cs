@@ -9,7 +9,10 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>Describes the pieces of a pipeline without anything that differs between two builds of the same code. The hashes are stored, so what goes into them must not change.</summary>
+/// <summary>
+/// Describes the pieces of a pipeline without anything that differs between two builds of the same code. The hashes are stored, so what
+/// goes into them must not change.
+/// </summary>
 internal static class StreamPieces
 {
     /// <summary>The settings that name a source or a sink. Others may hold passwords.</summary>
@@ -20,7 +23,8 @@ internal static class StreamPieces
         .. code.Sources.Cast<Node>().Select(Source),
         .. Enumerable.Range(1, code.Tasks - 1).Select(task => State((Node)code.NodeOf(task), task - 1)),
         .. code.Outputs.Cast<Node>().Select(Sink),
-        .. code.Views.Select(view => view.Settings.Name).Select((name, i) => new StreamPiece(PieceKind.View, $"view {name}", Hash("view", name), "", i, name)),
+        .. code.Views.Select(view => view.Settings.Name)
+            .Select((name, i) => new StreamPiece(PieceKind.View, $"view {name}", Hash("view", name), "", i, name)),
     ];
 
     /// <summary>What people call a source, a sink or an operator with state.</summary>
@@ -34,13 +38,16 @@ internal static class StreamPieces
         .Any(aggregate => aggregate.Split(' ')[0] is nameof(Group<,>.Count) or nameof(Group<,>.Sum) or nameof(Group<,>.Average));
 
     private static StreamPiece Source(Node node, int slot) => new(
-        PieceKind.Source, $"source {TitleOf(node)}", Hash(KindOf(node), node.Parts.Settings), "", slot, KindOf(node) == nameof(PushedEvents<>) ? NameOf(node) : null);
+        PieceKind.Source, $"source {TitleOf(node)}", Hash(KindOf(node), node.Parts.Settings), "", slot,
+        KindOf(node) == nameof(PushedEvents<>) ? NameOf(node) : null);
 
     private static StreamPiece Sink(Node node, int slot)
     {
         // The titles of a CSV file are written once.
         var row = ShapeOf(TypesOf(node)[0], []);
-        return new(PieceKind.Sink, $"sink {TitleOf(node)}", Hash(KindOf(node), node.Parts.Settings, KindOf(node) == nameof(CsvOutput<>) ? row : ""), Hash(row), slot);
+        return new(
+            PieceKind.Sink, $"sink {TitleOf(node)}",
+            Hash(KindOf(node), node.Parts.Settings, KindOf(node) == nameof(CsvOutput<>) ? row : ""), Hash(row), slot);
     }
 
     private static StreamPiece State(Node node, int slot)
@@ -55,34 +62,47 @@ internal static class StreamPieces
             _ => ("Rows", types, Enumerable.Empty<Delegate>()),
         };
         var window = EventTime.WindowsOf((IGatheringNode)node);
-        var form = Hash([title, window?.Write(), .. stored.Select(type => ShapeOf(type, [])), .. keys.Select(TextOf), .. title == "GroupBy" ? AggregatesOf(functions[1].Method) : []]);
+        var form = Hash(
+        [
+            title, window?.Write(), .. stored.Select(type => ShapeOf(type, [])), .. keys.Select(TextOf),
+            .. title == "GroupBy" ? AggregatesOf(functions[1].Method) : [],
+        ]);
         var within = window is null ? "" : $" in {(window.IsSession ? "sessions with gaps" : "windows")} of {new TimeSpan(window.Size)}";
         return new(PieceKind.State, $"{title} of {TypeNames.Of(stored[^1])}{within}", form, LineageOf(node), slot);
     }
 
     /// <summary>The aggregates that a function asks its group for, with their selectors. What it makes of them is not stored.</summary>
     private static IEnumerable<string> AggregatesOf(MethodBase selector) => MethodListing
-        .Reached(selector, called => called.Name.StartsWith('<') || called.GetParameters().Any(parameter => IsGroup(parameter.ParameterType)))
+        .Reached(
+            selector, called => called.Name.StartsWith('<') || called.GetParameters().Any(parameter => IsGroup(parameter.ParameterType)))
         .SelectMany(MethodCode.Resolved)
         .Select(step => step.Operand switch
         {
             MethodBase function when step.Code == OpCodes.Ldftn => MethodListing.Of(function),
-            MethodInfo { IsSpecialName: false, DeclaringType: { } type } aggregate when IsGroup(type) => $"{aggregate.Name} {ShapeOf(aggregate.ReturnType, [])}",
+            MethodInfo { IsSpecialName: false, DeclaringType: { } type } aggregate when IsGroup(type) =>
+                $"{aggregate.Name} {ShapeOf(aggregate.ReturnType, [])}",
 
             // The code of a selector in a field is not known here, so no other build counts as equal.
-            FieldInfo field when field.FieldType.IsAssignableTo(typeof(Delegate)) && !field.Name.StartsWith('<') => field.Module.ModuleVersionId.ToString(),
+            FieldInfo field when field.FieldType.IsAssignableTo(typeof(Delegate)) && !field.Name.StartsWith('<') =>
+                field.Module.ModuleVersionId.ToString(),
             _ => null,
         })
         .OfType<string>();
 
-    private static bool IsGroup(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() is var definition && (definition == typeof(Group<,>) || definition == typeof(WindowGroup<,>));
+    private static bool IsGroup(Type type) =>
+        type.IsGenericType && type.GetGenericTypeDefinition() is var definition
+            && (definition == typeof(Group<,>) || definition == typeof(WindowGroup<,>));
 
-    private static string LineageOf(Node node) => Hash([OperatorOf(node), node.Parts.Settings, .. node.Parts.Functions.Select(TextOf), .. node.Parts.Inputs.Select(LineageOf)]);
+    private static string LineageOf(Node node) =>
+        Hash([OperatorOf(node), node.Parts.Settings, .. node.Parts.Functions.Select(TextOf), .. node.Parts.Inputs.Select(LineageOf)]);
 
-    private static string TextOf(Delegate function) => MethodListing.Of(function.Method) + ValuesOf(new PlanWriter(StreamNames.All).WriteFunction(function).Closure);
+    private static string TextOf(Delegate function) =>
+        MethodListing.Of(function.Method) + ValuesOf(new PlanWriter(StreamNames.All).WriteFunction(function).Closure);
 
     private static string ValuesOf(PlanClosure? closure) =>
-        string.Concat(closure?.Variables.Select(variable => variable.Value is { } value ? Convert.ToBase64String(value) : ValuesOf(variable.Closure)) ?? []);
+        string.Concat(
+            closure?.Variables.Select(variable => variable.Value is { } value ? Convert.ToBase64String(value) : ValuesOf(variable.Closure))
+                ?? []);
 
     /// <summary>What decides how the codecs write a type. The name of a record does not.</summary>
     private static string ShapeOf(Type type, Type[] within) => type switch
@@ -90,7 +110,8 @@ internal static class StreamPieces
         { IsEnum: true } => type.GetEnumUnderlyingType().Name,
         { IsArray: true } => $"{ShapeOf(type.GetElementType()!, within)}[]",
         _ when within.Contains(type) => $"^{Array.IndexOf(within, type)}",
-        _ when PlanWriter.IsPlatform(type.Assembly) => $"{type.Name}<{string.Join(',', type.GetGenericArguments().Select(argument => ShapeOf(argument, within)))}>",
+        _ when PlanWriter.IsPlatform(type.Assembly) =>
+            $"{type.Name}<{string.Join(',', type.GetGenericArguments().Select(argument => ShapeOf(argument, within)))}>",
         _ => $"{type.IsValueType}({string.Join(',', MemberShapes(type, within))})",
     };
 
@@ -103,7 +124,9 @@ internal static class StreamPieces
 
     private static string KindOf(Node connector) => TypesOf(connector)[1].Name.Split('`')[0];
 
-    private static string? NameOf(Node connector) => Naming.Select(key => (string?)JsonNode.Parse(connector.Parts.Settings!)![key]).FirstOrDefault(name => name is not null);
+    private static string? NameOf(Node connector) =>
+        Naming.Select(key => (string?)JsonNode.Parse(connector.Parts.Settings!)![key]).FirstOrDefault(name => name is not null);
 
-    private static string Hash(params string?[] parts) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', parts))), 0, 12);
+    private static string Hash(params string?[] parts) =>
+        Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', parts))), 0, 12);
 }

@@ -6,7 +6,9 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>The rows of a view as JSON lines, with their types in SQL. An item without properties is a row with the column <c>Value</c>.</summary>
+/// <summary>
+/// The rows of a view as JSON lines, with their types in SQL. An item without properties is a row with the column <c>Value</c>.
+/// </summary>
 internal sealed class ViewFormat<T> : ItemFormat<T>
 {
     /// <summary>Deeper values stay JSON, since a record may hold records of its own type.</summary>
@@ -33,7 +35,9 @@ internal sealed class ViewFormat<T> : ItemFormat<T>
         var isRow = typeof(T) == typeof(JsonElement) || IsRow(EventJson.Shared);
         for (var reader = new Utf8JsonReader(lines, new JsonReaderOptions { AllowMultipleValues = true }); reader.Read();)
         {
-            rows.Add(isRow ? JsonSerializer.Deserialize<T>(ref reader, EventJson.Shared)! : JsonSerializer.Deserialize<Cell>(ref reader, EventJson.Shared)!.Value);
+            rows.Add(isRow
+                ? JsonSerializer.Deserialize<T>(ref reader, EventJson.Shared)!
+                : JsonSerializer.Deserialize<Cell>(ref reader, EventJson.Shared)!.Value);
         }
 
         return rows;
@@ -41,7 +45,8 @@ internal sealed class ViewFormat<T> : ItemFormat<T>
 
     public override void Write(RowWriter to, T item)
     {
-        to.Write(_isRow ? JsonSerializer.SerializeToUtf8Bytes(item, _options) : JsonSerializer.SerializeToUtf8Bytes(new Cell(item), _options));
+        to.Write(
+            _isRow ? JsonSerializer.SerializeToUtf8Bytes(item, _options) : JsonSerializer.SerializeToUtf8Bytes(new Cell(item), _options));
         to.Write((byte)'\n');
     }
 
@@ -68,7 +73,10 @@ internal sealed class ViewFormat<T> : ItemFormat<T>
             { Kind: JsonTypeInfoKind.None } => "VARCHAR",
             { Kind: JsonTypeInfoKind.Enumerable } list when depth < MostDepth => $"{SqlTypeOf(list.ElementType!, depth + 1)}[]",
             { Kind: JsonTypeInfoKind.Object, Properties.Count: > 0 } record when depth < MostDepth =>
-                "STRUCT(" + string.Join(", ", record.Properties.Select(field => $"{Quoted(field.Name, "\"")} {SqlTypeOf(field.PropertyType, depth + 1)}")) + ")",
+                "STRUCT("
+                    + string.Join(
+                        ", ", record.Properties.Select(field => $"{Quoted(field.Name, "\"")} {SqlTypeOf(field.PropertyType, depth + 1)}"))
+                    + ")",
             _ => "JSON",
         },
     };
@@ -78,8 +86,10 @@ internal sealed class ViewFormat<T> : ItemFormat<T>
     /// <summary>DuckDB reads a JSON number with a fraction as a double, which would round it.</summary>
     private sealed class DecimalAsText : JsonConverter<decimal>
     {
-        public override decimal Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => decimal.Parse(reader.GetString()!, CultureInfo.InvariantCulture);
+        public override decimal Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            decimal.Parse(reader.GetString()!, CultureInfo.InvariantCulture);
 
-        public override void Write(Utf8JsonWriter writer, decimal value, JsonSerializerOptions options) => writer.WriteStringValue(value.ToString(CultureInfo.InvariantCulture));
+        public override void Write(Utf8JsonWriter writer, decimal value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(value.ToString(CultureInfo.InvariantCulture));
     }
 }

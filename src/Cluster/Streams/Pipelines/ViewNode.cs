@@ -32,12 +32,14 @@ internal sealed class ViewNode<T>(NodeParts parts) : Node<T>(parts), IViewNode
         var running = Origins(items).Select(origin => origin is IGatheringNode && !EventTime.HasWindows(origin)).Distinct().ToList();
         if (running.Count > 1)
         {
-            throw new InvalidOperationException($"The view {settings.Name} would mix running groups with other rows. Make two views, and unite them in SQL.");
+            throw new InvalidOperationException(
+                $"The view {settings.Name} would mix running groups with other rows. Make two views, and unite them in SQL.");
         }
 
         if (keep is not null && (running[0] || !EventTime.IsKnown(items)))
         {
-            throw new InvalidOperationException($"The rows of the view {settings.Name} have no time to expire by. Leave 'keep' out, or use WithTime and windows before.");
+            throw new InvalidOperationException(
+                $"The rows of the view {settings.Name} have no time to expire by. Leave 'keep' out, or use WithTime and windows before.");
         }
 
         var rows = running[0] ? items : new KeptRowsNode<T>(new NodeParts([items], [], keep?.Ticks.ToString(CultureInfo.InvariantCulture)));
@@ -65,7 +67,8 @@ internal sealed class ViewNode<T>(NodeParts parts) : Node<T>(parts), IViewNode
         }
     }
 
-    private static IEnumerable<Node> Origins(Node node) => node is IGatheringNode or IEventNode ? [node] : node.Parts.Inputs.SelectMany(Origins);
+    private static IEnumerable<Node> Origins(Node node) =>
+        node is IGatheringNode or IEventNode ? [node] : node.Parts.Inputs.SelectMany(Origins);
 
     private sealed class Writing(string view, ViewFormat<T> format, RowWriter to) : Receiver<T>
     {
@@ -87,13 +90,18 @@ internal interface IKeptRowsNode
     bool Expires { get; }
 }
 
-/// <summary>Keeps rows for a view, each as a key with its count. Rows that expire lie in a window that ends then. The settings are the ticks to keep them for, or null.</summary>
+/// <summary>
+/// Keeps rows for a view, each as a key with its count. Rows that expire lie in a window that ends then. The settings are the ticks to keep
+/// them for, or null.
+/// </summary>
 internal sealed class KeptRowsNode<T>(NodeParts parts) : GatheringNode<T>(parts), IKeptRowsNode
 {
     public bool Expires => Parts.Settings is not null;
 
     public override void Feed(Flow flow, MapOutput output) =>
-        flow.Connect(Input<T>(), new Keeping((StreamFlow)flow, output, Parts.Settings is { } ticks ? long.Parse(ticks, CultureInfo.InvariantCulture) : null));
+        flow.Connect(
+            Input<T>(),
+            new Keeping((StreamFlow)flow, output, Parts.Settings is { } ticks ? long.Parse(ticks, CultureInfo.InvariantCulture) : null));
 
     public override Draining Drain(Flow flow, Receiver<T> next) => new Repeating(flow.Rows.Get<T>(), next);
 

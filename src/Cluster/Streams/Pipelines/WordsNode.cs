@@ -10,7 +10,8 @@ internal sealed class WordsNode(NodeParts parts) : Node<string>(parts)
     public static Node Replace(Node node)
     {
         var inputs = node.Parts.Inputs.Select(Replace).ToList();
-        return node is SelectManyNode<string, string> && MethodCode.IsCallOf(node.Parts.Functions[0], typeof(TextExtensions).GetMethod(nameof(TextExtensions.Words))!)
+        return node is SelectManyNode<string, string>
+            && MethodCode.IsCallOf(node.Parts.Functions[0], typeof(TextExtensions).GetMethod(nameof(TextExtensions.Words))!)
             ? new WordsNode(new NodeParts(inputs, []))
             : node.With(inputs);
     }

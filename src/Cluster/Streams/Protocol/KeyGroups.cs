@@ -20,7 +20,8 @@ internal static class KeyGroups
     /// <summary>Gives each silo its share. Silos keep what they have as far as the shares are equal then.</summary>
     /// <param name="before">The groups that silos had.</param>
     /// <param name="silos">The silos that there are now.</param>
-    public static IReadOnlyList<IReadOnlyList<int>> Share(IReadOnlyDictionary<string, IReadOnlyList<int>> before, IReadOnlyList<string> silos)
+    public static IReadOnlyList<IReadOnlyList<int>> Share(
+        IReadOnlyDictionary<string, IReadOnlyList<int>> before, IReadOnlyList<string> silos)
     {
         var shares = silos.Select((silo, i) => before.GetValueOrDefault(silo, []).Take(SizeOf(i, silos.Count)).ToList()).ToList();
         var free = new Queue<int>(Enumerable.Range(0, Count).Except(shares.SelectMany(share => share)));

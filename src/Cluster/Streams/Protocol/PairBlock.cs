@@ -3,7 +3,8 @@ using Cluster.Data.Pipelines;
 namespace Cluster.Streams.Protocol;
 
 /// <summary>
-/// Writes pairs as they are sent and stored. A 0 announces the window of the pairs that follow. A pair is its key's length plus one, the key, and the value in zigzag form.
+/// Writes pairs as they are sent and stored. A 0 announces the window of the pairs that follow. A pair is its key's length plus one, the
+/// key, and the value in zigzag form.
 /// </summary>
 internal sealed class PairBlockWriter
 {

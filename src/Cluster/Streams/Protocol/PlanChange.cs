@@ -2,7 +2,9 @@ using System.Security.Cryptography;
 
 namespace Cluster.Streams.Protocol;
 
-/// <summary>Matches the pieces of a new build with those of a stream. A piece that could continue several old ones continues none.</summary>
+/// <summary>
+/// Matches the pieces of a new build with those of a stream. A piece that could continue several old ones continues none.
+/// </summary>
 internal sealed class PlanChange
 {
     private const int FirstAddedSlot = 1000;
@@ -44,7 +46,10 @@ internal sealed class PlanChange
             select KeyValuePair.Create((AssignedPart.Of(part.Key) with { Source = source.Index }).Key, part.Value with { Clocks = null });
 
         // Sinks remember epochs by slot, also those of forgotten streams, so a counter would not do.
-        var pieces = _next.Pieces.Select(piece => piece with { Slot = _continued.GetValueOrDefault(piece)?.Slot ?? RandomNumberGenerator.GetInt32(FirstAddedSlot, int.MaxValue) });
+        var pieces = _next.Pieces.Select(piece => piece with
+        {
+            Slot = _continued.GetValueOrDefault(piece)?.Slot ?? RandomNumberGenerator.GetInt32(FirstAddedSlot, int.MaxValue),
+        });
         var plan = _next with { Life = _before.Life, Format = _before.Format, Pieces = [.. pieces] };
         return (plan, record with { Parts = parts.ToDictionary(), IsRebuilt = false });
     }

@@ -236,7 +236,8 @@ internal sealed record ViewRows([property: Id(0)] string Columns, [property: Id(
         if (bytes > MostBytes)
         {
             throw new ClusterException(
-                $"The view {view} has more than {MostBytes >> 20} MiB of rows. Put a Where before ToView, keep its rows for a shorter time, or write them to files or PostgreSQL.");
+                $"The view {view} has more than {MostBytes >> 20} MiB of rows. "
+                + $"Put a Where before ToView, keep its rows for a shorter time, or write them to files or PostgreSQL.");
         }
     }
 }

@@ -12,7 +12,8 @@ internal enum StreamPhase
 }
 
 /// <summary>
-/// A stream as its driver stores it. To write it with a new epoch is to commit that epoch: the positions in the sources, the state, and the results that are to be published.
+/// A stream as its driver stores it. To write it with a new epoch is to commit that epoch: the positions in the sources, the state, and the
+/// results that are to be published.
 /// </summary>
 internal sealed record StreamRecord
 {
@@ -90,7 +91,8 @@ internal sealed record StreamRecord
 
     /// <summary>The documents that the silos of the run may have written of an epoch that was not committed.</summary>
     [JsonIgnore]
-    public IEnumerable<string> Abandoned => Enumerable.Range(0, Silos.Length).Select(DocumentOf).SelectMany(name => new[] { $"{name}{StateEnding}", $"{name}{ResultsEnding}" });
+    public IEnumerable<string> Abandoned =>
+        Enumerable.Range(0, Silos.Length).Select(DocumentOf).SelectMany(name => new[] { $"{name}{StateEnding}", $"{name}{ResultsEnding}" });
 
     /// <summary>What the names of the next documents of a silo begin with.</summary>
     public string DocumentOf(int silo) => $"{Run}.{Epoch + 1}.{silo}";
@@ -160,7 +162,8 @@ internal sealed record StreamRecord
         string[] written = report.State is { } name ? [name] : [];
         return report.IsWhole
             ? new StoredGroups(Silos[silo], [.. Enumerable.Range(0, KeyGroups.Count).Where(group => owners[group] == silo)], written)
-            : State.First(stored => stored.Silo == Silos[silo]) is var before && written.Length == 0 ? before : before with { Documents = [.. before.Documents, .. written] };
+            : State.First(stored => stored.Silo == Silos[silo]) is var before && written.Length == 0 ? before
+            : before with { Documents = [.. before.Documents, .. written] };
     }
 }
 

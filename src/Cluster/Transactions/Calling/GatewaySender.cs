@@ -29,7 +29,8 @@ internal sealed class GatewaySender
         });
 
         async Task SendAsync(ParticipantCall[] calls) => Silo = await link
-            .AskAsync(LinkKind.ParticipantRequests, new RoutedCalls(route.Value, calls), RoutedCalls.Patience, sent => gateway.DeliverAsync(sent.Route, sent.Calls)).ConfigureAwait(false);
+            .AskAsync(LinkKind.ParticipantRequests, new RoutedCalls(route.Value, calls), RoutedCalls.Patience, sent =>
+                gateway.DeliverAsync(sent.Route, sent.Calls)).ConfigureAwait(false);
     }
 
     /// <summary>The silo that answered last.</summary>

@@ -3,7 +3,9 @@ using Orleans.Runtime;
 
 namespace Cluster.Transactions.Calling;
 
-/// <summary>A grain that is a participant, as it is reached where nobody knows which silo it is on; it is activated if it is on none.</summary>
+/// <summary>
+/// A grain that is a participant, as it is reached where nobody knows which silo it is on; it is activated if it is on none.
+/// </summary>
 [Alias("Cluster.Transactions.ITransactionParticipantExtension")]
 internal interface ITransactionParticipantExtension : IGrainExtension
 {

@@ -13,7 +13,10 @@ internal interface ITransactionPeer : IGrainObserver
     [Alias("Hear"), OneWay]
     Task HearAsync(ParticipantAnswer[] answers);
 
-    /// <summary>Whether attempts of this process's coordinators still run their code, one answer for each: participants may not have heard yet of the end of one.</summary>
+    /// <summary>
+    /// Whether attempts of this process's coordinators still run their code, one answer for each: participants may not have heard yet of
+    /// the end of one.
+    /// </summary>
     [Alias("AreRunning"), ResponseTimeout("00:00:01")]
     Task<bool[]> AreRunningAsync(TransactionId[] attempts);
 
@@ -21,7 +24,9 @@ internal interface ITransactionPeer : IGrainObserver
     [Alias("Answer"), OneWay]
     Task AnswerAsync(DeclaredAnswer[] answers);
 
-    /// <summary>Requests to participants that are thought to be in this process, a silo; it passes on those that are not. May get lost.</summary>
+    /// <summary>
+    /// Requests to participants that are thought to be in this process, a silo; it passes on those that are not. May get lost.
+    /// </summary>
     /// <param name="route">Where the answers go.</param>
     /// <param name="calls">The requests.</param>
     [Alias("Deliver"), OneWay]

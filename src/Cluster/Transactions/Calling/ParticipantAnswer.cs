@@ -61,7 +61,13 @@ internal sealed record ParticipantAnswer
 
     public static ParticipantAnswer Of(ParticipantReply reply, string? asker)
     {
-        var answer = new ParticipantAnswer { Participant = reply.Participant, Transaction = reply.Transaction, Session = reply.Session, Asker = asker };
+        var answer = new ParticipantAnswer
+        {
+            Participant = reply.Participant,
+            Transaction = reply.Transaction,
+            Session = reply.Session,
+            Asker = asker,
+        };
         return reply switch
         {
             VoteReply vote => answer with { Vote = vote.Vote, Cause = vote.Cause },
@@ -77,7 +83,8 @@ internal sealed record ParticipantAnswer
     {
         { Vote: { } vote } => new VoteReply(Transaction, Participant, Session, vote, Cause),
         { Standing: { } standing } => new InquiryReply(Transaction, Participant, Session, standing),
-        { Operation: { } operation, Refusal: null } => new OperationReply(Transaction, Participant, Session, operation, Value) { CanLend = CanLend },
+        { Operation: { } operation, Refusal: null } =>
+            new OperationReply(Transaction, Participant, Session, operation, Value) { CanLend = CanLend },
         { IsEnded: true } => new SessionEndedReply(Transaction, Participant, Session, Cause ?? AbortCause.SessionLost),
         { IsApplied: true } => new AppliedReply(Transaction, Participant, Session),
         _ => throw new InvalidOperationException($"An answer of {Participant} tells nothing."),

@@ -41,7 +41,9 @@ internal sealed record ParticipantCall
     [Id(10)]
     public Access Access { get; init; }
 
-    /// <summary>With <see cref="ParticipantCallKind.Prepare"/>: the silos that the <see cref="Writers"/> were on last, as far as that is known.</summary>
+    /// <summary>
+    /// With <see cref="ParticipantCallKind.Prepare"/>: the silos that the <see cref="Writers"/> were on last, as far as that is known.
+    /// </summary>
     [Id(13)]
     public string?[]? Silos { get; init; }
 
@@ -90,7 +92,9 @@ internal sealed record ParticipantCall
                 Operations = prepare.Operations,
                 Rule = prepare.Rule,
                 Writers = prepare.Writers as ParticipantSession[] ?? [.. prepare.Writers],
-                Silos = siloOf is null || prepare.Writers.Count == 1 ? null : [.. prepare.Writers.Select(writer => siloOf(writer.Participant))],
+                Silos = siloOf is null || prepare.Writers.Count == 1
+                    ? null
+                    : [.. prepare.Writers.Select(writer => siloOf(writer.Participant))],
                 IsPart = !prepare.IsWhole,
                 Values = prepare.Values is null ? null : [.. prepare.Values],
             },
@@ -104,7 +108,12 @@ internal sealed record ParticipantCall
             CommitRequest commit => Call(ParticipantCallKind.Commit, commit.Session) with { IsAwaited = commit.IsAwaited },
             AbortRequest abort => Call(ParticipantCallKind.Abort, abort.Session),
             AbandonRequest abandon => Call(ParticipantCallKind.Abandon, abandon.Session),
-            AppliedRequest applied => Call(ParticipantCallKind.Applied, applied.Session) with { Asker = applied.Writer, IsKnown = applied.IsKnown, IsUrgent = applied.IsUrgent },
+            AppliedRequest applied => Call(ParticipantCallKind.Applied, applied.Session) with
+            {
+                Asker = applied.Writer,
+                IsKnown = applied.IsKnown,
+                IsUrgent = applied.IsUrgent,
+            },
             InquiryRequest inquiry => Call(ParticipantCallKind.Inquire, inquiry.Session),
             CheckRequest check => Call(ParticipantCallKind.Check, null) with { Versions = [.. check.Versions] },
             _ => throw new ArgumentException($"A {request.GetType().Name} does not travel.", nameof(request)),
@@ -114,7 +123,8 @@ internal sealed record ParticipantCall
     public ParticipantRequest ToRequest() => Kind switch
     {
         ParticipantCallKind.Validate => new ValidateRequest(Transaction, Named(), Operations),
-        ParticipantCallKind.Prepare => new PrepareRequest(Transaction, Named(), Operations, Rule, Writers ?? [], Values?.ToDictionary(StringComparer.Ordinal), !IsPart),
+        ParticipantCallKind.Prepare => new PrepareRequest(
+            Transaction, Named(), Operations, Rule, Writers ?? [], Values?.ToDictionary(StringComparer.Ordinal), !IsPart),
         ParticipantCallKind.Operate => new OperationRequest(
             Transaction, Session, Number, Item ?? throw new InvalidOperationException("An operation names an item."), Access, null)
         { IsBrief = true, CanBorrow = CanBorrow },

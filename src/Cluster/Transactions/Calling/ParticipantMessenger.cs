@@ -9,8 +9,8 @@ using Orleans.Runtime;
 namespace Cluster.Transactions.Calling;
 
 /// <summary>
-/// A process's way to participants and back: directly to those in the same process, from a silo to the grain, and from a client over a few ways into
-/// the cluster, of which it takes the one that leads to the participant's silo. Safe for use by many threads at once.
+/// A process's way to participants and back: directly to those in the same process, from a silo to the grain, and from a client over a few
+/// ways into the cluster, of which it takes the one that leads to the participant's silo. Safe for use by many threads at once.
 /// </summary>
 internal sealed class ParticipantMessenger : ITransactionPeer
 {
@@ -32,7 +32,8 @@ internal sealed class ParticipantMessenger : ITransactionPeer
         (_grains, _local, _links) = (grains, local, links);
 
         // In a silo, answers lead to the users' code of declared transactions.
-        _heard = new Outbox<ParticipantAnswer>(local is null ? Departure.AfterPass : Departure.OnPool, Deliver, (answers, failure) => logger.WorkFailed(failure, answers.Length));
+        _heard = new Outbox<ParticipantAnswer>(local is null ? Departure.AfterPass : Departure.OnPool, Deliver, (answers, failure) =>
+            logger.WorkFailed(failure, answers.Length));
         links?.Handle<ParticipantAnswer[]>(LinkKind.ParticipantAnswers, (_, answers) => Hear(answers));
 
         // The runtime makes no observer on a thread that is a grain's just then; see the session of locks.
@@ -45,8 +46,11 @@ internal sealed class ParticipantMessenger : ITransactionPeer
         // A client gives out no grains before it is connected, but may be made long before that: a dashboard waits for its cluster.
         // Nor does one that has lost its silos: what was once given out is kept.
         _gateways = new Lazy<ITransactionGateway[]>(
-            () => [.. Enumerable.Range(0, Ways).Select(way => grains.GetGrain<ITransactionGateway>(way))], LazyThreadSafetyMode.PublicationOnly);
-        _senders = new Lazy<GatewaySender[]>(() => [.. _gateways.Value.Select(gateway => new GatewaySender(gateway, _route, links, logger))], LazyThreadSafetyMode.PublicationOnly);
+            () => [.. Enumerable.Range(0, Ways).Select(way => grains.GetGrain<ITransactionGateway>(way))],
+            LazyThreadSafetyMode.PublicationOnly);
+        _senders = new Lazy<GatewaySender[]>(
+            () => [.. _gateways.Value.Select(gateway => new GatewaySender(gateway, _route, links, logger))],
+            LazyThreadSafetyMode.PublicationOnly);
     }
 
     /// <summary>Told of answers to this process's coordinators.</summary>
@@ -67,7 +71,10 @@ internal sealed class ParticipantMessenger : ITransactionPeer
     /// <summary>The same, for who must not ask before the process is connected.</summary>
     public Lazy<string> LazyRoute => _route;
 
-    /// <summary>Looks up the ways into the cluster, while who begins a transaction can be told of a failure; nobody could be who asks for deaths later.</summary>
+    /// <summary>
+    /// Looks up the ways into the cluster, while who begins a transaction can be told of a failure; nobody could be who asks for deaths
+    /// later.
+    /// </summary>
     public void FindWays() => _ = _gateways.Value;
 
     /// <summary>Sends a request; it may get lost.</summary>
@@ -75,7 +82,8 @@ internal sealed class ParticipantMessenger : ITransactionPeer
     /// <param name="silo">Where it was last, if that is known.</param>
     /// <param name="request">What.</param>
     /// <param name="asker">A participant of this process that asks; null for a coordinator.</param>
-    public void Send(string participant, string? silo, ParticipantRequest request, string? asker = null) => Send(silo, ParticipantCall.Of(participant, request, asker));
+    public void Send(string participant, string? silo, ParticipantRequest request, string? asker = null) =>
+        Send(silo, ParticipantCall.Of(participant, request, asker));
 
     /// <summary>Sends a request; it may get lost.</summary>
     /// <param name="silo">Where the participant was last, if that is known.</param>
@@ -120,7 +128,10 @@ internal sealed class ParticipantMessenger : ITransactionPeer
         }
     }
 
-    /// <summary>Asks the silos that this process reaches, each for itself, how long ago they learned of a silo's death. Those that don't answer are passed over. After <see cref="FindWays"/>, by one thread at a time.</summary>
+    /// <summary>
+    /// Asks the silos that this process reaches, each for itself, how long ago they learned of a silo's death. Those that don't answer are
+    /// passed over. After <see cref="FindWays"/>, by one thread at a time.
+    /// </summary>
     /// <param name="heard">Told of each that knows of one.</param>
     public void AskForDeaths(Action<TimeSpan> heard)
     {
@@ -151,7 +162,8 @@ internal sealed class ParticipantMessenger : ITransactionPeer
         return Task.CompletedTask;
     }
 
-    public Task<bool[]> AreRunningAsync(TransactionId[] attempts) => Task.FromResult(Array.ConvertAll(attempts, attempt => IsRunning?.Invoke(attempt) == true));
+    public Task<bool[]> AreRunningAsync(TransactionId[] attempts) =>
+        Task.FromResult(Array.ConvertAll(attempts, attempt => IsRunning?.Invoke(attempt) == true));
 
     public Task AnswerAsync(DeclaredAnswer[] answers)
     {
@@ -192,7 +204,8 @@ internal sealed class ParticipantMessenger : ITransactionPeer
     }
 
     /// <summary>The way led to a silo that is gone. Calls that are lost on their way are cancelled by the runtime, too.</summary>
-    private static bool IsUnanswered(Exception failure) => failure is ClusterException or OrleansException or TimeoutException or OperationCanceledException;
+    private static bool IsUnanswered(Exception failure) =>
+        failure is ClusterException or OrleansException or TimeoutException or OperationCanceledException;
 
     private GatewaySender SenderTo(string? silo)
     {

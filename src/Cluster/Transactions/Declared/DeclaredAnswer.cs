@@ -9,4 +9,5 @@ namespace Cluster.Transactions.Declared;
 /// <param name="Value">The result, the exception, the new session, or a text, as the kind tells.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.DeclaredAnswer")]
 internal sealed record DeclaredAnswer(
-    [property: Id(0)] long Session, [property: Id(1)] long Number, [property: Id(2)] DeclaredResultKind Kind, [property: Id(3)] byte[]? Value);
+    [property: Id(0)] long Session, [property: Id(1)] long Number, [property: Id(2)] DeclaredResultKind Kind, [property: Id(
+        3)] byte[]? Value);

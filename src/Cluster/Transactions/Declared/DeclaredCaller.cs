@@ -7,7 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Transactions.Declared;
 
 /// <summary>
-/// A process's session with the sequencer: sends declared transactions, many in a message, and again those that got no answer. Safe for use by many threads at once.
+/// A process's session with the sequencer: sends declared transactions, many in a message, and again those that got no answer. Safe for use
+/// by many threads at once.
 /// </summary>
 internal sealed class DeclaredCaller : IDisposable
 {
@@ -40,7 +41,10 @@ internal sealed class DeclaredCaller : IDisposable
     public DeclaredCaller(IGrainFactory grains, Lazy<string> route, TimeProvider time, ILogger logger)
     {
         (_grains, _route, _time, _logger, _began) = (grains, route, time, logger, time.GetTimestamp());
-        _outbox = new(Limits, Departure.OnPool, SendAsync, (waits, failure) => logger.SubmissionLost(failure, waits.Length)) { SizeOf = wait => wait.Code.Length };
+        _outbox = new(Limits, Departure.OnPool, SendAsync, (waits, failure) => logger.SubmissionLost(failure, waits.Length))
+        {
+            SizeOf = wait => wait.Code.Length,
+        };
         _timer = time.CreateTimer(_ => HostWork.Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -126,7 +130,8 @@ internal sealed class DeclaredCaller : IDisposable
             if (Now - _sessionAskedAt < AgainAfter)
                 return;
             _sessionAskedAt = Now;
-            ThreadPool.UnsafeQueueUserWorkItem(static caller => _ = caller.SubmitAsync(new DeclaredSubmission(0, caller._token, 0, [], [])), this, preferLocal: false);
+            ThreadPool.UnsafeQueueUserWorkItem(
+                static caller => _ = caller.SubmitAsync(new DeclaredSubmission(0, caller._token, 0, [], [])), this, preferLocal: false);
         }
         else
         {
@@ -180,7 +185,8 @@ internal sealed class DeclaredCaller : IDisposable
 
             if (calls.Count == 0)
                 return null;
-            return new DeclaredSubmission(_session, 0, _number, [.. _open.Keys.Where(open => open.Session == _session).Select(open => open.Number)], [.. calls]);
+            return new DeclaredSubmission(
+                _session, 0, _number, [.. _open.Keys.Where(open => open.Session == _session).Select(open => open.Number)], [.. calls]);
         }
     }
 

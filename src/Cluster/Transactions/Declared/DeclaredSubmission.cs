@@ -8,4 +8,5 @@ namespace Cluster.Transactions.Declared;
 /// <param name="Calls">Those that are sent now.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.DeclaredSubmission")]
 internal sealed record DeclaredSubmission(
-    [property: Id(0)] long Session, [property: Id(1)] long Token, [property: Id(2)] long Through, [property: Id(3)] long[] Open, [property: Id(4)] DeclaredCall[] Calls);
+    [property: Id(0)] long Session, [property: Id(1)] long Token, [property: Id(2)] long Through, [property: Id(3)] long[] Open,
+    [property: Id(4)] DeclaredCall[] Calls);

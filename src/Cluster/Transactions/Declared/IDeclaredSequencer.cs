@@ -1,7 +1,8 @@
 namespace Cluster.Transactions.Declared;
 
 /// <summary>
-/// Orders declared transactions and commits them in batches; keeps their results. There may be two for a while: nothing rests on there being one.
+/// Orders declared transactions and commits them in batches; keeps their results. There may be two for a while: nothing rests on there
+/// being one.
 /// </summary>
 [Alias("Cluster.Transactions.IDeclaredSequencer")]
 internal interface IDeclaredSequencer : IGrainWithIntegerKey

@@ -1,6 +1,9 @@
 namespace Cluster.Transactions.Protocol;
 
-/// <summary>Why an attempt was aborted. All but <see cref="Requested"/>, <see cref="Deadline"/> and <see cref="CallFailed"/> are worth another attempt.</summary>
+/// <summary>
+/// Why an attempt was aborted. All but <see cref="Requested"/>, <see cref="Deadline"/> and <see cref="CallFailed"/> are worth another
+/// attempt.
+/// </summary>
 internal enum AbortCause
 {
     /// <summary>The caller asked for it.</summary>

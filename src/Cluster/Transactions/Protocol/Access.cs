@@ -12,6 +12,8 @@ internal enum Access
     /// <summary>Writes under an exclusive lock.</summary>
     Write,
 
-    /// <summary>Reads what is committed, without a lock; whether it still holds is asked at the end. Not together with the others.</summary>
+    /// <summary>
+    /// Reads what is committed, without a lock; whether it still holds is asked at the end. Not together with the others.
+    /// </summary>
     Snapshot,
 }

@@ -9,7 +9,9 @@ internal abstract record CoordinatorEffect;
 /// <param name="IsRepeated">It was sent before, and there is no answer: the participant may have moved.</param>
 internal sealed record SendEffect(string Participant, ParticipantRequest Request, bool IsRepeated = false) : CoordinatorEffect;
 
-/// <summary>Set the transaction's decision register unless it is set, and tell what it holds with <see cref="TransactionCoordinator.Decided"/>.</summary>
+/// <summary>
+/// Set the transaction's decision register unless it is set, and tell what it holds with <see cref="TransactionCoordinator.Decided"/>.
+/// </summary>
 internal sealed record SetDecisionEffect(TransactionId Transaction, Decision Decision) : CoordinatorEffect;
 
 /// <summary>An operation is done.</summary>

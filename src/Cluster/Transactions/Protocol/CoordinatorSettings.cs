@@ -1,6 +1,8 @@
 namespace Cluster.Transactions.Protocol;
 
-/// <summary>A coordinator's patience. Nothing here decides an outcome but the deadline, and it only while nothing has been prepared.</summary>
+/// <summary>
+/// A coordinator's patience. Nothing here decides an outcome but the deadline, and it only while nothing has been prepared.
+/// </summary>
 internal sealed record CoordinatorSettings
 {
     /// <summary>How long after the start of the attempt it is given up.</summary>

@@ -28,5 +28,6 @@ internal sealed record InquiryReply(TransactionId Transaction, string Participan
     : ParticipantReply(Transaction, Participant, Session);
 
 /// <summary>What is committed of an item, and its version.</summary>
-internal sealed record SnapshotReply(TransactionId Transaction, string Participant, int Number, string Item, byte[]? Value, SessionId Version)
+internal sealed record SnapshotReply(
+    TransactionId Transaction, string Participant, int Number, string Item, byte[]? Value, SessionId Version)
     : ParticipantReply(Transaction, Participant, null);

@@ -3,10 +3,11 @@ using Cluster.Registers;
 namespace Cluster.Transactions.Protocol;
 
 /// <summary>
-/// What one attempt at a transaction does with registers. It reads without locks and keeps what it writes to itself; at the end it puts a promise into every register that it
-/// writes, and when all stand it looks whether what it only read is still as it was (optimistic concurrency control in the form of FaRM, Dragojević et al., SOSP 2015, section 4). So there is a
-/// moment at which all that it read was current and nobody else could see or change what it writes: there it stands in the serial order. Takes answers in and gives requests out;
-/// not safe for concurrent calls.
+/// What one attempt at a transaction does with registers. It reads without locks and keeps what it writes to itself; at the end it puts a
+/// promise into every register that it writes, and when all stand it looks whether what it only read is still as it was (optimistic
+/// concurrency control in the form of FaRM, Dragojević et al., SOSP 2015, section 4). So there is a moment at which all that it read was
+/// current and nobody else could see or change what it writes: there it stands in the serial order. Takes answers in and gives requests
+/// out; not safe for concurrent calls.
 /// </summary>
 internal sealed class RegisterWork(RegisterWorkRules? rules = null)
 {

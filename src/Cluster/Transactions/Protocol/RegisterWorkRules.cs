@@ -1,6 +1,9 @@
 namespace Cluster.Transactions.Protocol;
 
-/// <summary>The rules of a transaction over registers, apart from what obeys them so that the simulation can break each in turn and see that it is noticed.</summary>
+/// <summary>
+/// The rules of a transaction over registers, apart from what obeys them so that the simulation can break each in turn and see that it is
+/// noticed.
+/// </summary>
 internal abstract class RegisterWorkRules
 {
     /// <summary>The rules as they are.</summary>

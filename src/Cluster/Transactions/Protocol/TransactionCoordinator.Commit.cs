@@ -28,7 +28,9 @@ internal sealed partial class TransactionCoordinator
         Enter((_isSnapshot || _rules.ValidatesFirst(_rule)) && Readers.Any() ? Phase.Validating : Phase.Preparing);
     }
 
-    /// <summary>Drops what was written and asks only whether what was read holds: then whoever ran the transaction may believe what it saw.</summary>
+    /// <summary>
+    /// Drops what was written and asks only whether what was read holds: then whoever ran the transaction may believe what it saw.
+    /// </summary>
     public void CommitReads()
     {
         foreach (var part in _parts.Values)
@@ -37,8 +39,8 @@ internal sealed partial class TransactionCoordinator
     }
 
     /// <summary>
-    /// Asks for the commit of a transaction in which others than these participants have promised to do as its decision register says. They have promised before, so that
-    /// there is a moment at which they hold what they read and wrote and nobody here has let go of a lock.
+    /// Asks for the commit of a transaction in which others than these participants have promised to do as its decision register says. They
+    /// have promised before, so that there is a moment at which they hold what they read and wrote and nobody here has let go of a lock.
     /// </summary>
     public void CommitWithOthers()
     {
@@ -99,10 +101,16 @@ internal sealed partial class TransactionCoordinator
         }
     }
 
-    /// <summary>Of many writers one is told of all, and the others of that one: what each of many had to keep about all others would be a multiple of what it writes.</summary>
-    private PrepareRequest Prepare(Part part, SessionId session, ParticipantSession[] writers) => writers.Length <= 2 || writers[^1].Participant == part.Name
-        ? new PrepareRequest(_id, session, part.Operations, _rule, writers, part.Values)
-        : new PrepareRequest(_id, session, part.Operations, _rule, [new ParticipantSession(part.Name, session), writers[^1]], part.Values, IsWhole: false);
+    /// <summary>
+    /// Of many writers one is told of all, and the others of that one: what each of many had to keep about all others would be a multiple
+    /// of what it writes.
+    /// </summary>
+    private PrepareRequest Prepare(Part part, SessionId session, ParticipantSession[] writers) =>
+        writers.Length <= 2 || writers[^1].Participant == part.Name
+            ? new PrepareRequest(_id, session, part.Operations, _rule, writers, part.Values)
+            : new PrepareRequest(
+                _id, session, part.Operations, _rule, [new ParticipantSession(part.Name, session), writers[^1]], part.Values,
+                IsWhole: false);
 
     private void Receive(Part part, VoteReply reply)
     {

@@ -1,8 +1,8 @@
 namespace Cluster.Transactions.Protocol;
 
 /// <summary>
-/// One attempt at a transaction, seen from who runs it: a client or a grain. Takes operations, replies and time in and gives messages and the outcome
-/// out. It keeps nothing durable; when it dies the participants finish without it. Not safe for concurrent calls.
+/// One attempt at a transaction, seen from who runs it: a client or a grain. Takes operations, replies and time in and gives messages and
+/// the outcome out. It keeps nothing durable; when it dies the participants finish without it. Not safe for concurrent calls.
 /// </summary>
 internal sealed partial class TransactionCoordinator
 {
@@ -22,7 +22,8 @@ internal sealed partial class TransactionCoordinator
     private bool _hasOthers;
     private bool _isRepeating;
 
-    public TransactionCoordinator(TransactionId id, DecisionRule rule, CoordinatorSettings settings, TimeSpan now, CoordinatorRules? rules = null)
+    public TransactionCoordinator(
+        TransactionId id, DecisionRule rule, CoordinatorSettings settings, TimeSpan now, CoordinatorRules? rules = null)
     {
         (_id, _rule, _settings, _rules) = (id, rule, settings, rules ?? CoordinatorRules.Standard);
         _deadline = now + settings.Deadline;
@@ -58,19 +59,23 @@ internal sealed partial class TransactionCoordinator
             _parts.Add(participant, part = new Part(participant));
         part.Writes |= access == Access.Write;
         var number = ++part.Operations;
-        ParticipantRequest request = _isSnapshot ? new SnapshotRequest(_id, number, item) : new OperationRequest(_id, part.Session, number, item, access, value) { CanBorrow = canBorrow };
+        ParticipantRequest request = _isSnapshot
+            ? new SnapshotRequest(_id, number, item)
+            : new OperationRequest(_id, part.Session, number, item, access, value) { CanBorrow = canBorrow };
         part.Pending.Add(number, (++_operations, request));
         Send(participant, request);
         return _operations;
     }
 
     /// <summary>
-    /// Writes an item that was read for an update when the transaction is asked to commit: it needs no message of its own. A participant that does not hold the lock any more votes no.
+    /// Writes an item that was read for an update when the transaction is asked to commit: it needs no message of its own. A participant
+    /// that does not hold the lock any more votes no.
     /// </summary>
     public void Write(string participant, string item, byte[]? value)
     {
         if (_phase != Phase.Active || !_parts.TryGetValue(participant, out var part))
-            throw new InvalidOperationException($"Transaction {_id} writes {participant}/{item}, which it has not read for an update, or is {Outcome}.");
+            throw new InvalidOperationException(
+                $"Transaction {_id} writes {participant}/{item}, which it has not read for an update, or is {Outcome}.");
         part.Writes = true;
         (part.Values ??= new Dictionary<string, byte[]?>(StringComparer.Ordinal))[item] = value;
     }
@@ -99,7 +104,9 @@ internal sealed partial class TransactionCoordinator
         part.Writes |= writes;
     }
 
-    /// <summary>Counts in what was read without a lock by somebody else than this coordinator. Not together with <see cref="Join"/>.</summary>
+    /// <summary>
+    /// Counts in what was read without a lock by somebody else than this coordinator. Not together with <see cref="Join"/>.
+    /// </summary>
     public void Observe(string participant, string item, SessionId version)
     {
         if (_phase != Phase.Active)
@@ -152,8 +159,8 @@ internal sealed partial class TransactionCoordinator
     }
 
     /// <summary>
-    /// What to do about a reply to a coordinator that is no more: a late request may have begun a session that nobody will use, and it must not sit on its
-    /// locks until it times out. Null if nothing.
+    /// What to do about a reply to a coordinator that is no more: a late request may have begun a session that nobody will use, and it must
+    /// not sit on its locks until it times out. Null if nothing.
     /// </summary>
     public static SendEffect? Stray(ParticipantReply reply) =>
         reply is OperationReply ? new SendEffect(reply.Participant, new AbandonRequest(reply.Transaction, reply.Session)) : null;

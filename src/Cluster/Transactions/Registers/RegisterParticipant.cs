@@ -5,7 +5,9 @@ using Cluster.Transactions.Running;
 
 namespace Cluster.Transactions.Registers;
 
-/// <summary>The registers of one attempt at a transaction, as the process that runs it sees them. Safe for use by many threads at once.</summary>
+/// <summary>
+/// The registers of one attempt at a transaction, as the process that runs it sees them. Safe for use by many threads at once.
+/// </summary>
 internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPromise promise, TimeProvider time) : IInnerParticipant
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -22,7 +24,10 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
 
     public Exception? Obstacle => null;
 
-    /// <summary>The user's registers and locks that take part, for people. The cluster's own registers, which hold fences and messages, are left out.</summary>
+    /// <summary>
+    /// The user's registers and locks that take part, for people. The cluster's own registers, which hold fences and messages, are left
+    /// out.
+    /// </summary>
     public IReadOnlyList<string> Names
     {
         get
@@ -58,19 +63,24 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
         }
     }
 
-    /// <summary>Reads a register, or gives what the transaction itself has written or read before. What was read is looked at again before the commit.</summary>
+    /// <summary>
+    /// Reads a register, or gives what the transaction itself has written or read before. What was read is looked at again before the
+    /// commit.
+    /// </summary>
     public async ValueTask<RegisterValue<T>> ReadAsync<T>(string register, CancellationToken cancellationToken)
     {
         lock (_gate)
         {
             _used.Add(register);
             if (_work.TryGetWritten(register, out var written))
-                return registers.Value<T>(new RegisterReply(RegisterReplyKind.Done, _read.GetValueOrDefault(register)?.Version ?? default, written), null);
+                return registers.Value<T>(
+                    new RegisterReply(RegisterReplyKind.Done, _read.GetValueOrDefault(register)?.Version ?? default, written), null);
             if (_read.TryGetValue(register, out var known))
                 return registers.Value<T>(known, null);
         }
 
-        var reply = await registers.SendAsync(registers.ReadOp(register, RegisterDurability.Durable, null), null, cancellationToken).ConfigureAwait(false);
+        var reply = await registers.SendAsync(registers.ReadOp(register, RegisterDurability.Durable, null), null, cancellationToken)
+            .ConfigureAwait(false);
         lock (_gate)
         {
             _work.Saw(register, reply.Version);
@@ -198,7 +208,8 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
     private RegisterOp Op(RegisterRequest request) => request.Kind switch
     {
         RegisterRequestKind.Check => registers.PromiseOp(request.Register, RegisterOpKind.Read, promise),
-        RegisterRequestKind.Settle => registers.PromiseOp(request.Register, RegisterOpKind.Settle, promise) with { IsKept = request.IsKept },
+        RegisterRequestKind.Settle =>
+            registers.PromiseOp(request.Register, RegisterOpKind.Settle, promise) with { IsKept = request.IsKept },
         _ => registers.PromiseOp(request.Register, RegisterOpKind.Promise, promise) with
         {
             Value = request.Value,

@@ -4,8 +4,9 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Transactions.Registers;
 
 /// <summary>
-/// Messages that leave when a transaction commits. They are written, in the transaction itself, into one of a fixed number of outboxes, registers that all transactions share: one for each
-/// transaction would stay on the silos' disks for ever. Which one does not matter, so two transactions that run at once rarely get into each other's way.
+/// Messages that leave when a transaction commits. They are written, in the transaction itself, into one of a fixed number of outboxes,
+/// registers that all transactions share: one for each transaction would stay on the silos' disks for ever. Which one does not matter, so
+/// two transactions that run at once rarely get into each other's way.
 /// </summary>
 internal sealed class TransactionOutbox(ClusterRegisters registers)
 {
@@ -26,7 +27,10 @@ internal sealed class TransactionOutbox(ClusterRegisters registers)
         var content = registers.Serializer.SerializeToArray(message);
         var bytes = content.Length + _messages.Sum(other => other.Content.Length);
         if (bytes > MaxBytes)
-            throw new ArgumentException($"The messages of a transaction have at most {MaxBytes:N0} bytes together when they are serialized; these would have {bytes:N0}.", nameof(message));
+            throw new ArgumentException(
+                $"The messages of a transaction have at most {MaxBytes:N0} bytes together when they are serialized; "
+                    + $"these would have {bytes:N0}.",
+                nameof(message));
         _messages.Add(new OutgoingMessage(key, content));
     }
 
@@ -45,6 +49,7 @@ internal sealed class TransactionOutbox(ClusterRegisters registers)
         }
 
         return new ClusterException(
-            $"The transaction has messages to send, but {Tries} outboxes are full of messages that nobody has taken: look whether the silos' outbox handlers fail. Nothing was changed.");
+            $"The transaction has messages to send, but {Tries} outboxes are full of messages that nobody has taken: "
+            + $"look whether the silos' outbox handlers fail. Nothing was changed.");
     }
 }

@@ -3,7 +3,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Transactions.Running;
 
 /// <summary>Runs a transaction's code once and then asks for the commit.</summary>
-internal sealed class AttemptRun<TResult>(TransactionRunner runner, TransactionContext context, Func<ClusterTransaction, Task<TResult>> code)
+internal sealed class AttemptRun<TResult>(
+    TransactionRunner runner, TransactionContext context, Func<ClusterTransaction, Task<TResult>> code)
 {
     public async Task<AttemptEnd<TResult>> RunAsync(CancellationToken cancellationToken)
     {
@@ -16,7 +17,8 @@ internal sealed class AttemptRun<TResult>(TransactionRunner runner, TransactionC
         if (!running.IsCompleted)
         {
             // Its time is over, or it was cancelled: the code goes on alone and can do no harm any more.
-            _ = running.ContinueWith(static ended => _ = ended.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            _ = running.ContinueWith(
+                static ended => _ = ended.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
             await over.CancelAsync().ConfigureAwait(true);
             var given = await attempt.Outcome.ConfigureAwait(true);
             cancellationToken.ThrowIfCancellationRequested();
@@ -35,7 +37,8 @@ internal sealed class AttemptRun<TResult>(TransactionRunner runner, TransactionC
             failure = thrown;
         }
 
-        // Code that went on after a call had failed is as code that has failed itself: nothing is committed, and what it had read must hold for the failure to mean anything.
+        // Code that went on after a call had failed is as code that has failed itself: nothing is committed, and what it had read must hold
+        // for the failure to mean anything.
         failure = attempt.Commit(await attempt.PrepareOuterAsync(failure ?? attempt.Scope.Refusal).ConfigureAwait(true));
 
         var outcome = await attempt.Outcome.WaitAsync(failure is null ? cancellationToken : CancellationToken.None).ConfigureAwait(true);

@@ -3,8 +3,8 @@ using Orleans.Serialization.Invocation;
 namespace Cluster.Transactions.Running;
 
 /// <summary>
-/// The answer to a call in a transaction, with what the transaction did there. It hides a failure until it was unwrapped: the runtime would throw it before anybody had
-/// seen the rest.
+/// The answer to a call in a transaction, with what the transaction did there. It hides a failure until it was unwrapped: the runtime would
+/// throw it before anybody had seen the rest.
 /// </summary>
 [GenerateSerializer, Alias("Cluster.Transactions.EnlistedResponse")]
 internal sealed class EnlistedResponse : Response

@@ -3,9 +3,10 @@ using Cluster.Transactions.Calling;
 namespace Cluster.Transactions.Running;
 
 /// <summary>
-/// Ends the calls of a client's transactions that went to a silo that has died: the runtime tells a client of no death, so that it would wait for them until their deadline. As
-/// soon as a silo answers that one has died, what was called before and has no answer yet is given up, to whichever silo it went, and its transaction is run again. That is
-/// safe for all: nothing of an attempt that is given up before it is asked to prepare takes effect. Called by one thread at a time.
+/// Ends the calls of a client's transactions that went to a silo that has died: the runtime tells a client of no death, so that it would
+/// wait for them until their deadline. As soon as a silo answers that one has died, what was called before and has no answer yet is given
+/// up, to whichever silo it went, and its transaction is run again. That is safe for all: nothing of an attempt that is given up before it
+/// is asked to prepare takes effect. Called by one thread at a time.
 /// </summary>
 internal sealed class LostCalls(ParticipantMessenger messenger)
 {

@@ -1,8 +1,9 @@
 namespace Cluster.Transactions.Running;
 
 /// <summary>
-/// Code of a <c>RunAsync</c> that was called within a transaction. What it does belongs to that transaction and can't be undone alone; so when it throws after something was written in it,
-/// the transaction must not commit, whoever catches the exception. Safe for use by many threads at once.
+/// Code of a <c>RunAsync</c> that was called within a transaction. What it does belongs to that transaction and can't be undone alone; so
+/// when it throws after something was written in it, the transaction must not commit, whoever catches the exception. Safe for use by many
+/// threads at once.
 /// </summary>
 internal sealed class NestedRun
 {
@@ -59,5 +60,6 @@ internal sealed class NestedRun
             Refuse(failure, hasWritten);
     }
 
-    private void Refuse(Exception failure, bool isSeen) => _scope.Refuse(FailedCall.Describe("a RunAsync within it", failure, isSeen), failure);
+    private void Refuse(Exception failure, bool isSeen) =>
+        _scope.Refuse(FailedCall.Describe("a RunAsync within it", failure, isSeen), failure);
 }

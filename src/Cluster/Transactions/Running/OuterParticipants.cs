@@ -7,7 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Transactions.Running;
 
 /// <summary>The participants of one attempt that are no grains. Safe for use by many threads at once.</summary>
-internal sealed class OuterParticipants(string transaction, Func<RegisterParticipant> registers, ClusterIdentity identity, TimeProvider time, ILogger logger)
+internal sealed class OuterParticipants(
+    string transaction, Func<RegisterParticipant> registers, ClusterIdentity identity, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
@@ -47,7 +48,10 @@ internal sealed class OuterParticipants(string transaction, Func<RegisterPartici
         get
         {
             lock (_gate)
-                return [.. _all.SelectMany(participant => participant is RegisterParticipant registers ? registers.Names : [participant.Name])];
+                return
+                [
+                    .. _all.SelectMany(participant => participant is RegisterParticipant registers ? registers.Names : [participant.Name]),
+                ];
         }
     }
 
@@ -95,12 +99,17 @@ internal sealed class OuterParticipants(string transaction, Func<RegisterPartici
         var answers = await preparing.ConfigureAwait(true);
         cancellationToken.ThrowIfCancellationRequested();
         if (!Array.Exists(answers, answer => answer.Vote == TransactionVote.No))
-            return new OuterVote(Array.Exists(answers, answer => answer.Vote == TransactionVote.Yes) ? TransactionVote.Yes : TransactionVote.ReadOnly);
-        var refusal = asked.OfType<IInnerParticipant>().Select(participant => participant.Refusal).FirstOrDefault(refusal => refusal is not null);
+            return new OuterVote(
+                Array.Exists(answers, answer => answer.Vote == TransactionVote.Yes) ? TransactionVote.Yes : TransactionVote.ReadOnly);
+        var refusal = asked.OfType<IInnerParticipant>().Select(participant => participant.Refusal)
+            .FirstOrDefault(refusal => refusal is not null);
         if (refusal is not null)
             return new OuterVote(TransactionVote.No, AbortCause.Requested, refusal);
         var isRefused = asked.Zip(answers).Any(pair => pair is (not RegisterParticipant, { Vote: TransactionVote.No }));
-        return new OuterVote(TransactionVote.No, isRefused ? AbortCause.Refused : AbortCause.Overtaken, answers.Select(answer => answer.Failure).FirstOrDefault(failure => failure is not null));
+        return new OuterVote(
+            TransactionVote.No,
+            isRefused ? AbortCause.Refused : AbortCause.Overtaken,
+            answers.Select(answer => answer.Failure).FirstOrDefault(failure => failure is not null));
     }
 
     /// <summary>The code has failed: whether the failure rests on a state that was, at all participants that can tell.</summary>
@@ -116,7 +125,10 @@ internal sealed class OuterParticipants(string transaction, Func<RegisterPartici
         return (await confirming.ConfigureAwait(true)).All(confirmed => confirmed);
     }
 
-    /// <summary>Tells all what was decided. A commit is told again until it is done, for as long as the process lives; what can't be aborted is found by the participant's own recovery.</summary>
+    /// <summary>
+    /// Tells all what was decided. A commit is told again until it is done, for as long as the process lives; what can't be aborted is
+    /// found by the participant's own recovery.
+    /// </summary>
     public async Task EndAsync(bool isCommitted)
     {
         var told = Close();
@@ -124,10 +136,12 @@ internal sealed class OuterParticipants(string transaction, Func<RegisterPartici
         lock (_gate)
             preparing = _preparing;
         await preparing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Task.WhenAll(told.Where(participant => !_done.Contains(participant)).Select(participant => EndAsync(participant, isCommitted))).ConfigureAwait(true);
+        await Task.WhenAll(told.Where(participant => !_done.Contains(participant))
+            .Select(participant => EndAsync(participant, isCommitted))).ConfigureAwait(true);
     }
 
-    private async Task<(TransactionVote Vote, Exception? Failure)> PrepareAsync(ITransactionParticipant participant, CancellationToken cancellationToken)
+    private async Task<(TransactionVote Vote, Exception? Failure)> PrepareAsync(
+        ITransactionParticipant participant, CancellationToken cancellationToken)
     {
         try
         {
@@ -186,9 +200,12 @@ internal sealed class OuterParticipants(string transaction, Func<RegisterPartici
     private void AddUnderGate(ITransactionParticipant participant)
     {
         if (_isClosed)
-            throw new InvalidOperationException("The transaction is being committed, or is over: nothing can take part in it any more. Await all that is done in a transaction.");
+            throw new InvalidOperationException(
+                "The transaction is being committed, or is over: nothing can take part in it any more. "
+                + "Await all that is done in a transaction.");
         if (participant is not IInnerParticipant && _all.Exists(other => other is not IInnerParticipant && other.Name == participant.Name))
-            throw new ArgumentException($"Transaction {transaction} has a participant named '{participant.Name}' already.", nameof(participant));
+            throw new ArgumentException(
+                $"Transaction {transaction} has a participant named '{participant.Name}' already.", nameof(participant));
         _all.Add(participant);
     }
 }

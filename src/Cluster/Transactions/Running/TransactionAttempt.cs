@@ -24,8 +24,11 @@ internal sealed class TransactionAttempt
     {
         (_runner, _deadline) = (runner, now + context.Left);
         _record = new AttemptRecord(runner.Watch, context.Id);
-        _coordinator = new TransactionCoordinator(context.Id, DecisionRule.ByVotes, new CoordinatorSettings { Deadline = context.Left }, now);
-        Outer = new OuterParticipants(context.Id.Name, () => new RegisterParticipant(runner.Registers, context.Id.ToPromise(), runner.Time), runner.Identity, runner.Time, runner.Logger);
+        _coordinator = new TransactionCoordinator(
+            context.Id, DecisionRule.ByVotes, new CoordinatorSettings { Deadline = context.Left }, now);
+        Outer = new OuterParticipants(
+            context.Id.Name, () => new RegisterParticipant(runner.Registers, context.Id.ToPromise(), runner.Time), runner.Identity,
+            runner.Time, runner.Logger);
         Scope = new TransactionScope(context, isRoot: true, late => runner.Abandon(context.Id, late))
         {
             Outer = Outer,
@@ -49,7 +52,10 @@ internal sealed class TransactionAttempt
 
     /// <summary>Asks for the commit of all that was done in the scope, or, after a failure, for whether what was read holds.</summary>
     /// <param name="failure">Why nothing is to be committed; null if all is.</param>
-    /// <returns>The failure to be passed on: that one, or what was found here. Calls may be under way that nobody has waited for, and one may have failed after the others were asked to prepare.</returns>
+    /// <returns>
+    /// The failure to be passed on: that one, or what was found here. Calls may be under way that nobody has waited for, and one may have
+    /// failed after the others were asked to prepare.
+    /// </returns>
     public Exception? Commit(Exception? failure)
     {
         var enlistments = Scope.Close();
@@ -58,7 +64,9 @@ internal sealed class TransactionAttempt
         Do(coordinator =>
         {
             Count(enlistments, coordinator);
-            _record.Asked(failure is null ? null : failure is TransactionAbortedException { Cause: TransactionAbortCause.CallFailed } ? AbortCause.CallFailed : AbortCause.Requested);
+            _record.Asked(failure is null ? null
+                : failure is TransactionAbortedException { Cause: TransactionAbortCause.CallFailed } ? AbortCause.CallFailed
+                : AbortCause.Requested);
             if (enlistments.Doom is { } doom)
                 coordinator.Abort(doom);
             else if (enlistments.IsUnfinished)
@@ -72,12 +80,14 @@ internal sealed class TransactionAttempt
         });
         return failure is null && enlistments is { IsUnfinished: true, Doom: null }
             ? new InvalidOperationException(
-                $"Transaction {Id.Name} was aborted: its code, or a grain that it called, returned while calls of its own were under way. Await every call that is made in a transaction.")
+                $"Transaction {Id.Name} was aborted: its code, or a grain that it called, returned while calls of its own were under way. "
+                + $"Await every call that is made in a transaction.")
             : failure;
     }
 
     /// <summary>
-    /// Asks those who are no grains to prepare, or, when the code has failed, whether what it saw was the state at one moment. The attempt is aborted if one can't.
+    /// Asks those who are no grains to prepare, or, when the code has failed, whether what it saw was the state at one moment. The attempt
+    /// is aborted if one can't.
     /// </summary>
     /// <returns>The failure to be passed on: the code's, or that of who refused.</returns>
     public async Task<Exception?> PrepareOuterAsync(Exception? failure)
@@ -142,7 +152,9 @@ internal sealed class TransactionAttempt
             switch (effect)
             {
                 case SendEffect send:
-                    _runner.Messenger.Send(_silos.GetValueOrDefault(send.Participant), ParticipantCall.Of(send.Participant, send.Request, asker: null, _silos.GetValueOrDefault));
+                    _runner.Messenger.Send(
+                        _silos.GetValueOrDefault(send.Participant),
+                        ParticipantCall.Of(send.Participant, send.Request, asker: null, _silos.GetValueOrDefault));
                     break;
                 case SetDecisionEffect set:
                     _ = DecideAsync(set);
@@ -204,7 +216,9 @@ internal sealed class TransactionAttempt
             await _runner.Decisions.ForgetAsync(Id.Name).ConfigureAwait(true);
     }
 
-    /// <summary>The coordinator has given up over the decision: it is learned as a participant in doubt learns it. Null if it can't be for a minute.</summary>
+    /// <summary>
+    /// The coordinator has given up over the decision: it is learned as a participant in doubt learns it. Null if it can't be for a minute.
+    /// </summary>
     private async Task<Decision?> FindOutAsync()
     {
         for (var tries = 0; tries < 60; tries++)

@@ -9,7 +9,8 @@ namespace Cluster.Transactions.Running;
 /// <param name="Left">How much of its time was left when it began or was passed on.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.TransactionContext")]
 internal sealed record TransactionContext(
-    [property: Id(0)] TransactionOrigin Origin, [property: Id(1)] bool IsSnapshot, [property: Id(2)] bool IsReadOnly, [property: Id(3)] TimeSpan Left)
+    [property: Id(0)] TransactionOrigin Origin, [property: Id(1)] bool IsSnapshot, [property: Id(2)] bool IsReadOnly, [property: Id(
+        3)] TimeSpan Left)
 {
     /// <summary>The attempt.</summary>
     public TransactionId Id => Origin.Id;

@@ -5,7 +5,9 @@ using Orleans.Serialization.Invocation;
 
 namespace Cluster.Transactions.Running;
 
-/// <summary>Makes the transaction that a call belongs to the one that the grain's code runs in, and sends back with the answer where it took part.</summary>
+/// <summary>
+/// Makes the transaction that a call belongs to the one that the grain's code runs in, and sends back with the answer where it took part.
+/// </summary>
 internal sealed class TransactionIncomingFilter(IServiceProvider services) : IIncomingGrainCallFilter
 {
     // Not before it is needed: it calls grains itself, and filters are made before grains can be called.

@@ -12,7 +12,9 @@ internal sealed class TransactionOutgoingFilter(ILogger<TransactionRunner> logge
     private readonly ConcurrentDictionary<Type, bool> _warnedOf = new();
 
     public Task Invoke(IOutgoingGrainCallContext context) =>
-        TransactionScope.Current is { } scope && TransactionalCalls.Includes(context.Request) ? InvokeWithin(scope, context) : context.Invoke();
+        TransactionScope.Current is { } scope && TransactionalCalls.Includes(context.Request)
+            ? InvokeWithin(scope, context)
+            : context.Invoke();
 
     private async Task InvokeWithin(TransactionScope scope, IOutgoingGrainCallContext context)
     {
@@ -34,7 +36,10 @@ internal sealed class TransactionOutgoingFilter(ILogger<TransactionRunner> logge
             if (context.Response.Exception is not { } failure)
                 return;
             if (enlistments is { HasWritten: true })
-                scope.Refuse(enlistments.FailedCall ?? FailedCall.Describe($"{context.InterfaceName}.{context.MethodName} of {context.TargetId}", failure), failure);
+                scope.Refuse(
+                    enlistments.FailedCall
+                        ?? FailedCall.Describe($"{context.InterfaceName}.{context.MethodName} of {context.TargetId}", failure),
+                    failure);
             ExceptionDispatchInfo.Throw(failure);
         }
         finally
@@ -51,7 +56,8 @@ internal sealed class TransactionOutgoingFilter(ILogger<TransactionRunner> logge
         {
             _ = AbandonLateAsync(scope, context, call);
             throw new TransactionAbortedException(
-                $"Transaction {scope.Context.Id.Name} can't go on: a silo has died while it waited for {context.InterfaceName}.{context.MethodName} of {context.TargetId}, which may be lost.",
+                $"Transaction {scope.Context.Id.Name} can't go on: a silo has died while it waited for "
+                    + $"{context.InterfaceName}.{context.MethodName} of {context.TargetId}, which may be lost.",
                 TransactionAbortCause.ParticipantLost);
         }
 

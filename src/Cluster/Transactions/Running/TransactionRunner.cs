@@ -14,7 +14,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Transactions.Running;
 
-/// <summary>The coordinators of a process: begins attempts, brings them answers and the passing of time. Safe for use by many threads at once.</summary>
+/// <summary>
+/// The coordinators of a process: begins attempts, brings them answers and the passing of time. Safe for use by many threads at once.
+/// </summary>
 internal sealed class TransactionRunner : IDisposable
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
@@ -31,7 +33,8 @@ internal sealed class TransactionRunner : IDisposable
     private int _hasWarnedOfOrleans;
 
     public TransactionRunner(
-        IGrainFactory grains, ClusterRegisters registers, ILocalParticipants? local, TimeProvider time, ILogger logger, Guid lockSession, TransactionJournal? journal = null, Links? links = null)
+        IGrainFactory grains, ClusterRegisters registers, ILocalParticipants? local, TimeProvider time, ILogger logger, Guid lockSession,
+        TransactionJournal? journal = null, Links? links = null)
     {
         _lockSession = lockSession;
         (_time, _began, Logger) = (time, time.GetTimestamp(), logger);
@@ -96,7 +99,9 @@ internal sealed class TransactionRunner : IDisposable
     /// <summary>An attempt has nothing more to do.</summary>
     public void Remove(TransactionAttempt attempt) => _attempts.TryRemove(attempt.Id, out _);
 
-    /// <summary>For what was done after the code that it belongs to had ended: a session that nobody will use must not sit on its locks.</summary>
+    /// <summary>
+    /// For what was done after the code that it belongs to had ended: a session that nobody will use must not sit on its locks.
+    /// </summary>
     public void Abandon(TransactionId id, Enlistments late)
     {
         foreach (var joined in late.Joined)

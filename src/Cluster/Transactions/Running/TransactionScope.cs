@@ -132,7 +132,8 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
             if (_isClosed)
             {
                 throw new InvalidOperationException(
-                    $"Transaction {context.Id.Name} is used by code that goes on after its call has returned: await all that is done in a transaction.");
+                    $"Transaction {context.Id.Name} is used by code that goes on after its call has returned: "
+                    + $"await all that is done in a transaction.");
             }
         }
     }
@@ -165,11 +166,14 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
             if (!isRoot)
             {
                 throw new InvalidOperationException(
-                    $"Participant '{participant.Name}' can't be enlisted here: transaction {context.Id.Name} was begun by whoever called this grain. Enlist it in the code that was given to RunAsync there.");
+                    $"Participant '{participant.Name}' can't be enlisted here: transaction {context.Id.Name} was begun by whoever called "
+                    + $"this grain. Enlist it in the code that was given to RunAsync there.");
             }
 
             if (context.IsReadOnly)
-                throw new InvalidOperationException($"Participant '{participant.Name}' can't be enlisted in a transaction that only reads: use RunAsync rather than ReadAsync.");
+                throw new InvalidOperationException(
+                    $"Participant '{participant.Name}' can't be enlisted in a transaction that only reads: "
+                    + $"use RunAsync rather than ReadAsync.");
         }
 
         Outer!.Add(participant);
@@ -182,8 +186,8 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
     }
 
     /// <summary>
-    /// A call in the transaction threw after it had written. What it wrote can't be undone alone: others may have read it, and built on it. So nothing of the transaction is committed, even if the
-    /// exception is caught.
+    /// A call in the transaction threw after it had written. What it wrote can't be undone alone: others may have read it, and built on it.
+    /// So nothing of the transaction is committed, even if the exception is caught.
     /// </summary>
     public void Refuse(string failedCall, Exception failure)
     {
@@ -217,9 +221,11 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
         {
             var isFirst = !_isClosed;
             _isClosed = true;
-            if (!isFirst || (_joined.Count == 0 && _observed is null && _doom is null && _failedCall is null && !_isUnfinished && _calls == 0))
+            if (!isFirst
+                || (_joined.Count == 0 && _observed is null && _doom is null && _failedCall is null && !_isUnfinished && _calls == 0))
                 return Enlistments.None;
-            return new Enlistments([.. _joined.Values], _observed is null ? [] : [.. _observed], _doom, _isUnfinished || _calls > 0, _failedCall);
+            return new Enlistments(
+                [.. _joined.Values], _observed is null ? [] : [.. _observed], _doom, _isUnfinished || _calls > 0, _failedCall);
         }
     }
 

@@ -5,12 +5,15 @@ using Orleans.Serialization.Invocation;
 
 namespace Cluster.Transactions.Running;
 
-/// <summary>Which calls belong to the transaction that they are made in: those of users' grains. Found once for each type of request.</summary>
+/// <summary>
+/// Which calls belong to the transaction that they are made in: those of users' grains. Found once for each type of request.
+/// </summary>
 internal static class TransactionalCalls
 {
     private static readonly ConcurrentDictionary<Type, bool> Known = new();
 
-    public static bool Includes(IInvokable request) => Known.TryGetValue(request.GetType(), out var known) ? known : Known.GetOrAdd(request.GetType(), _ => Look(request));
+    public static bool Includes(IInvokable request) =>
+        Known.TryGetValue(request.GetType(), out var known) ? known : Known.GetOrAdd(request.GetType(), _ => Look(request));
 
     private static bool Look(IInvokable request)
     {

@@ -8,4 +8,6 @@ namespace Cluster.Transactions;
 /// <param name="SilentSilos">The active silos that did not reply in time. Attempts that only they recorded are missing.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.TransactionList")]
 public sealed record TransactionList(
-    [property: Id(0)] IReadOnlyList<TransactionStatus> Transactions, [property: Id(1)] int Total, [property: Id(2)] IReadOnlyList<string> SilentSilos);
+    [property: Id(0)] IReadOnlyList<TransactionStatus> Transactions,
+    [property: Id(1)] int Total,
+    [property: Id(2)] IReadOnlyList<string> SilentSilos);

@@ -55,7 +55,8 @@ public sealed record TransactionStatistics
         return new TransactionStatistics
         {
             Committed = left.Committed + right.Committed,
-            Aborted = left.Aborted.Concat(right.Aborted).GroupBy(cause => cause.Key).ToDictionary(cause => cause.Key, cause => cause.Sum(one => one.Value)),
+            Aborted = left.Aborted.Concat(right.Aborted).GroupBy(cause => cause.Key)
+                .ToDictionary(cause => cause.Key, cause => cause.Sum(one => one.Value)),
             Unknown = left.Unknown + right.Unknown,
             Latency = left.Latency + right.Latency,
             Active = left.Active + right.Active,

@@ -52,7 +52,8 @@ public sealed record TransactionStatus
     }
 
     /// <summary>Puts together what the events tell.</summary>
-    internal static TransactionStatus Of(string name, int attempt, DateTimeOffset startedAt, IReadOnlyList<TransactionEvent> events, IEnumerable<string> participants)
+    internal static TransactionStatus Of(
+        string name, int attempt, DateTimeOffset startedAt, IReadOnlyList<TransactionEvent> events, IEnumerable<string> participants)
     {
         var state = StateOf(events);
         return new TransactionStatus
@@ -62,8 +63,14 @@ public sealed record TransactionStatus
             StartedAt = startedAt,
             State = state,
             // The coordinator's word first: a participant that is told to abort is not told why.
-            Cause = state == TransactionState.Aborted ? events.Where(one => one.Cause is not null).MinBy(one => one.Participant is not null)?.Cause : null,
-            Participants = [.. events.Select(one => one.Participant).OfType<string>().Concat(participants).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)],
+            Cause = state == TransactionState.Aborted
+                ? events.Where(one => one.Cause is not null).MinBy(one => one.Participant is not null)?.Cause
+                : null,
+            Participants =
+            [
+                .. events.Select(one => one.Participant).OfType<string>().Concat(participants).Distinct(StringComparer.Ordinal)
+                    .Order(StringComparer.Ordinal),
+            ],
             Events = events,
         };
     }

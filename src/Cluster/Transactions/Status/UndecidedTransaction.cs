@@ -5,4 +5,5 @@ namespace Cluster.Transactions;
 /// <param name="Participant">The ID of the prepared grain.</param>
 /// <param name="StartedAt">When the transaction's first attempt began, by the coordinator's clock.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.UndecidedTransaction")]
-public sealed record UndecidedTransaction([property: Id(0)] string Transaction, [property: Id(1)] string Participant, [property: Id(2)] DateTimeOffset StartedAt);
+public sealed record UndecidedTransaction(
+    [property: Id(0)] string Transaction, [property: Id(1)] string Participant, [property: Id(2)] DateTimeOffset StartedAt);

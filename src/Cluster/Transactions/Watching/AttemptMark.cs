@@ -8,23 +8,27 @@ namespace Cluster.Transactions.Watching;
 /// <param name="HasKind">Whether a participant of the kind was found.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.AttemptMark")]
 internal readonly record struct AttemptMark(
-    [property: Id(0)] string Name, [property: Id(1)] DateTimeOffset At, [property: Id(2)] TransactionState State, [property: Id(3)] bool HasText, [property: Id(4)] bool HasKind)
+    [property: Id(0)] string Name, [property: Id(1)] DateTimeOffset At, [property: Id(2)] TransactionState State,
+    [property: Id(3)] bool HasText, [property: Id(4)] bool HasKind)
 {
     /// <summary>Looks at what was seen of an attempt.</summary>
-    public static AttemptMark Of(string name, IReadOnlyList<TransactionEvent> events, IEnumerable<string> participants, TransactionFilter filter)
+    public static AttemptMark Of(
+        string name, IReadOnlyList<TransactionEvent> events, IEnumerable<string> participants, TransactionFilter filter)
     {
         var known = events.Select(one => one.Participant).OfType<string>().Concat(participants);
         return new AttemptMark(
             name,
             events.Min(one => one.At),
             TransactionStatus.StateOf(events),
-            filter.Text is not { Length: > 0 } text || known.Prepend(name).Any(one => one.Contains(text, StringComparison.OrdinalIgnoreCase)),
+            filter.Text is not { Length: > 0 } text
+                || known.Prepend(name).Any(one => one.Contains(text, StringComparison.OrdinalIgnoreCase)),
             filter.Kind is not { } kind || known.Any(participant => TransactionStatus.KindOf(participant) == kind));
     }
 
     /// <summary>What two silos know together.</summary>
     public AttemptMark With(AttemptMark other) => new(
-        Name, At < other.At ? At : other.At, Rank(State) > Rank(other.State) ? State : other.State, HasText || other.HasText, HasKind || other.HasKind);
+        Name, At < other.At ? At : other.At, Rank(State) > Rank(other.State) ? State : other.State, HasText || other.HasText, HasKind
+            || other.HasKind);
 
     public bool Fits(TransactionFilter filter) => HasText && HasKind && (filter.State is null || filter.State == State);
 

@@ -16,7 +16,9 @@ internal sealed class AttemptRecord(CoordinatorWatch watch, TransactionId id)
     public void Ended(OutcomeEffect outcome, IEnumerable<string> participants)
     {
         // Of code that has failed the outcome tells only whether what it read holds; nothing takes effect.
-        var told = _failed is not null && outcome.Outcome == TransactionOutcome.Committed ? new OutcomeEffect(TransactionOutcome.Aborted, _failed) : outcome;
+        var told = _failed is not null && outcome.Outcome == TransactionOutcome.Committed
+            ? new OutcomeEffect(TransactionOutcome.Aborted, _failed)
+            : outcome;
         var events = new List<TransactionEvent> { new() { At = _begunAt, Kind = TransactionEventKind.Begun } };
         if (_askedAt is { } askedAt)
             events.Add(new TransactionEvent { At = askedAt, Kind = TransactionEventKind.Asked });

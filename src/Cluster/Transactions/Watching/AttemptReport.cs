@@ -7,4 +7,5 @@ namespace Cluster.Transactions.Watching;
 /// <param name="Participants">Who took part.</param>
 /// <param name="Events">What happened, as the coordinator saw it.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.AttemptReport")]
-internal sealed record AttemptReport([property: Id(0)] TransactionId Id, [property: Id(1)] string[] Participants, [property: Id(2)] TransactionEvent[] Events);
+internal sealed record AttemptReport(
+    [property: Id(0)] TransactionId Id, [property: Id(1)] string[] Participants, [property: Id(2)] TransactionEvent[] Events);

@@ -5,7 +5,8 @@ using Orleans.Runtime;
 namespace Cluster.Transactions.Watching;
 
 /// <summary>
-/// Keeps what the coordinators of a process tell: in a silo in its journal; a client sends it to a silo, from time to time and at no caller's cost. Safe for use by many threads at once.
+/// Keeps what the coordinators of a process tell: in a silo in its journal; a client sends it to a silo, from time to time and at no
+/// caller's cost. Safe for use by many threads at once.
 /// </summary>
 internal sealed class CoordinatorWatch : IDisposable
 {
@@ -31,7 +32,11 @@ internal sealed class CoordinatorWatch : IDisposable
         (_grains, _journal, _time, _logger) = (grains, journal, time, logger);
         _counts = journal?.Counts ?? new OutcomeCounts();
         if (journal is null)
-            _timer = time.CreateTimer(_ => _ = TellAsync(static (inspector, report) => inspector.ReportAsync(report)), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _timer = time.CreateTimer(
+                _ => _ = TellAsync(static (inspector, report) => inspector.ReportAsync(report)),
+                null,
+                Timeout.InfiniteTimeSpan,
+                Timeout.InfiniteTimeSpan);
     }
 
     public IGrainFactory Grains => _grains;

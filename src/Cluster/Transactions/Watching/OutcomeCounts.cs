@@ -4,7 +4,9 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Transactions.Watching;
 
-/// <summary>Counts how attempts end, for statistics and for the meter <c>Cluster.Transactions</c>. Safe for use by many threads at once.</summary>
+/// <summary>
+/// Counts how attempts end, for statistics and for the meter <c>Cluster.Transactions</c>. Safe for use by many threads at once.
+/// </summary>
 internal sealed class OutcomeCounts
 {
     public const string MeterName = "Cluster.Transactions";
@@ -92,6 +94,12 @@ internal sealed class OutcomeCounts
         var latency = new long[_latency.Length];
         for (var bucket = 0; bucket < latency.Length; bucket++)
             latency[bucket] = read(ref _latency[bucket]);
-        return new TransactionStatistics { Committed = read(ref _committed), Unknown = read(ref _unknown), Aborted = aborted, Latency = new DurationHistogram([.. latency]) };
+        return new TransactionStatistics
+        {
+            Committed = read(ref _committed),
+            Unknown = read(ref _unknown),
+            Aborted = aborted,
+            Latency = new DurationHistogram([.. latency]),
+        };
     }
 }

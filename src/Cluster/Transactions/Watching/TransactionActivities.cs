@@ -13,7 +13,8 @@ internal static class TransactionActivities
         ObserveAsync(isReadOnly ? "transaction read" : "transaction", "cluster.transaction.first", transaction, run);
 
     /// <summary>A declared transaction, by its type.</summary>
-    public static Task<TResult> ObserveDeclaredAsync<TResult>(string type, Func<Task<TResult>> run) => ObserveAsync("transaction declared", "cluster.transaction.type", type, run);
+    public static Task<TResult> ObserveDeclaredAsync<TResult>(string type, Func<Task<TResult>> run) =>
+        ObserveAsync("transaction declared", "cluster.transaction.type", type, run);
 
     private static async Task<TResult> ObserveAsync<TResult>(string name, string tag, string value, Func<Task<TResult>> run)
     {

@@ -3,7 +3,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Transactions.Watching;
 
 /// <summary>
-/// What a process has seen of transactions, the latest of them: for people, and nothing else rests on it. Safe for use by many threads at once.
+/// What a process has seen of transactions, the latest of them: for people, and nothing else rests on it. Safe for use by many threads at
+/// once.
 /// </summary>
 /// <param name="capacity">How many attempts are kept; 0 for none.</param>
 /// <param name="time">The clock.</param>
@@ -28,7 +29,8 @@ internal sealed class TransactionJournal(int capacity, TimeProvider time, string
 
     /// <summary>Notes what a participant of this process has seen.</summary>
     public void Saw(
-        TransactionId transaction, string participant, TransactionEventKind kind, string? item = null, IReadOnlyList<string>? waitsFor = null, AbortCause? cause = null)
+        TransactionId transaction, string participant, TransactionEventKind kind, string? item = null,
+        IReadOnlyList<string>? waitsFor = null, AbortCause? cause = null)
     {
         if (capacity == 0)
             return;
@@ -74,7 +76,10 @@ internal sealed class TransactionJournal(int capacity, TimeProvider time, string
         {
             return
             [
-                .. _order.Reverse().Take(MostSearched).Where(id => !(id.StartedAt < filter.From?.UtcTicks) && !(id.StartedAt >= filter.To?.UtcTicks)).Select(id => _entries[id].Mark(id.Name, filter)),
+                .. _order.Reverse()
+                    .Take(MostSearched)
+                    .Where(id => !(id.StartedAt < filter.From?.UtcTicks) && !(id.StartedAt >= filter.To?.UtcTicks))
+                    .Select(id => _entries[id].Mark(id.Name, filter)),
             ];
         }
     }
@@ -115,7 +120,8 @@ internal sealed class TransactionJournal(int capacity, TimeProvider time, string
         public void Add(TransactionEvent seen)
         {
             IsOver |= seen.Kind is TransactionEventKind.Committed or TransactionEventKind.Aborted;
-            if (_events.Count < MostEvents || (seen.Kind is TransactionEventKind.Committed or TransactionEventKind.Aborted && _events.Count < 2 * MostEvents))
+            if (_events.Count < MostEvents
+                || (seen.Kind is TransactionEventKind.Committed or TransactionEventKind.Aborted && _events.Count < 2 * MostEvents))
                 _events.Add(seen);
         }
 

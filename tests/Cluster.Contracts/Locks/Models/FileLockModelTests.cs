@@ -5,7 +5,10 @@ using CsCheck;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>The protocol of locks in a folder, file operation by file operation: processes are interleaved, stopped and killed before any of them, and their clocks drift.</summary>
+/// <summary>
+/// The protocol of locks in a folder, file operation by file operation: processes are interleaved, stopped and killed before any of them,
+/// and their clocks drift.
+/// </summary>
 public sealed class FileLockModelTests
 {
     private const int Processes = 3;
@@ -77,14 +80,17 @@ public sealed class FileLockModelTests
             strands);
     }
 
-    private static FileLockOwner Owner(int process) => new(new ProcessIdentity("host", "boot", "pid", process, 1), DateTimeOffset.UnixEpoch, Lease);
+    private static FileLockOwner Owner(int process) =>
+        new(new ProcessIdentity("host", "boot", "pid", process, 1), DateTimeOffset.UnixEpoch, Lease);
 
     /// <summary>The folder as it is.</summary>
     private sealed class Folder
     {
         public bool RenamesAreAtomic { get; init; } = true;
 
-        /// <summary>As with NFS, where a repeated request for a rename that was done fails, because there is nothing left to rename.</summary>
+        /// <summary>
+        /// As with NFS, where a repeated request for a rename that was done fails, because there is nothing left to rename.
+        /// </summary>
         public bool RepliesGetLost { get; init; }
 
         public HashSet<FileLockState> States { get; } = [FileLockState.New];

@@ -1,6 +1,9 @@
 namespace Cluster.Contracts.Locks;
 
-/// <summary>What a model's processes have been granted: a token is greater than all that were given before it was asked for, and no two are the same.</summary>
+/// <summary>
+/// What a model's processes have been granted: a token is greater than all that were given before it was asked for, and no two are the
+/// same.
+/// </summary>
 internal sealed class GrantsOfAModel
 {
     private readonly HashSet<long> _tokens = [];

@@ -3,8 +3,8 @@ using Cluster.Locks.RabbitMq;
 namespace Cluster.Contracts.Locks;
 
 /// <summary>
-/// What the protocol believes of a broker and of the way to it: one durable queue with a single active consumer, connections whose two directions keep their order and take their time,
-/// and which the broker may close while the client still has something to read.
+/// What the protocol believes of a broker and of the way to it: one durable queue with a single active consumer, connections whose two
+/// directions keep their order and take their time, and which the broker may close while the client still has something to read.
 /// </summary>
 internal sealed class ModelBroker
 {
@@ -48,7 +48,10 @@ internal sealed class ModelBroker
         Deliver();
     }
 
-    /// <summary>The broker closes a connection, as when its client was silent for too long: what the client has not acknowledged goes back to its place.</summary>
+    /// <summary>
+    /// The broker closes a connection, as when its client was silent for too long: what the client has not acknowledged goes back to its
+    /// place.
+    /// </summary>
     public void Cut(ModelConnection connection)
     {
         connection.IsCut = true;
@@ -59,7 +62,8 @@ internal sealed class ModelBroker
     }
 
     /// <summary>
-    /// The nodes of the broker were cut off from each other: the next consumer is served, and the former is told nothing and waits behind the others, as with quorum queues.
+    /// The nodes of the broker were cut off from each other: the next consumer is served, and the former is told nothing and waits behind
+    /// the others, as with quorum queues.
     /// </summary>
     public void ServeTheNext()
     {

@@ -3,14 +3,17 @@ using Cluster.Locks.RabbitMq;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>A client of the model, which does as <see cref="LockChannel"/> does: a confirmation is waited for before the next delivery is looked at.</summary>
+/// <summary>
+/// A client of the model, which does as <see cref="LockChannel"/> does: a confirmation is waited for before the next delivery is looked at.
+/// </summary>
 /// <param name="consuming">Where it is served.</param>
 /// <param name="publishing">Where it publishes: the same connection, or one that outlives the attempt.</param>
 /// <param name="turn">The attempt.</param>
 /// <param name="strand">The process.</param>
 /// <param name="hasMessages">The queue had messages when it was declared.</param>
 /// <param name="patience">After how many steps it looks again. As leases do, it differs among clients.</param>
-internal sealed class ModelClient(ModelConnection consuming, ModelConnection publishing, ModelTurn turn, Strand strand, bool hasMessages, int patience)
+internal sealed class ModelClient(
+    ModelConnection consuming, ModelConnection publishing, ModelTurn turn, Strand strand, bool hasMessages, int patience)
 {
     private const int StepsOfHolding = 12;
     private readonly Queue<(TurnMessage Message, ulong Tag, bool IsRedelivered)> _deliveries = new();
@@ -47,7 +50,8 @@ internal sealed class ModelClient(ModelConnection consuming, ModelConnection pub
             // What can't be published is not, and the lock is held all the same.
             if (step % 3 == 0 && !Do(turn.WhileHeld[step / 3 % turn.WhileHeld.Count]()) && consuming.IsCut)
                 return;
-            if (!Read() || (_deliveries.TryDequeue(out var delivery) && !Do(turn.Deliver(delivery.Message, delivery.Tag, delivery.IsRedelivered))))
+            if (!Read()
+                || (_deliveries.TryDequeue(out var delivery) && !Do(turn.Deliver(delivery.Message, delivery.Tag, delivery.IsRedelivered))))
                 return;
             if (turn.State() == TurnState.Overtaken)
                 return;
@@ -93,7 +97,9 @@ internal sealed class ModelClient(ModelConnection consuming, ModelConnection pub
         return true;
     }
 
-    /// <summary>Reads one thing, if there is one; false when the connection that serves it is closed and everything before it has been read.</summary>
+    /// <summary>
+    /// Reads one thing, if there is one; false when the connection that serves it is closed and everything before it has been read.
+    /// </summary>
     private bool Read()
     {
         ModelConnection[] ways = strand.Step() % 2 == 0 ? [consuming, publishing] : [publishing, consuming];

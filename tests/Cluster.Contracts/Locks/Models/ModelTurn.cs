@@ -4,7 +4,9 @@ namespace Cluster.Contracts.Locks;
 
 /// <summary>An attempt to take a lock in the model: of today's programs, or of those of cb6f639.</summary>
 /// <param name="Knock">What wakes the first who ever comes.</param>
-/// <param name="KnocksFirst">The knock is confirmed before the consumer is registered, if the queue is empty, and not sent after it in any case.</param>
+/// <param name="KnocksFirst">
+/// The knock is confirmed before the consumer is registered, if the queue is empty, and not sent after it in any case.
+/// </param>
 /// <param name="State">How far it is.</param>
 /// <param name="Token">Its token.</param>
 /// <param name="Deliver">Something was delivered.</param>
@@ -32,6 +34,7 @@ internal sealed record ModelTurn(
     public static ModelTurn Released()
     {
         var turn = new ReleasedTokenTurn(Guid.NewGuid());
-        return new ModelTurn(turn.Knock, false, () => turn.State, () => turn.Token, turn.Deliver, turn.Confirmed, () => TurnStep.None, [turn.Refresh]);
+        return new ModelTurn(
+            turn.Knock, false, () => turn.State, () => turn.Token, turn.Deliver, turn.Confirmed, () => TurnStep.None, [turn.Refresh]);
     }
 }

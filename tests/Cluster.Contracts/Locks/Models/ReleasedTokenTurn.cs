@@ -3,8 +3,8 @@ using Cluster.Locks.RabbitMq;
 namespace Cluster.Contracts.Locks;
 
 /// <summary>
-/// <see cref="TokenTurn"/> as the commit cb6f639 has it, which is released: programs with it use the same locks as those of today. It sends and receives on one connection,
-/// and holds when its token is confirmed.
+/// <see cref="TokenTurn"/> as the commit cb6f639 has it, which is released: programs with it use the same locks as those of today. It sends
+/// and receives on one connection, and holds when its token is confirmed.
 /// </summary>
 internal sealed class ReleasedTokenTurn(Guid me)
 {

@@ -4,7 +4,9 @@ using CsCheck;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>The protocol of locks in shared memory, word by word: processes are interleaved and killed before any access to memory.</summary>
+/// <summary>
+/// The protocol of locks in shared memory, word by word: processes are interleaved and killed before any access to memory.
+/// </summary>
 public sealed class SharedLockModelTests
 {
     private const int Processes = 3;
@@ -16,7 +18,8 @@ public sealed class SharedLockModelTests
 
     [Fact]
     public void SharedLock_InterleavedWithoutKills_GivesEveryProcessItsTurns() =>
-        Schedule.Any.Sample(choices => Assert.Equal(Processes * Rounds, Run(choices, killsPerHundred: 0, isAtomic: true)), iter: Schedule.Times(100));
+        Schedule.Any.Sample(
+            choices => Assert.Equal(Processes * Rounds, Run(choices, killsPerHundred: 0, isAtomic: true)), iter: Schedule.Times(100));
 
     /// <summary>The check finds what it is for: memory whose compare-and-swap is a read and a write.</summary>
     [Fact]
@@ -27,7 +30,9 @@ public sealed class SharedLockModelTests
     public void Queue_OfThreeWhoCameOneAfterTheOther_IsServedInThatOrder()
     {
         var words = new long[SharedLockWord.Page];
-        var locks = new[] { 1L, 2, 3 }.Select(session => new SharedLock(new Words(words, null, isAtomic: true), session, _ => true, floor: 0)).ToArray();
+        var locks = new[] { 1L, 2, 3 }
+            .Select(session => new SharedLock(new Words(words, null, isAtomic: true), session, _ => true, floor: 0))
+            .ToArray();
         var entries = locks.Select(l => l.Enqueue()!.Value).ToArray();
 
         for (var i = 0; i < locks.Length; i++)
@@ -75,7 +80,8 @@ public sealed class SharedLockModelTests
         words[SharedLockWord.Token] = 7;
         words[SharedLockWord.Holder] = 3;
 
-        Assert.Equal((1L << 40) + 1, new SharedLock(new Words(words, null, isAtomic: true), 9, session => session == 9, floor: 1L << 40).TryTake());
+        Assert.Equal(
+            (1L << 40) + 1, new SharedLock(new Words(words, null, isAtomic: true), 9, session => session == 9, floor: 1L << 40).TryTake());
     }
 
     private static int Run((int Strand, int Fate, int Dice)[] choices, int killsPerHundred, bool isAtomic)
@@ -89,7 +95,8 @@ public sealed class SharedLockModelTests
             var process = i;
             strands[i] = new Strand(strand =>
             {
-                var protocol = new SharedLock(new Words(words, strand, isAtomic), process + 1, session => !strands[session - 1].IsKilled, floor: 0);
+                var protocol = new SharedLock(
+                    new Words(words, strand, isAtomic), process + 1, session => !strands[session - 1].IsKilled, floor: 0);
                 for (var round = 0; round < Rounds; round++)
                 {
                     var newest = grants.Newest;

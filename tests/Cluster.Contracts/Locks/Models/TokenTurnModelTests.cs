@@ -5,7 +5,8 @@ using CsCheck;
 namespace Cluster.Contracts.Locks;
 
 /// <summary>
-/// The protocol of locks at a broker, message by message: clients are interleaved and killed, connections are closed under them, and the broker restarts.
+/// The protocol of locks at a broker, message by message: clients are interleaved and killed, connections are closed under them, and the
+/// broker restarts.
 /// </summary>
 public sealed class TokenTurnModelTests
 {
@@ -67,7 +68,10 @@ public sealed class TokenTurnModelTests
         Assert.Equal([1ul, 3], turn.Confirmed(token.Value).Acknowledge!);
     }
 
-    /// <summary>Its own probe can have gone to a consumer that was served in between. Were the queue empty then, and the attempt ended, nothing would wake the next consumer.</summary>
+    /// <summary>
+    /// Its own probe can have gone to a consumer that was served in between. Were the queue empty then, and the attempt ended, nothing
+    /// would wake the next consumer.
+    /// </summary>
     [Fact]
     public void Deliver_BeforeTheLockIsHeld_AcknowledgesNothing()
     {
@@ -93,7 +97,8 @@ public sealed class TokenTurnModelTests
         var probe = turn.Deliver(token, 3, isRedelivered: true).Publish!.Value;
         turn.Deliver(new TurnMessage(TurnMessageKind.Token, Guid.NewGuid(), 5), 4, true);
 
-        Assert.Equal((TurnMessageKind.Token, 6), turn.Deliver(probe, 5, false).Publish is { } raised ? (raised.Kind, raised.Token) : default);
+        Assert.Equal(
+            (TurnMessageKind.Token, 6), turn.Deliver(probe, 5, false).Publish is { } raised ? (raised.Kind, raised.Token) : default);
     }
 
     [Fact]
@@ -151,7 +156,10 @@ public sealed class TokenTurnModelTests
     [InlineData("Toke 0123456789abcdef0123456789abcdef 7 0")]
     [InlineData("Token 0123456789abcdef0123456789abcdef -7 0")]
     public void Read_OfAMessageThatIsNoneOfOurs_SaysWhatItShouldBe(string body) =>
-        Assert.Contains("KIND SENDER TOKEN COPY", Assert.Throws<FormatException>(() => TurnMessage.Read(System.Text.Encoding.ASCII.GetBytes(body))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "KIND SENDER TOKEN COPY",
+            Assert.Throws<FormatException>(() => TurnMessage.Read(System.Text.Encoding.ASCII.GetBytes(body))).Message,
+            StringComparison.Ordinal);
 
     private static void Run((int Strand, int Fate, int Dice)[] choices, ModelBroker broker, int released = 0, bool isDivided = false)
     {
@@ -172,7 +180,9 @@ public sealed class TokenTurnModelTests
                     if (publishing.IsCut)
                         publishing = Connect(strand);
                     var turn = client < released ? ModelTurn.Released() : ModelTurn.Today();
-                    var work = new ModelClient(connection, client < released ? connection : publishing, turn, strand, broker.HasMessages, patience: 100 * (client + 1));
+                    var work = new ModelClient(
+                        connection, client < released ? connection : publishing, turn, strand, broker.HasMessages, patience: 100 * (client
+                        + 1));
                     if (work.Take())
                     {
                         grants.Add(turn.Token(), newest);
@@ -208,7 +218,8 @@ public sealed class TokenTurnModelTests
                     broker.ServeTheNext();
                 for (var request = 0; request < dice % 4 + (isOver ? 1 : 0) && open.Count > 0; request++)
                     broker.Serve(open[(dice + request) % open.Count]);
-                GrantsOfAModel.AtMostOne(held.Where((connection, i) => connection is { IsCut: false } && !strands[i].IsKilled && (!isDivided || broker.Serves(connection))).Count());
+                GrantsOfAModel.AtMostOne(held.Where((connection, i) =>
+                    connection is { IsCut: false } && !strands[i].IsKilled && (!isDivided || broker.Serves(connection))).Count());
             },
             strands);
 

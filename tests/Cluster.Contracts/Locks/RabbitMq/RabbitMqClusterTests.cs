@@ -37,10 +37,12 @@ public sealed class RabbitMqClusterTests : IAsyncLifetime
         var held = await there.CreateLock("home").AcquireAsync(Patience, Cancellation);
 
         await second.KillAsync();
-        var thrown = await Assert.ThrowsAsync<ClusterUnreachableException>(async () => await locks.CreateLock("home").TryAcquireAsync(TimeSpan.FromSeconds(2), Cancellation));
+        var thrown = await Assert.ThrowsAsync<ClusterUnreachableException>(
+            async () => await locks.CreateLock("home").TryAcquireAsync(TimeSpan.FromSeconds(2), Cancellation));
 
         // RabbitMQ 4 keeps the request for a minute before it says so.
-        Assert.Contains(_first.Version < 4 ? "is down or inaccessible" : "the nodes of the queue", thrown.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            _first.Version < 4 ? "is down or inaccessible" : "the nodes of the queue", thrown.Message, StringComparison.Ordinal);
         var waiting = locks.CreateLock("home").AcquireAsync(Patience + RabbitMqServer.StartPatience, Cancellation).AsTask();
         await second.StartAsync();
 
@@ -72,7 +74,8 @@ public sealed class RabbitMqClusterTests : IAsyncLifetime
         await using var locks = new RabbitMqLocks(_first!.Address, Replicated);
         await (await locks.CreateLock("cut").AcquireAsync(Patience, Cancellation)).DisposeAsync();
         var second = await StartAnotherNodeAsync();
-        await using var there = new RabbitMqLocks(second.Address, new RabbitMqLocksOptions { Replicated = true, Lease = TimeSpan.FromSeconds(2) });
+        await using var there = new RabbitMqLocks(
+            second.Address, new RabbitMqLocksOptions { Replicated = true, Lease = TimeSpan.FromSeconds(2) });
         var held = await there.CreateLock("cut").AcquireAsync(Patience, Cancellation);
         var waiting = locks.CreateLock("cut").AcquireAsync(Patience, Cancellation).AsTask();
 
@@ -93,9 +96,11 @@ public sealed class RabbitMqClusterTests : IAsyncLifetime
         await _first.KillAsync();
         _first.LoseQueues();
         await _first.StartAsync();
-        await _first.ControlAsync("eval", "application:set_env(kernel, net_ticktime, 1)."); // it refuses messages after five seconds more than that
+        // it refuses messages after five seconds more than that
+        await _first.ControlAsync("eval", "application:set_env(kernel, net_ticktime, 1).");
 
-        var thrown = await Assert.ThrowsAsync<ClusterUnreachableException>(async () => await locks.CreateLock("forgotten").AcquireAsync(TimeSpan.FromSeconds(15), Cancellation));
+        var thrown = await Assert.ThrowsAsync<ClusterUnreachableException>(
+            async () => await locks.CreateLock("forgotten").AcquireAsync(TimeSpan.FromSeconds(15), Cancellation));
 
         var queue = new RabbitMqLocksOptions().QueuePrefix + Cluster.Locks.Local.LockFileName.Of("forgotten");
         Assert.Contains($"The queue {queue} takes no messages", thrown.Message, StringComparison.Ordinal);

@@ -9,8 +9,10 @@ namespace Cluster.Contracts.Locks;
 /// <summary>Queues of either type, and the programs of cb6f639, which declare what the constants here say.</summary>
 public sealed partial class RabbitMqLockTests
 {
-    private static readonly Dictionary<string, object?> ReleasedClassic = new() { ["x-single-active-consumer"] = true, ["x-queue-type"] = "classic" };
-    private static readonly Dictionary<string, object?> ReleasedReplicated = new() { ["x-single-active-consumer"] = true, ["x-queue-type"] = "quorum" };
+    private static readonly Dictionary<string, object?> ReleasedClassic =
+        new() { ["x-single-active-consumer"] = true, ["x-queue-type"] = "classic" };
+    private static readonly Dictionary<string, object?> ReleasedReplicated =
+        new() { ["x-single-active-consumer"] = true, ["x-queue-type"] = "quorum" };
 
     [Theory]
     [InlineData(false)]
@@ -20,8 +22,11 @@ public sealed partial class RabbitMqLockTests
         var arguments = wasReplicated ? ReleasedReplicated : ReleasedClassic;
         await using var connection = await ConnectAsync();
         await using var channel = await connection.CreateChannelAsync(new CreateChannelOptions(true, true), Cancellation);
-        await channel.QueueDeclareAsync(Queue, durable: true, exclusive: false, autoDelete: false, arguments, cancellationToken: Cancellation);
-        await channel.BasicPublishAsync("", Queue, true, new BasicProperties { Persistent = true }, Encoding.ASCII.GetBytes($"Token {Guid.NewGuid():N} 41 0"), Cancellation);
+        await channel.QueueDeclareAsync(
+            Queue, durable: true, exclusive: false, autoDelete: false, arguments, cancellationToken: Cancellation);
+        await channel.BasicPublishAsync(
+            "", Queue, true, new BasicProperties { Persistent = true }, Encoding.ASCII.GetBytes($"Token {Guid.NewGuid():N} 41 0"),
+            Cancellation);
         var mine = await LockAsync();
 
         for (var token = 42; token < 45; token++)
@@ -30,7 +35,8 @@ public sealed partial class RabbitMqLockTests
             Assert.Equal(token, held.FencingToken);
         }
 
-        await channel.QueueDeclareAsync(Queue, durable: true, exclusive: false, autoDelete: false, arguments, cancellationToken: Cancellation);
+        await channel.QueueDeclareAsync(
+            Queue, durable: true, exclusive: false, autoDelete: false, arguments, cancellationToken: Cancellation);
     }
 
     [Theory]
@@ -59,7 +65,8 @@ public sealed partial class RabbitMqLockTests
             await using var connection = await ConnectAsync();
             await using var channel = await connection.CreateChannelAsync(cancellationToken: Cancellation);
             var refused = await Assert.ThrowsAsync<OperationInterruptedException>(
-                () => channel.QueueDeclareAsync(Queue, durable: true, exclusive: false, autoDelete: false, ReleasedClassic, cancellationToken: Cancellation));
+                () => channel.QueueDeclareAsync(
+                    Queue, durable: true, exclusive: false, autoDelete: false, ReleasedClassic, cancellationToken: Cancellation));
             Assert.Equal((ushort?)406, refused.ShutdownReason?.ReplyCode);
         }
 
@@ -68,8 +75,8 @@ public sealed partial class RabbitMqLockTests
     }
 
     /// <summary>
-    /// RabbitMQ 4 wants to be told that a quorum queue returns messages without a limit. A queue that RabbitMQ 3 made was declared without, and the broker refuses a declaration that
-    /// differs.
+    /// RabbitMQ 4 wants to be told that a quorum queue returns messages without a limit. A queue that RabbitMQ 3 made was declared without,
+    /// and the broker refuses a declaration that differs.
     /// </summary>
     [Fact]
     public async Task OpenAsync_ReplicatedQueueFromBeforeTheUpgradeToRabbitMq4_TakesItAsItIs()
@@ -77,7 +84,8 @@ public sealed partial class RabbitMqLockTests
         await using var broker = new Broker(Setting.Broker.Address, TimeSpan.FromSeconds(10));
         await using var connection = await ConnectAsync();
         await using var channel = await connection.CreateChannelAsync(cancellationToken: Cancellation);
-        await channel.QueueDeclareAsync(Queue, durable: true, exclusive: false, autoDelete: false, ReleasedReplicated, cancellationToken: Cancellation);
+        await channel.QueueDeclareAsync(
+            Queue, durable: true, exclusive: false, autoDelete: false, ReleasedReplicated, cancellationToken: Cancellation);
 
         var opened = await new LockQueues(isQuorum: null, NullLogger.Instance, isVersion4: true).OpenAsync(broker.Holding, Queue);
 
@@ -112,5 +120,6 @@ public sealed partial class RabbitMqLockTests
 
     private string Queue => new RabbitMqLocksOptions().QueuePrefix + Cluster.Locks.Local.LockFileName.Of(Name);
 
-    private Task<IConnection> ConnectAsync() => new ConnectionFactory { Uri = Setting.Broker.Address, AutomaticRecoveryEnabled = false }.CreateConnectionAsync(Cancellation);
+    private Task<IConnection> ConnectAsync() =>
+        new ConnectionFactory { Uri = Setting.Broker.Address, AutomaticRecoveryEnabled = false }.CreateConnectionAsync(Cancellation);
 }

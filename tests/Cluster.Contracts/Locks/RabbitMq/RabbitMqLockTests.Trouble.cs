@@ -24,7 +24,8 @@ public sealed partial class RabbitMqLockTests
         Setting.Broker.Signal("STOP");
         try
         {
-            Assert.Null(await locks.CreateLock(Name).TryAcquireAsync(TimeSpan.FromSeconds(1), Cancellation).AsTask().WaitAsync(Late, Cancellation));
+            Assert.Null(
+                await locks.CreateLock(Name).TryAcquireAsync(TimeSpan.FromSeconds(1), Cancellation).AsTask().WaitAsync(Late, Cancellation));
         }
         finally
         {
@@ -62,7 +63,8 @@ public sealed partial class RabbitMqLockTests
     [InlineData(true)]
     public async Task Holder_BrokerOutOfMemory_KeepsItsLock_AndOthersLearnWhyTheyGetNone(bool isReplicated)
     {
-        await using var locks = new RabbitMqLocks(Setting.Broker.Address, new RabbitMqLocksOptions { Lease = ShortLease, Replicated = isReplicated });
+        await using var locks = new RabbitMqLocks(
+            Setting.Broker.Address, new RabbitMqLocksOptions { Lease = ShortLease, Replicated = isReplicated });
         var held = await locks.CreateLock(Name).AcquireAsync(Patience, Cancellation);
 
         await Setting.Broker.ControlAsync("set_vm_memory_high_watermark", "0");
@@ -124,7 +126,8 @@ public sealed partial class RabbitMqLockTests
     {
         await using var locks = new RabbitMqLocks(new Uri(Setting.Broker.Address, "nowhere"));
 
-        var thrown = await Assert.ThrowsAsync<ClusterException>(async () => await locks.CreateLock(Name).AcquireAsync(Patience, Cancellation));
+        var thrown = await Assert.ThrowsAsync<ClusterException>(
+            async () => await locks.CreateLock(Name).AcquireAsync(Patience, Cancellation));
 
         Assert.Contains("nowhere", thrown.Message, StringComparison.Ordinal);
     }

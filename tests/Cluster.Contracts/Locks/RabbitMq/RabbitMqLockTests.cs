@@ -23,7 +23,9 @@ public sealed partial class RabbitMqLockTests(RabbitMqLockTests.Provider setting
 
         await using var next = await waiting;
         if (next.FencingToken <= held.FencingToken)
-            Assert.Fail($"The token {next.FencingToken} came after {held.FencingToken}. The broker's log says which queues and messages it recovered:\n{await Setting.Broker.LogAsync()}");
+            Assert.Fail(
+                $"The token {next.FencingToken} came after {held.FencingToken}. "
+                + $"The broker's log says which queues and messages it recovered:\n{await Setting.Broker.LogAsync()}");
     }
 
     public class Provider : LockProviderSetting
@@ -36,7 +38,8 @@ public sealed partial class RabbitMqLockTests(RabbitMqLockTests.Provider setting
 
         protected virtual RabbitMqLocksOptions Options => new();
 
-        protected override IReadOnlyList<string> Arguments => ["--provider", "rabbitmq", "--at", _broker!.Address.AbsoluteUri, "--replicated", $"{Options.Replicated}"];
+        protected override IReadOnlyList<string> Arguments =>
+            ["--provider", "rabbitmq", "--at", _broker!.Address.AbsoluteUri, "--replicated", $"{Options.Replicated}"];
 
         public override async ValueTask InitializeAsync()
         {
@@ -44,7 +47,8 @@ public sealed partial class RabbitMqLockTests(RabbitMqLockTests.Provider setting
             WhyNot = _broker is null ? RabbitMqServer.WhyNot : null;
         }
 
-        public override ValueTask<IFencedLockProvider> OpenAsync(TimeProvider? time = null) => new(new RabbitMqLocks(_broker!.Address, Options, time));
+        public override ValueTask<IFencedLockProvider> OpenAsync(TimeProvider? time = null) =>
+            new(new RabbitMqLocks(_broker!.Address, Options, time));
 
         public override async ValueTask DisposeAsync()
         {

@@ -7,12 +7,13 @@ using RabbitMQ.Client.Exceptions;
 namespace Cluster.Contracts.Locks;
 
 /// <summary>
-/// A RabbitMQ broker of the tests' own: on free ports of loopback, with its data in a temporary folder, and with a port mapper of its own, so that it has nothing to do with a broker
-/// that the machine runs as a service.
+/// A RabbitMQ broker of the tests' own: on free ports of loopback, with its data in a temporary folder, and with a port mapper of its own,
+/// so that it has nothing to do with a broker that the machine runs as a service.
 /// </summary>
 internal sealed class RabbitMqServer : IAsyncDisposable
 {
-    public const string WhyNot = "rabbitmq-server is not installed here; install the package rabbitmq-server, or name another broker's program in CLUSTER_RABBITMQ, to run this test.";
+    public const string WhyNot = "rabbitmq-server is not installed here; "
+        + "install the package rabbitmq-server, or name another broker's program in CLUSTER_RABBITMQ, to run this test.";
 
     /// <summary>It compiles much as it starts: some seconds on a machine that does nothing else.</summary>
     public static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(3);
@@ -48,7 +49,8 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         {
             // An Erlang that was installed with this broker comes first.
             var besideTheBroker = Path.Combine(server.Folder, "epmd");
-            server._mapper = Run(File.Exists(besideTheBroker) ? besideTheBroker : "epmd", ["-port", server.Text(1), "-address", "127.0.0.1"], []);
+            server._mapper = Run(
+                File.Exists(besideTheBroker) ? besideTheBroker : "epmd", ["-port", server.Text(1), "-address", "127.0.0.1"], []);
             await server.StartAsync();
             return server;
         }
@@ -77,7 +79,8 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         [
             $"channel_max = {ChannelsPerConnection}",
             "cluster_formation.peer_discovery_backend = classic_config",
-            .. new[] { _first, this }.Distinct().Select((node, i) => string.Create(CultureInfo.InvariantCulture, $"cluster_formation.classic_config.nodes.{i + 1} = {node.Name}")),
+            .. new[] { _first, this }.Distinct().Select(
+                (node, i) => string.Create(CultureInfo.InvariantCulture, $"cluster_formation.classic_config.nodes.{i + 1} = {node.Name}")),
         ]);
         _server = Run(_file, [], new(Surroundings)
         {
@@ -94,7 +97,8 @@ internal sealed class RabbitMqServer : IAsyncDisposable
             ["RABBITMQ_ENABLED_PLUGINS_FILE"] = plugins,
             ["RABBITMQ_CONFIG_FILE"] = configuration,
             ["RABBITMQ_CONF_ENV_FILE"] = _folder.File("none"),
-            ["RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS"] = "-kernel inet_dist_use_interface {127,0,0,1} +S 2:2 +sbwt none +sbwtdcpu none +sbwtdio none",
+            ["RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS"] =
+                "-kernel inet_dist_use_interface {127,0,0,1} +S 2:2 +sbwt none +sbwtdcpu none +sbwtdio none",
         });
         var began = Stopwatch.GetTimestamp();
         while (!await AnswersAsync())
@@ -113,8 +117,14 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         _server = null;
     }
 
-    /// <summary>Has the broker write down which queues it has. By itself it does so only some moments after a queue was declared, and docs/lock-providers.md says what a crash before then does.</summary>
-    /// <remarks>RabbitMQ 3 syncs Mnesia's log before Mnesia has logged that the declaration is committed. That entry can stay in a buffer for two seconds.</remarks>
+    /// <summary>
+    /// Has the broker write down which queues it has. By itself it does so only some moments after a queue was declared, and
+    /// docs/lock-providers.md says what a crash before then does.
+    /// </summary>
+    /// <remarks>
+    /// RabbitMQ 3 syncs Mnesia's log before Mnesia has logged that the declaration is committed. That entry can stay in a buffer for two
+    /// seconds.
+    /// </remarks>
     public Task SaveQueuesAsync() => ControlAsync("eval", Version < 4
         ? "ok = mnesia_recover:sync(), ok = mnesia:sync_log()."
         : "#{names := #{directory_rev := Queues}} = ra_system:fetch(quorum_queues), ok = dets:sync(Queues).");
@@ -141,7 +151,8 @@ internal sealed class RabbitMqServer : IAsyncDisposable
     public async Task<string> LogAsync()
     {
         var lines = File.Exists(_folder.File("broker.log")) ? await File.ReadAllLinesAsync(_folder.File("broker.log")) : [];
-        return string.Join('\n', lines.Where(line => !line.Contains("Feature flag", StringComparison.Ordinal) && !line.Contains("boot step", StringComparison.Ordinal)).TakeLast(40));
+        return string.Join('\n', lines.Where(line => !line.Contains("Feature flag", StringComparison.Ordinal)
+            && !line.Contains("boot step", StringComparison.Ordinal)).TakeLast(40));
     }
 
     public async ValueTask DisposeAsync()
@@ -175,10 +186,15 @@ internal sealed class RabbitMqServer : IAsyncDisposable
     private static string? FindProgram()
     {
         if (Environment.GetEnvironmentVariable("CLUSTER_RABBITMQ") is { Length: > 0 } named)
-            return File.Exists(named) ? Path.GetFullPath(named) : throw new FileNotFoundException($"CLUSTER_RABBITMQ should name the program rabbitmq-server of a broker. There is no file {named}.");
+            return File.Exists(named)
+                ? Path.GetFullPath(named)
+                : throw new FileNotFoundException(
+                    $"CLUSTER_RABBITMQ should name the program rabbitmq-server of a broker. There is no file {named}.");
 
         // Debian's command in the path changes the user; the broker's own script, which it calls, does not.
-        return (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Select(folder => Path.Combine(folder, "rabbitmq-server"))
+        return (Environment.GetEnvironmentVariable("PATH") ?? "")
+            .Split(Path.PathSeparator)
+            .Select(folder => Path.Combine(folder, "rabbitmq-server"))
             .Prepend("/usr/lib/rabbitmq/bin/rabbitmq-server").FirstOrDefault(File.Exists);
     }
 
@@ -201,8 +217,10 @@ internal sealed class RabbitMqServer : IAsyncDisposable
             throw new InvalidOperationException($"The broker ended as it started:\n{await LogAsync()}");
         try
         {
-            await using var connection = await new ConnectionFactory { Uri = Address, AutomaticRecoveryEnabled = false }.CreateConnectionAsync();
-            Version = int.Parse(Encoding.UTF8.GetString((byte[])connection.ServerProperties!["version"]!).Split('.')[0], CultureInfo.InvariantCulture);
+            await using var connection = await new ConnectionFactory { Uri = Address, AutomaticRecoveryEnabled = false }
+                .CreateConnectionAsync();
+            Version = int.Parse(
+                Encoding.UTF8.GetString((byte[])connection.ServerProperties!["version"]!).Split('.')[0], CultureInfo.InvariantCulture);
             return true;
         }
         catch (BrokerUnreachableException)

@@ -91,14 +91,19 @@ internal sealed class EventualSilo : ISimulatedProcess
         Tick();
     });
 
-    /// <summary>Writes what is merged to the journal, and sends what is said when that is durable; what was changed here may wait for the next tick.</summary>
+    /// <summary>
+    /// Writes what is merged to the journal, and sends what is said when that is durable; what was changed here may wait for the next tick.
+    /// </summary>
     private void Flush(bool withNews)
     {
-        Flush(withNews, nameof(Registers), Registers, silo => silo.Registers, state => _clock.TryWitness(state.Version.At), (silo, state) => silo._clock.TryWitness(state.Version.At));
+        Flush(withNews, nameof(Registers), Registers, silo => silo.Registers, state => _clock.TryWitness(state.Version.At), (silo, state) =>
+            silo._clock.TryWitness(state.Version.At));
         Flush(withNews, nameof(Counters), Counters, silo => silo.Counters, _ => { }, (_, _) => { });
     }
 
-    private void Flush<T>(bool withNews, string kind, ConvergentReplica<T> replica, Func<EventualSilo, ConvergentReplica<T>> same, Action<T> seen, Action<EventualSilo, T> seenAgain)
+    private void Flush<T>(
+        bool withNews, string kind, ConvergentReplica<T> replica, Func<EventualSilo, ConvergentReplica<T>> same, Action<T> seen,
+        Action<EventualSilo, T> seenAgain)
         where T : class, IConvergent<T>
     {
         var (merged, messages) = replica.Take(withNews);

@@ -20,7 +20,8 @@ public sealed class EventualSimulationTests(ITestOutputHelper output)
     [InlineData(EventualFault.SendsBeforeSync, "")]
     internal void PlantedFault_IsFound(EventualFault fault, string symptom)
     {
-        var found = Seeds.FindFailure(3000, world => EventualWorld.Run(world, fault), failure => failure.Message.Contains(symptom, StringComparison.Ordinal));
+        var found = Seeds.FindFailure(
+            3000, world => EventualWorld.Run(world, fault), failure => failure.Message.Contains(symptom, StringComparison.Ordinal));
         output.WriteLine($"{fault}: seed {found?.Seed}, {found?.Failure.Message}");
         Assert.NotNull(found);
     }

@@ -4,7 +4,9 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Registers.Eventual;
 
-/// <summary>Silos with drifting clocks, sessions, and everything that goes wrong; when it is mended all replicas must come to agree.</summary>
+/// <summary>
+/// Silos with drifting clocks, sessions, and everything that goes wrong; when it is mended all replicas must come to agree.
+/// </summary>
 internal sealed class EventualWorld
 {
     private static readonly TimeSpan Trouble = TimeSpan.FromSeconds(1);
@@ -54,7 +56,8 @@ internal sealed class EventualWorld
         var count = 3 + random.Next(3);
         for (var index = 1; index <= count; index++)
         {
-            var node = World.AddNode($"silo-{index}", new ClockDrift(TimeSpan.FromMilliseconds(random.Next(400)), random.Next(2000) - 1000));
+            var node = World.AddNode(
+                $"silo-{index}", new ClockDrift(TimeSpan.FromMilliseconds(random.Next(400)), random.Next(2000) - 1000));
             Silos.Add(node.Name, node);
             _journals.Add(node.Name, new SimulatedJournal<Action<EventualSilo>>(World));
         }
@@ -154,7 +157,8 @@ internal sealed class EventualWorld
         var first = store(silos[0]).Registers.ToDictionary();
         foreach (var other in silos.Skip(1).Select(silo => store(silo).Registers.ToDictionary()))
         {
-            if (first.Count != other.Count || first.Any(register => !other.TryGetValue(register.Key, out var state) || value(state) != value(register.Value)))
+            if (first.Count != other.Count
+                || first.Any(register => !other.TryGetValue(register.Key, out var state) || value(state) != value(register.Value)))
                 throw new SimulationFailedException("The trees of two replicas agree and their values do not.");
         }
     }

@@ -6,8 +6,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Registers.Eventual;
 
 /// <summary>
-/// A client that reads and writes wherever it happens to be connected, with its token alone to hold its view together, and that checks what it is
-/// told against what it remembers itself.
+/// A client that reads and writes wherever it happens to be connected, with its token alone to hold its view together, and that checks what
+/// it is told against what it remembers itself.
 /// </summary>
 internal sealed class Session
 {
@@ -68,7 +68,8 @@ internal sealed class Session
             default:
                 var amount = World.Random.Next(5) + 1;
                 _world.Attempted += amount;
-                // The increment counts even if its acknowledgement comes after the client gave up: only the sum of all is known to be a bound.
+                // The increment counts even if its acknowledgement comes after the client gave up: only the sum of all is known to be a
+                // bound.
                 silo.Add(register, amount, () =>
                 {
                     _world.Counted += amount;
@@ -88,9 +89,11 @@ internal sealed class Session
         }
 
         if (state.Version < _read.GetValueOrDefault(register))
-            throw new SimulationFailedException($"Session {_number} read {register} at {state.Version} after {_read[register]}: reads are not monotonic.");
+            throw new SimulationFailedException(
+                $"Session {_number} read {register} at {state.Version} after {_read[register]}: reads are not monotonic.");
         if (state.Version < _written.GetValueOrDefault(register))
-            throw new SimulationFailedException($"Session {_number} read {register} at {state.Version} after writing {_written[register]}: it does not read its writes.");
+            throw new SimulationFailedException(
+                $"Session {_number} read {register} at {state.Version} after writing {_written[register]}: it does not read its writes.");
         _read[register] = state.Version;
         Saw(register, state.Version);
     }
@@ -99,9 +102,11 @@ internal sealed class Session
     {
         World.Trace($"session {_number} wrote {value} to {register} at {version}");
         if (version <= _written.GetValueOrDefault(register))
-            throw new SimulationFailedException($"Session {_number} wrote {register} at {version} after {_written[register]}: writes are not monotonic.");
+            throw new SimulationFailedException(
+                $"Session {_number} wrote {register} at {version} after {_written[register]}: writes are not monotonic.");
         if (version <= _read.GetValueOrDefault(register) || version.At <= _newestSeen)
-            throw new SimulationFailedException($"Session {_number} wrote {register} at {version} after seeing {_newestSeen}: writes do not follow reads.");
+            throw new SimulationFailedException(
+                $"Session {_number} wrote {register} at {version} after seeing {_newestSeen}: writes do not follow reads.");
         _written[register] = version;
         Saw(register, version);
     }

@@ -7,8 +7,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Simulation.Transactions.Registers;
 
 /// <summary>
-/// A silo that carries out operations on any register: the shell around the rules of promises, in virtual time. Registers as such are linearizable and never lost; several homes act
-/// on the same ones at once.
+/// A silo that carries out operations on any register: the shell around the rules of promises, in virtual time. Registers as such are
+/// linearizable and never lost; several homes act on the same ones at once.
 /// </summary>
 internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISimulatedProcess
 {
@@ -44,7 +44,9 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
             }
 
             if (home.Change(current, call) is { } change)
-                World.Store.Write(home.Node, call.Register, change.Value, eTag, written => Answer(RegisterTransactionWorld.Versioned(change.Value, written), changed: true), Begin, Unknown);
+                World.Store.Write(
+                    home.Node, call.Register, change.Value, eTag,
+                    written => Answer(RegisterTransactionWorld.Versioned(change.Value, written), changed: true), Begin, Unknown);
             else
                 Answer(current, changed: false);
         }, Failed);
@@ -70,7 +72,9 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
             switch (settling.Step)
             {
                 case SettlingStep.Ask:
-                    World.Store.Read(home.Node, promise.DecisionRegister, (table, _) => Told(DecisionRegisters.Find((byte[]?)table, promise)), () => Told(null));
+                    World.Store.Read(
+                        home.Node, promise.DecisionRegister, (table, _) => Told(DecisionRegisters.Find((byte[]?)table, promise)), () =>
+                        Told(null));
                     break;
                 case SettlingStep.Break:
                     World.Count("promises broken by others");
@@ -98,19 +102,21 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
             }
         }
 
-        private void Change(RegisterContent met, bool isKept, PromiseSettling settling) => World.Store.Read(home.Node, call.Register, (held, eTag) =>
-        {
-            if (home._rules.SettleMet(RegisterTransactionWorld.Versioned(held, eTag), met, isKept) is not { } change)
-                Done();
-            else
-                World.Store.Write(home.Node, call.Register, change.Value, eTag, _ => Done(), () => Change(met, isKept, settling), () => Change(met, isKept, settling));
-
-            void Done()
+        private void Change(RegisterContent met, bool isKept, PromiseSettling settling) =>
+            World.Store.Read(home.Node, call.Register, (held, eTag) =>
             {
-                settling.Settled();
-                Continue(met, settling);
-            }
-        }, () => Change(met, isKept, settling));
+                if (home._rules.SettleMet(RegisterTransactionWorld.Versioned(held, eTag), met, isKept) is not { } change)
+                    Done();
+                else
+                    World.Store.Write(home.Node, call.Register, change.Value, eTag, _ => Done(), () => Change(met, isKept, settling), () =>
+                        Change(met, isKept, settling));
+
+                void Done()
+                {
+                    settling.Settled();
+                    Continue(met, settling);
+                }
+            }, () => Change(met, isKept, settling));
 
         private void Answer(Versioned result, bool changed)
         {
@@ -127,7 +133,8 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
             }
 
             var content = RegisterContent.Of(result);
-            var isDone = changed || call.Kind is RegisterCallKind.Read or RegisterCallKind.Settle || (call.Kind == RegisterCallKind.Promise && content.Pending?.Promise == call.Promise);
+            var isDone = changed || call.Kind is RegisterCallKind.Read or RegisterCallKind.Settle
+                || (call.Kind == RegisterCallKind.Promise && content.Pending?.Promise == call.Promise);
             Send(isDone ? RegisterAnswer.Done : RegisterAnswer.Mismatch, content.Version, content.Stored, null);
         }
 
@@ -151,14 +158,17 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
 
     private RegisterChange? Change(Versioned current, RegisterCallMessage call) => call.Kind switch
     {
-        RegisterCallKind.Append => _rules.Write(current, content => [.. content.Stored ?? RegisterTransactionWorld.EmptyList, .. call.Value!]),
+        RegisterCallKind.Append =>
+            _rules.Write(current, content => [.. content.Stored ?? RegisterTransactionWorld.EmptyList, .. call.Value!]),
         RegisterCallKind.CompareAndSet => PromisedRegister.CompareAndSet(current, content => content.Version == call.Expected, call.Value),
-        RegisterCallKind.Promise => _rules.Promise(current, call.Promise!, content => call.Expected is null || content.Version == call.Expected, call.Value),
+        RegisterCallKind.Promise =>
+            _rules.Promise(current, call.Promise!, content => call.Expected is null || content.Version == call.Expected, call.Value),
         RegisterCallKind.Settle => PromisedRegister.Settle(current, call.Promise!, call.IsKept),
         RegisterCallKind.Decide => DecisionRegisters.Find(current.Value, call.Promise!) is null
             ? new RegisterChange(DecisionRegisters.With(current.Value, call.Promise!, call.IsKept))
             : null,
-        RegisterCallKind.Forget => DecisionRegisters.Without(current.Value, call.Promise!) is { } smaller ? new RegisterChange(smaller) : null,
+        RegisterCallKind.Forget =>
+            DecisionRegisters.Without(current.Value, call.Promise!) is { } smaller ? new RegisterChange(smaller) : null,
         _ => null,
     };
 }

@@ -5,7 +5,9 @@ internal enum RegisterCallKind
 {
     Read,
 
-    /// <summary>A plain write: it expects nothing. What it writes is computed at the home from what is there, so that the history can be checked.</summary>
+    /// <summary>
+    /// A plain write: it expects nothing. What it writes is computed at the home from what is there, so that the history can be checked.
+    /// </summary>
     Append,
 
     CompareAndSet,

@@ -27,7 +27,8 @@ internal sealed class RegisterCalls(IPromiseWorld world, SimulatedNode node)
         node.After(world.CallTimeout, () =>
         {
             if (_pending.Remove(numbered.Id))
-                then(new RegisterAnswerMessage(numbered.Id, call.Kind == RegisterCallKind.Read ? RegisterAnswer.Failed : RegisterAnswer.Unknown, Carstamp.Zero, null));
+                then(new RegisterAnswerMessage(
+                    numbered.Id, call.Kind == RegisterCallKind.Read ? RegisterAnswer.Failed : RegisterAnswer.Unknown, Carstamp.Zero, null));
         });
     }
 

@@ -20,16 +20,22 @@ internal sealed class RegisterTransactionRun
     private readonly Dictionary<string, int[]> _read = new(StringComparer.Ordinal);
 
     private RegisterTransactionRun(
-        RegisterTransactionWorld world, RegisterClientProcess client, (string Register, bool Appends)[] steps, RegisterPromise promise, int attempts, Action done)
+        RegisterTransactionWorld world, RegisterClientProcess client, (string Register, bool Appends)[] steps, RegisterPromise promise,
+        int attempts, Action done)
     {
         (_world, _client, _steps, _promise, _attempts, _done) = (world, client, steps, promise, attempts, done);
         _work = new RegisterWork(world.Fault.Work);
         _entry = world.Record();
-        world.World.Trace($"{promise} is T{_entry.Id}: {string.Join(", ", steps.Select(step => $"{(step.Appends ? "append" : "read")} {step.Register}"))}");
+        world.World.Trace(
+            $"{promise} is T{_entry.Id}: "
+            + $"{string.Join(", ", steps.Select(step => $"{(step.Appends ? "append" : "read")} {step.Register}"))}");
     }
 
-    public static void Begin(RegisterTransactionWorld world, RegisterClientProcess client, (string Register, bool Appends)[] steps, int attempts, Action done) =>
-        new RegisterTransactionRun(world, client, steps, new RegisterPromise(client.Node.Clock.Now.Ticks, client.Id, client.NextNumber(), 1), attempts, done).Step(0);
+    public static void Begin(
+        RegisterTransactionWorld world, RegisterClientProcess client, (string Register, bool Appends)[] steps, int attempts, Action done) =>
+            new RegisterTransactionRun(
+                world, client, steps, new RegisterPromise(client.Node.Clock.Now.Ticks, client.Id, client.NextNumber(), 1), attempts, done)
+                .Step(0);
 
     private void Step(int index)
     {
@@ -123,13 +129,14 @@ internal sealed class RegisterTransactionRun
     private void Decide()
     {
         _isDeciding = true;
-        _client.Call(new RegisterCallMessage(0, _promise.DecisionRegister, RegisterCallKind.Decide) { Promise = _promise, IsKept = true }, answer =>
-        {
-            if (answer.Decision is { } kept)
-                End(kept);
-            else
-                Decide();
-        });
+        _client.Call(
+            new RegisterCallMessage(0, _promise.DecisionRegister, RegisterCallKind.Decide) { Promise = _promise, IsKept = true }, answer =>
+            {
+                if (answer.Decision is { } kept)
+                    End(kept);
+                else
+                    Decide();
+            });
     }
 
     private void End(bool isCommitted)
@@ -148,7 +155,9 @@ internal sealed class RegisterTransactionRun
         }
 
         var next = new RegisterTransactionRun(_world, _client, _steps, _promise with { Attempt = _promise.Attempt + 1 }, _attempts, _done);
-        _client.Node.After(_world.World.Random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5 * Math.Min(8, _promise.Attempt))), () => next.Step(0));
+        _client.Node.After(
+            _world.World.Random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5 * Math.Min(8, _promise.Attempt))),
+            () => next.Step(0));
     }
 
     private void Forget()

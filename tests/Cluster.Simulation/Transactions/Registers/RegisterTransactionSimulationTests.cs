@@ -4,8 +4,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Transactions.Registers;
 
 /// <summary>
-/// Transactions over registers beside plain reads, writes and compare-and-sets of the same: all together are strictly serializable, so the plain ones are linearizable and see no half of a
-/// transaction; and no promise stands for ever.
+/// Transactions over registers beside plain reads, writes and compare-and-sets of the same: all together are strictly serializable, so the
+/// plain ones are linearizable and see no half of a transaction; and no promise stands for ever.
 /// </summary>
 public sealed class RegisterTransactionSimulationTests(ITestOutputHelper output)
 {
@@ -13,7 +13,10 @@ public sealed class RegisterTransactionSimulationTests(ITestOutputHelper output)
 
     private static readonly string[] Steps =
     [
-        .. new[] { RegisterCallKind.Read, RegisterCallKind.Promise, RegisterCallKind.Settle, RegisterCallKind.Decide, RegisterCallKind.Forget }.SelectMany(kind => new[] { $"{kind}", $"answer to {kind}" }),
+        .. new[]
+        {
+            RegisterCallKind.Read, RegisterCallKind.Promise, RegisterCallKind.Settle, RegisterCallKind.Decide, RegisterCallKind.Forget,
+        }.SelectMany(kind => new[] { $"{kind}", $"answer to {kind}" }),
         nameof(SettlingStep.Ask), nameof(SettlingStep.Break), nameof(SettlingStep.Keep), nameof(SettlingStep.Undo),
     ];
 
@@ -27,8 +30,11 @@ public sealed class RegisterTransactionSimulationTests(ITestOutputHelper output)
         if (summary["committed"] > 10_000)
         {
             // What did not happen was not tested.
-            string[] happenings = ["aborted", "promises met", "promises broken by others", "plain Done", "plain Mismatch", "plain Unknown", "lost"];
-            Assert.All(happenings.Concat(Steps.Select(step => $"crash at {step}")), what => Assert.True(summary[what] > 0, $"There was no {what}."));
+            string[] happenings =
+                ["aborted", "promises met", "promises broken by others", "plain Done", "plain Mismatch", "plain Unknown", "lost"];
+            Assert.All(
+                happenings.Concat(Steps.Select(step => $"crash at {step}")),
+                what => Assert.True(summary[what] > 0, $"There was no {what}."));
         }
     }
 

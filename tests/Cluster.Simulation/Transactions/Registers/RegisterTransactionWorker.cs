@@ -3,7 +3,10 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions.Registers;
 
-/// <summary>Does one thing after the other at a client: transactions, and plain reads, writes and compare-and-sets of the same registers, each of which is an entry of the history.</summary>
+/// <summary>
+/// Does one thing after the other at a client: transactions, and plain reads, writes and compare-and-sets of the same registers, each of
+/// which is an entry of the history.
+/// </summary>
 internal sealed class RegisterTransactionWorker
 {
     private readonly RegisterTransactionWorld _world;
@@ -38,7 +41,8 @@ internal sealed class RegisterTransactionWorker
                 break;
             default:
                 var isReadOnly = random.Chance(0.2);
-                var steps = Enumerable.Range(0, 1 + random.Next(4)).Select(_ => (random.Pick(_world.Registers), !isReadOnly && random.Chance(0.6))).ToArray();
+                var steps = Enumerable.Range(0, 1 + random.Next(4))
+                    .Select(_ => (random.Pick(_world.Registers), !isReadOnly && random.Chance(0.6))).ToArray();
                 RegisterTransactionRun.Begin(_world, _client, steps, attempts: 4, Next);
                 break;
         }
@@ -59,7 +63,9 @@ internal sealed class RegisterTransactionWorker
     {
         var (entry, element) = (_world.Record(), _world.NextElement());
         entry.Appends.Add((register, element));
-        _client.Call(new RegisterCallMessage(0, register, RegisterCallKind.Append) { Value = RegisterTransactionWorld.ToBytes([element])[1..] }, answer => End(entry, answer.Answer));
+        _client.Call(
+            new RegisterCallMessage(0, register, RegisterCallKind.Append) { Value = RegisterTransactionWorld.ToBytes([element])[1..] },
+            answer => End(entry, answer.Answer));
     }
 
     private void CompareAndSet(string register)
@@ -76,7 +82,11 @@ internal sealed class RegisterTransactionWorker
             var (list, element) = (RegisterTransactionWorld.ToList(read.Value), _world.NextElement());
             entry.Reads.Add((register, list));
             entry.Appends.Add((register, element));
-            var call = new RegisterCallMessage(0, register, RegisterCallKind.CompareAndSet) { Expected = read.Version, Value = RegisterTransactionWorld.ToBytes([.. list, element]) };
+            var call = new RegisterCallMessage(0, register, RegisterCallKind.CompareAndSet)
+            {
+                Expected = read.Version,
+                Value = RegisterTransactionWorld.ToBytes([.. list, element]),
+            };
             _client.Call(call, answer => End(entry, answer.Answer));
         });
     }

@@ -8,8 +8,8 @@ using Cluster.TestKit.Histories;
 namespace Cluster.Simulation.Transactions.Registers;
 
 /// <summary>
-/// Homes of registers and clients with transactions and plain operations on the same registers, and everything that goes wrong; at the end all is mended and the history of
-/// both kinds together is checked.
+/// Homes of registers and clients with transactions and plain operations on the same registers, and everything that goes wrong; at the end
+/// all is mended and the history of both kinds together is checked.
 /// </summary>
 internal sealed class RegisterTransactionWorld : IPromiseWorld
 {
@@ -62,7 +62,8 @@ internal sealed class RegisterTransactionWorld : IPromiseWorld
 
     /// <summary>Runs the world of a seed and checks what happened.</summary>
     /// <exception cref="SimulationFailedException">A guarantee does not hold.</exception>
-    public static SeedSummary Run(World world, RegisterTransactionFault? fault = null) => new RegisterTransactionWorld(world, fault ?? RegisterTransactionFault.None).Run();
+    public static SeedSummary Run(World world, RegisterTransactionFault? fault = null) =>
+        new RegisterTransactionWorld(world, fault ?? RegisterTransactionFault.None).Run();
 
     public static Versioned Versioned(object? held, long eTag) => new(new Carstamp(0, 0, eTag), default, (byte[]?)held);
 
@@ -98,18 +99,19 @@ internal sealed class RegisterTransactionWorld : IPromiseWorld
     }
 
     /// <summary>Decides unless it is decided, and tells what holds.</summary>
-    public void Decide(SimulatedNode node, RegisterPromise promise, bool isKept, Action<bool?> tell) => Store.Read(node, promise.DecisionRegister, (held, eTag) =>
-    {
-        var table = (byte[]?)held;
-        if (Fault.DecisionsStay && DecisionRegisters.Find(table, promise) is { } decided)
+    public void Decide(SimulatedNode node, RegisterPromise promise, bool isKept, Action<bool?> tell) =>
+        Store.Read(node, promise.DecisionRegister, (held, eTag) =>
         {
-            tell(decided);
-            return;
-        }
+            var table = (byte[]?)held;
+            if (Fault.DecisionsStay && DecisionRegisters.Find(table, promise) is { } decided)
+            {
+                tell(decided);
+                return;
+            }
 
-        var changed = DecisionRegisters.With(DecisionRegisters.Without(table, promise) ?? table, promise, isKept);
-        Store.Write(node, promise.DecisionRegister, changed, eTag, _ => tell(isKept), () => tell(null), () => tell(null));
-    }, () => tell(null));
+            var changed = DecisionRegisters.With(DecisionRegisters.Without(table, promise) ?? table, promise, isKept);
+            Store.Write(node, promise.DecisionRegister, changed, eTag, _ => tell(isKept), () => tell(null), () => tell(null));
+        }, () => tell(null));
 
     private SeedSummary Run()
     {
@@ -157,7 +159,8 @@ internal sealed class RegisterTransactionWorld : IPromiseWorld
 
         for (var index = 1; index <= 3; index++)
         {
-            var client = World.AddNode($"client-{index}", new ClockDrift(TimeSpan.FromMilliseconds(random.Next(50)), random.Next(2000) - 1000));
+            var client = World.AddNode(
+                $"client-{index}", new ClockDrift(TimeSpan.FromMilliseconds(random.Next(50)), random.Next(2000) - 1000));
             _clients.Add(client);
             client.Start(node => new RegisterClientProcess(this, node));
             Work(client);
@@ -193,7 +196,9 @@ internal sealed class RegisterTransactionWorld : IPromiseWorld
             default:
                 var faults = Store.Faults;
                 Store.Faults = new StoreFaults { Failures = 1 };
-                World.Schedule(random.Between(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(60)), () => Store.Faults = _isTroubled ? faults : new StoreFaults());
+                World.Schedule(
+                    random.Between(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(60)),
+                    () => Store.Faults = _isTroubled ? faults : new StoreFaults());
                 break;
         }
 

@@ -13,9 +13,14 @@ public sealed class CodecTests
         AssertKept(Gen.Double);
         AssertKept(Gen.Decimal.Select(value => new { Value = value, Text = value.ToString() }));
         AssertKept(Gen.Select(Gen.String.Null(), Gen.Int.Nullable(), Gen.Guid, (text, number, id) => new Row(text, number, id, null)));
-        AssertKept(Gen.Select(Gen.DateTimeOffset, Gen.DateOnly, Gen.TimeSpan, Gen.Char, (moment, day, span, letter) => (moment.Offset, moment, day, span, letter)));
-        AssertKept(Gen.Select(Gen.String.Array, Gen.Dictionary(Gen.String, Gen.Long), (texts, numbers) => new Lists(texts, numbers)), lists => lists.ToString());
-        Assert.Equal(new Row("outer", 1, Guid.Empty, new Row("inner", null, Guid.Empty, null)), Kept(new Row("outer", 1, Guid.Empty, new Row("inner", null, Guid.Empty, null))));
+        AssertKept(Gen.Select(Gen.DateTimeOffset, Gen.DateOnly, Gen.TimeSpan, Gen.Char, (moment, day, span, letter) =>
+            (moment.Offset, moment, day, span, letter)));
+        AssertKept(
+            Gen.Select(Gen.String.Array, Gen.Dictionary(Gen.String, Gen.Long), (texts, numbers) => new Lists(texts, numbers)),
+            lists => lists.ToString());
+        Assert.Equal(
+            new Row("outer", 1, Guid.Empty, new Row("inner", null, Guid.Empty, null)),
+            Kept(new Row("outer", 1, Guid.Empty, new Row("inner", null, Guid.Empty, null))));
         Assert.Equal(DateTimeKind.Utc, Kept(DateTime.UtcNow).Kind);
         Assert.Equal(DayOfWeek.Friday, Kept<DayOfWeek?>(DayOfWeek.Friday));
         Assert.Equal("1.50", Kept(1.50m).ToString(System.Globalization.CultureInfo.InvariantCulture));
@@ -48,7 +53,9 @@ public sealed class CodecTests
     {
         Assert.Equal(Key(1.0m), Key(1.000m));
         Assert.Equal(Key(0.0), Key(-0.0));
-        Assert.Equal(Key(new DateTimeOffset(2024, 1, 1, 12, 0, 0, TimeSpan.Zero)), Key(new DateTimeOffset(2024, 1, 1, 14, 0, 0, TimeSpan.FromHours(2))));
+        Assert.Equal(
+            Key(new DateTimeOffset(2024, 1, 1, 12, 0, 0, TimeSpan.Zero)),
+            Key(new DateTimeOffset(2024, 1, 1, 14, 0, 0, TimeSpan.FromHours(2))));
     }
 
     [Fact]
@@ -56,7 +63,8 @@ public sealed class CodecTests
     {
         Assert.Contains("A", Kept(new HashSet<string>(StringComparer.OrdinalIgnoreCase) { "a" }));
         Assert.DoesNotContain("A", Kept(new HashSet<string> { "a" }));
-        Assert.Throws<CannotTravelException>(() => Kept(new HashSet<int>(EqualityComparer<int>.Create((left, right) => left % 10 == right % 10, value => value % 10))));
+        Assert.Throws<CannotTravelException>(
+            () => Kept(new HashSet<int>(EqualityComparer<int>.Create((left, right) => left % 10 == right % 10, value => value % 10))));
     }
 
     [Fact]
@@ -110,6 +118,7 @@ public sealed class CodecTests
 
     private sealed record Lists(string[] Texts, IReadOnlyDictionary<string, long> Numbers)
     {
-        public override string ToString() => string.Join('|', [.. Texts, .. Numbers.Select(pair => $"{pair.Key}={pair.Value}").Order(StringComparer.Ordinal)]);
+        public override string ToString() =>
+            string.Join('|', [.. Texts, .. Numbers.Select(pair => $"{pair.Key}={pair.Value}").Order(StringComparer.Ordinal)]);
     }
 }

@@ -9,7 +9,9 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
 {
     private static readonly Sale[] Sales =
     [
-        new(1, "Köln", 3, 1234.5m, new DateTime(2024, 12, 31)), new(2, "New \"York\"; NY", null, 0.25m, new DateTime(2024, 1, 2)), new(3, "", 7, -10m, new DateTime(2023, 5, 6)),
+        new(1, "Köln", 3, 1234.5m, new DateTime(2024, 12, 31)),
+        new(2, "New \"York\"; NY", null, 0.25m, new DateTime(2024, 1, 2)),
+        new(3, "", 7, -10m, new DateTime(2023, 5, 6)),
     ];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-csv-").FullName;
@@ -20,12 +22,35 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
 
     public static TheoryData<string, string> Files() => new()
     {
-        { "plain", "Id,City,Quantity,Price,Day\n1,Köln,3,1234.5,2024-12-31\n2,\"New \"\"York\"\"; NY\",,0.25,2024-01-02\n3,,7,-10,2023-05-06\n" },
-        { "german", "ID;Quantity;CITY;day;Price\r\n1;3;Köln;31.12.2024;1.234,50\r\n2;;\"New \"\"York\"\"; NY\";2.1.2024;0,25\r\n3;7;;6.5.2023;-10,00\r\n" },
-        { "tabs, empty rows and more columns", "id\tcity\tnote\tquantity\tprice\tday\n\n1\tKöln\tx\t3\t1234.5\t2024-12-31\n\t\t\t\t\t\n2\t\"New \"\"York\"\"; NY\"\t\tNA\t.25\t2024-01-02 00:00:00\n3\t\t\t 7 \t-10\t2023/05/06" },
-        { "spaces and signs", "Id, City, Quantity, Price, Day\n1, Köln , 3, 1234.5, 2024-12-31\n2, \"New \"\"York\"\"; NY\", n/a, 0.25, 2024-01-02\n3, , 7, (10), 2023-05-06\n" },
-        { "signs behind", "Id\tCity\tQuantity\tPrice\tDay\n1\tKöln\t3\t1234.5\t2024-12-31\n2\t\"New \"\"York\"\"; NY\"\t\t0.25\t2024-01-02\n3\t\t7\t10.00-\t2023-05-06\n" },
-        { "title above", "Sales report;;;;\nsep=;\nI d;City;Quan_tity;PRICE;\"Day\"\n1;Köln;3;1 234,5;2024-12-31\n2;\"New \"\"York\"\"; NY\";-;0,25;2024-01-02T00:00:00\n3;;7;\u221210;2023-05-06\n" },
+        {
+            "plain",
+            "Id,City,Quantity,Price,Day\n1,Köln,3,1234.5,2024-12-31\n2,\"New \"\"York\"\"; NY\",,0.25,2024-01-02\n3,,7,-10,2023-05-06\n"
+        },
+        {
+            "german",
+            "ID;Quantity;CITY;day;Price\r\n1;3;Köln;31.12.2024;1.234,50\r\n2;;\"New \"\"York\"\"; NY\";2.1.2024;0,25\r\n"
+            + "3;7;;6.5.2023;-10,00\r\n"
+        },
+        {
+            "tabs, empty rows and more columns",
+            "id\tcity\tnote\tquantity\tprice\tday\n\n1\tKöln\tx\t3\t1234.5\t2024-12-31\n\t\t\t\t\t\n2\t\"New \"\"York\"\"; "
+            + "NY\"\t\tNA\t.25\t2024-01-02 00:00:00\n3\t\t\t 7 \t-10\t2023/05/06"
+        },
+        {
+            "spaces and signs",
+            "Id, City, Quantity, Price, Day\n1, Köln , 3, 1234.5, 2024-12-31\n2, \"New \"\"York\"\"; NY\", n/a, 0.25, 2024-01-02\n"
+            + "3, , 7, (10), 2023-05-06\n"
+        },
+        {
+            "signs behind",
+            "Id\tCity\tQuantity\tPrice\tDay\n1\tKöln\t3\t1234.5\t2024-12-31\n2\t\"New \"\"York\"\"; NY\"\t\t0.25\t2024-01-02\n"
+            + "3\t\t7\t10.00-\t2023-05-06\n"
+        },
+        {
+            "title above",
+            "Sales report;;;;\nsep=;\nI d;City;Quan_tity;PRICE;\"Day\"\n1;Köln;3;1 234,5;2024-12-31\n2;\"New \"\"York\"\"; "
+            + "NY\";-;0,25;2024-01-02T00:00:00\n3;;7;\u221210;2023-05-06\n"
+        },
     };
 
     [Theory]
@@ -58,18 +83,25 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
     {
         var data = cluster.Data.ReadCsv<Sale>(Write(content), new CsvOptions { HasTitles = false });
 
-        Assert.Contains(message, (await Assert.ThrowsAsync<JobFailedException>(() => data.ToListAsync(Ended))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            message, (await Assert.ThrowsAsync<JobFailedException>(() => data.ToListAsync(Ended))).Message, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("Id,City,Quantity,Price,Day\n1,a,3,1,2024-12-31\n2,b,many,1,2024-12-31\n", "in line 3, column 'Quantity': 'many' is no int.")]
-    [InlineData("Id,City,Quantity,Price,Day\n1,a,3,,2024-12-31\n", "in line 2, column 'Price': the value is missing. Make the property decimal? if it may be.")]
-    [InlineData("Id;City;Quantity;Price;Day\n1;a;3;1.234;2024-12-31\n", "in line 2, column 'Price': '1.234' may be meant with a decimal comma or with a decimal point. Set DecimalComma in CsvOptions.")]
+    [InlineData(
+        "Id,City,Quantity,Price,Day\n1,a,3,1,2024-12-31\n2,b,many,1,2024-12-31\n", "in line 3, column 'Quantity': 'many' is no int.")]
+    [InlineData("Id,City,Quantity,Price,Day\n1,a,3,,2024-12-31\n",
+        "in line 2, column 'Price': the value is missing. Make the property decimal? if it may be.")]
+    [InlineData("Id;City;Quantity;Price;Day\n1;a;3;1.234;2024-12-31\n",
+        "in line 2, column 'Price': '1.234' may be meant with a decimal comma or with a decimal point. Set DecimalComma in CsvOptions.")]
     [InlineData("Id,City,Quantity,Price,Day\n1,a,3,1,01/02/2024\n", "column 'Day': '01/02/2024' may be meant with the day")]
     [InlineData("Id,City,Quantity,Price,Day\n1,a,3,1,soon\n", "column 'Day': 'soon' is no DateTime. Dates are read as 2024-12-31,")]
-    [InlineData("Id,City,Quantity,Price,Day\n1,\"a\nb\",x,1,2024-12-31\n1,a,x,1,2024-12-31\n", "in line 2, column 'Quantity': 'x' is no int.")]
-    [InlineData("Id,Town,Quantity,Price,Day\n1,a,3,1,2024-12-31\n", "no row at its beginning has a title for City. The titles are: Id, Town, Quantity, Price, Day.")]
-    [InlineData("Id,City,Quantity,Price,Day\n1,5\" pipe,3,1,2024-12-31\n2,7\" pipe,3,1,2024-12-31\n", "in line 2: a value has a quotation mark in its middle")]
+    [InlineData(
+        "Id,City,Quantity,Price,Day\n1,\"a\nb\",x,1,2024-12-31\n1,a,x,1,2024-12-31\n", "in line 2, column 'Quantity': 'x' is no int.")]
+    [InlineData("Id,Town,Quantity,Price,Day\n1,a,3,1,2024-12-31\n",
+        "no row at its beginning has a title for City. The titles are: Id, Town, Quantity, Price, Day.")]
+    [InlineData("Id,City,Quantity,Price,Day\n1,5\" pipe,3,1,2024-12-31\n2,7\" pipe,3,1,2024-12-31\n",
+        "in line 2: a value has a quotation mark in its middle")]
     public async Task Value_ThatDoesNotFit_NamesFileLineAndColumn(string content, string message)
     {
         var path = Write(content);
@@ -86,12 +118,15 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
         var path = Write("Value\n\"1.234\"\n\"(1,234)\"\n");
 
         Assert.Contains(
-            "'(1,234)' may be meant", (await Assert.ThrowsAsync<JobFailedException>(() => cluster.Data.ReadCsv<Number>(path).ToListAsync(Ended))).Message, StringComparison.Ordinal);
+            "'(1,234)' may be meant",
+            (await Assert.ThrowsAsync<JobFailedException>(() => cluster.Data.ReadCsv<Number>(path).ToListAsync(Ended))).Message,
+            StringComparison.Ordinal);
         Assert.Equal([1234m, -1.234m], await Read(true));
         Assert.Equal([1.234m, -1234m], await Read(false));
 
         async Task<IEnumerable<decimal>> Read(bool decimalComma) =>
-            (await cluster.Data.ReadCsv<Number>(path, new CsvOptions { DecimalComma = decimalComma }).ToListAsync(Ended)).Select(number => number.Value);
+            (await cluster.Data.ReadCsv<Number>(path, new CsvOptions { DecimalComma = decimalComma }).ToListAsync(Ended))
+                .Select(number => number.Value);
     }
 
     [Fact]
@@ -99,10 +134,16 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
     {
         const int Lines = 150_000;
         var path = Path.Combine(_folder, "large.csv");
-        await File.WriteAllLinesAsync(path, Enumerable.Range(0, Lines).Select(id => $"{id},\"town {id % 100}\",{id % 7},1.5,2024-12-31").Prepend("Id,City,Quantity,Price,Day"), Ended);
+        await File.WriteAllLinesAsync(
+            path,
+            Enumerable.Range(0, Lines).Select(id => $"{id},\"town {id % 100}\",{id % 7},1.5,2024-12-31")
+                .Prepend("Id,City,Quantity,Price,Day"),
+            Ended);
         var data = cluster.Data.ReadCsv<Sale>(path);
 
-        Assert.Equal(Enumerable.Range(0, Lines).Sum(id => (long)id), (await data.GroupBy(_ => 0).Select(all => all.Sum(sale => sale.Id)).ToListAsync(Ended))[0]);
+        Assert.Equal(
+            Enumerable.Range(0, Lines).Sum(id => (long)id),
+            (await data.GroupBy(_ => 0).Select(all => all.Sum(sale => sale.Id)).ToListAsync(Ended))[0]);
 
         await File.AppendAllTextAsync(path, "x,a,1,1,2024-12-31\n", Ended);
         var wrong = await Assert.ThrowsAsync<JobFailedException>(() => data.CountAsync(Ended));
@@ -116,7 +157,8 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
     [Fact]
     public async Task Results_WrittenToFiles_AreReadAgain()
     {
-        var sales = cluster.Data.ReadCsv<Sale>(Write("Id,City,Quantity,Price,Day\n1,Köln,3,1234.5,2024-12-31\n2,\"New \"\"York\"\"; NY\",,0.25,2024-01-02\n3,,7,-10,2023-05-06\n"));
+        var sales = cluster.Data.ReadCsv<Sale>(Write(
+            "Id,City,Quantity,Price,Day\n1,Köln,3,1234.5,2024-12-31\n2,\"New \"\"York\"\"; NY\",,0.25,2024-01-02\n3,,7,-10,2023-05-06\n"));
         var (csv, json) = (Path.Combine(_folder, "out.csv"), Path.Combine(_folder, "out.jsonl"));
 
         var written = await sales.OrderByDescending(sale => sale.Id).WriteCsvAsync(csv, Ended);
@@ -127,7 +169,10 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
             "Id,City,Quantity,Price,Day\n3,\"\",7,-10,2023-05-06T00:00:00\n"
             + "2,\"New \"\"York\"\"; NY\",,0.25,2024-01-02T00:00:00\n1,Köln,3,1234.5,2024-12-31T00:00:00\n",
             await File.ReadAllTextAsync(csv, Ended));
-        Assert.StartsWith("{\"Id\":3,\"City\":\"\",\"Quantity\":7,\"Price\":-10,\"Day\":\"2023-05-06T00:00:00\"}\n", await File.ReadAllTextAsync(json, Ended), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "{\"Id\":3,\"City\":\"\",\"Quantity\":7,\"Price\":-10,\"Day\":\"2023-05-06T00:00:00\"}\n",
+            await File.ReadAllTextAsync(json, Ended),
+            StringComparison.Ordinal);
         Assert.Equal(Sales.Reverse(), await cluster.Data.ReadCsv<Sale>(csv).ToListAsync(Ended));
         Assert.Equal(Sales.Reverse(), await cluster.Data.ReadJson<Sale>(json).ToListAsync(Ended));
     }

@@ -34,7 +34,8 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
         var error = await Assert.ThrowsAsync<JobFailedException>(() => cluster.Data.ReadParquet<Row>(PathOf(name)).ToListAsync(Ended));
 
         Assert.Equal(
-            Enumerable.Range(0, 300).Select(Expected).Select(row => new Plain(row.Id, row.Small, row.City, row.Note, row.Weight, row.Ratio, row.Count)),
+            Enumerable.Range(0, 300).Select(Expected)
+                .Select(row => new Plain(row.Id, row.Small, row.City, row.Note, row.Weight, row.Ratio, row.Count)),
             read);
         Assert.Contains(refusal, error.Message, StringComparison.Ordinal);
     }
@@ -58,11 +59,20 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
 
         // Types that the files of other programs above do not have.
         await cluster.Data.ReadParquet<Row>(PathOf("pandas-snappy"))
-            .Select(row => new { Id = new Guid((int)row.Id, 0, 0, new byte[8]), Kind = row.Day.DayOfWeek, Third = row.Price / 3, Code = (byte)row.Small, Letter = 'x' })
+            .Select(row => new
+            {
+                Id = new Guid((int)row.Id, 0, 0, new byte[8]),
+                Kind = row.Day.DayOfWeek,
+                Third = row.Price / 3,
+                Code = (byte)row.Small,
+                Letter = 'x',
+            })
             .WriteParquetAsync(path, Ended);
         var first = (await cluster.Data.ReadParquet<Mixed>(path).Take(1).ToListAsync(Ended))[0];
         Assert.Equal(new Mixed(Guid.Empty, DayOfWeek.Friday, -1m, 0, 'x'), first);
-        Assert.Equal(0, (await cluster.Data.ReadParquet<Row>(PathOf("pandas-snappy")).Where(row => row.Id < 0).WriteParquetAsync(path, Ended)).Total);
+        Assert.Equal(
+            0,
+            (await cluster.Data.ReadParquet<Row>(PathOf("pandas-snappy")).Where(row => row.Id < 0).WriteParquetAsync(path, Ended)).Total);
         Assert.Empty(await cluster.Data.ReadParquet<Row>(path).ToListAsync(Ended));
     }
 
@@ -119,7 +129,8 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
         new TimeOnly(i % 24, i % 60, i % 59).Add(TimeSpan.FromMicroseconds(i)));
 
     private sealed record Row(
-        long Id, short Small, string City, string? Note, decimal Price, double Weight, float? Ratio, long? Count, DateOnly Day, DateTime At, DateTimeOffset Zoned, bool? Ok, TimeOnly Time);
+        long Id, short Small, string City, string? Note, decimal Price, double Weight, float? Ratio, long? Count, DateOnly Day, DateTime At,
+        DateTimeOffset Zoned, bool? Ok, TimeOnly Time);
 
     private sealed record Plain(long Id, short Small, string City, string? Note, double Weight, float? Ratio, long? Count);
 

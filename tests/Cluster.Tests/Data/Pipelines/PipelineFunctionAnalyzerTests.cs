@@ -30,29 +30,44 @@ public sealed class PipelineFunctionAnalyzerTests
     [LongTheory]
     [InlineData("lines.Where(line => line.Length > _least)", "'this' cannot be sent to the silos")]
     [InlineData("lines.Where(IsLong)", "'this' cannot be sent to the silos")]
-    [InlineData("lines.Select(line => service.Next())", "The variable 'service' cannot be sent to the silos, where this function runs: Service has a field '_calls' of its own")]
+    [InlineData("lines.Select(line => service.Next())",
+        "The variable 'service' cannot be sent to the silos, where this function runs: Service has a field '_calls' of its own")]
     [InlineData("lines.SelectMany((line, output) => stream.Write(line))", "The variable 'stream' cannot be sent")]
     [InlineData("lines.Where(line => stream.CanRead)", "The variable 'stream' cannot be sent")]
     [InlineData("lines.Where(line => { lock (gate) { return true; } })", "The variable 'gate' cannot be sent")]
     [InlineData("lines.Where(line => { lock (lockObject) { return true; } })", "The variable 'lockObject' cannot be sent")]
     [InlineData("lines.Where(line => filter(line))", "The variable 'filter' cannot be sent")]
-    [InlineData("lines.GroupBy(line => line.Length).Select(g => new { g.Key, N = g.Count(x => x.Length > _least) })", "Put what you need of it into a local variable before")]
+    [InlineData("lines.GroupBy(line => line.Length).Select(g => new { g.Key, N = g.Count(x => x.Length > _least) })",
+        "Put what you need of it into a local variable before")]
     [InlineData("lines.Where(line => Local(line)); bool Local(string line) => stream.CanRead", "The variable 'stream' cannot be sent")]
     [InlineData("lines.Where(Local); bool Local(string line) => stream.CanRead", "The variable 'stream' cannot be sent")]
-    [InlineData("lines.Where(line => line.Length > least && limit.Cities.Contains(line) && cities.Contains(line) && pair.Least > Most && made.Least < Fixed)", null)]
-    [InlineData("lines.Select(line => new Limit(line.Length, [line]) { Least = 4 }).Where(limit => { var own = new MemoryStream(); return own.CanRead; })", null)]
+    [InlineData(
+        "lines.Where(line => line.Length > least && limit.Cities.Contains(line) && cities.Contains(line) && pair.Least > Most "
+        + "&& made.Least < Fixed)",
+        null)]
+    [InlineData(
+        "lines.Select(line => new Limit(line.Length, [line]) { Least = 4 }).Where(limit => { var own = new MemoryStream(); "
+        + "return own.CanRead; })",
+        null)]
     [InlineData("new[] { 1 }.Where(number => number > _least && stream.CanRead)", null)]
     public async Task Function_ThatCannotBeSent_IsMarked_WithTheRemedy(string body, string? expected)
     {
-        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Where(File.Exists).Select(path => MetadataReference.CreateFromFile(path));
+        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Where(File.Exists)
+            .Select(path => MetadataReference.CreateFromFile(path));
         var compilation = CSharpCompilation.Create(
             "program",
-            [CSharpSyntaxTree.ParseText(Program.Replace("BODY", body, StringComparison.Ordinal), cancellationToken: TestContext.Current.CancellationToken)],
-            references.Append(MetadataReference.CreateFromFile(typeof(Dataset<>).Assembly.Location)).DistinctBy(reference => Path.GetFileName(reference.Display)),
+            [
+                CSharpSyntaxTree.ParseText(
+                    Program.Replace("BODY", body, StringComparison.Ordinal), cancellationToken: TestContext.Current.CancellationToken),
+            ],
+            references.Append(MetadataReference.CreateFromFile(typeof(Dataset<>).Assembly.Location))
+                .DistinctBy(reference => Path.GetFileName(reference.Display)),
             new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
-        Assert.DoesNotContain(compilation.GetDiagnostics(TestContext.Current.CancellationToken), found => found.Severity == DiagnosticSeverity.Error);
+        Assert.DoesNotContain(
+            compilation.GetDiagnostics(TestContext.Current.CancellationToken), found => found.Severity == DiagnosticSeverity.Error);
 
-        var found = await compilation.WithAnalyzers([new PipelineFunctionAnalyzer()]).GetAnalyzerDiagnosticsAsync(TestContext.Current.CancellationToken);
+        var found = await compilation.WithAnalyzers([new PipelineFunctionAnalyzer()])
+            .GetAnalyzerDiagnosticsAsync(TestContext.Current.CancellationToken);
 
         if (expected is null)
         {

@@ -23,7 +23,10 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
 
         var error = await Assert.ThrowsAsync<ArgumentException>(() => Lines.Where(line => line.Length > log.Length).ToListAsync(Ended));
 
-        Assert.StartsWith("The variable 'log' (MemoryStream), which a function of the pipeline uses, cannot be sent to the silos", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "The variable 'log' (MemoryStream), which a function of the pipeline uses, cannot be sent to the silos",
+            error.Message,
+            StringComparison.Ordinal);
         Assert.Contains("Put what you need of it into a local variable before, and use that.", error.Message, StringComparison.Ordinal);
     }
 
@@ -32,9 +35,13 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
     {
         var length = 1;
         var alone = await Assert.ThrowsAsync<ArgumentException>(() => Lines.Where(line => line.Length > _least).ToListAsync(Ended));
-        var besideOthers = await Assert.ThrowsAsync<ArgumentException>(() => Lines.Where(line => line.Length > _least + length).ToListAsync(Ended));
+        var besideOthers = await Assert.ThrowsAsync<ArgumentException>(
+            () => Lines.Where(line => line.Length > _least + length).ToListAsync(Ended));
 
-        Assert.Equal("A function in PipelineRefusalTests uses 'this', which cannot be sent to the silos. Put what you need of it into a local variable before, and use that.", alone.Message);
+        Assert.Equal(
+            "A function in PipelineRefusalTests uses 'this', which cannot be sent to the silos. "
+                + "Put what you need of it into a local variable before, and use that.",
+            alone.Message);
         Assert.Equal(alone.Message, besideOthers.Message);
     }
 
@@ -55,7 +62,8 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
         var (least, others) = (2, new HashSet<string>(StringComparer.OrdinalIgnoreCase) { "BB", "C" });
         bool IsLong(string line) => line.Length >= least;
 
-        Assert.Equal(["bb!"], await Lines.Where(line => new[] { line }.Any(one => IsLong(one) && others.Contains(one))).Select(line => line + "!").ToListAsync(Ended));
+        Assert.Equal(["bb!"], await Lines.Where(line => new[] { line }.Any(one => IsLong(one) && others.Contains(one)))
+            .Select(line => line + "!").ToListAsync(Ended));
     }
 
     [Fact]
@@ -72,9 +80,11 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
         var jobs = await cluster.Data.ListAsync(10_000, Ended);
 
         var item = await Assert.ThrowsAsync<ArgumentException>(() => Lines.Select(line => new StringReader(line)).ToListAsync(Ended));
-        var key = await Assert.ThrowsAsync<ArgumentException>(() => Lines.GroupBy(line => line.Split(' ')).Select(group => group.Count()).ToListAsync(Ended));
+        var key = await Assert.ThrowsAsync<ArgumentException>(
+            () => Lines.GroupBy(line => line.Split(' ')).Select(group => group.Count()).ToListAsync(Ended));
 
-        Assert.StartsWith("The type StringReader, which the pipeline works with, cannot be sent between silos", item.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "The type StringReader, which the pipeline works with, cannot be sent between silos", item.Message, StringComparison.Ordinal);
         Assert.Contains("a collection cannot be a key", key.Message, StringComparison.Ordinal);
         Assert.Equal(jobs.Count, (await cluster.Data.ListAsync(10_000, Ended)).Count);
     }
@@ -96,7 +106,8 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
 
         var error = await Assert.ThrowsAsync<JobFailedException>(() => data.GroupBy(line => line)
             .Select(group => group.Count() > 2 ? group.Sum(line => line.Length) : 0).ToListAsync(Ended));
-        var spread = await data.GroupBy(line => line).Select(group => group.Sum(line => line.Length) / (group.Count() - 1)).ToListAsync(Ended);
+        var spread = await data.GroupBy(line => line).Select(group => group.Sum(line => line.Length) / (group.Count() - 1))
+            .ToListAsync(Ended);
 
         Assert.Contains("Ask for all aggregates first, and decide by their values then.", error.Message, StringComparison.Ordinal);
         Assert.Equal([1L], spread);
@@ -109,8 +120,11 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
         var text = new StringBuilder();
         for (var i = 0; i < 120_000; i++)
         {
-            text.Append(Convert.ToHexString(BitConverter.GetBytes(random.NextInt64()))).Append(Convert.ToHexString(BitConverter.GetBytes(random.NextInt64())))
-                .Append(Convert.ToHexString(BitConverter.GetBytes(random.NextInt64()))).Append(Convert.ToHexString(BitConverter.GetBytes(random.NextInt64()))).Append('\n');
+            text.Append(Convert.ToHexString(BitConverter.GetBytes(random.NextInt64())))
+                .Append(Convert.ToHexString(BitConverter.GetBytes(random.NextInt64())))
+                .Append(Convert.ToHexString(BitConverter.GetBytes(random.NextInt64())))
+                .Append(Convert.ToHexString(BitConverter.GetBytes(random.NextInt64())))
+                .Append('\n');
         }
 
         var data = cluster.Data.ReadText(Write("random.txt", text.ToString()));
@@ -122,7 +136,8 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
 
     [Fact]
     public void Path_ThatIsNotAbsolute_IsRefused_AtOnce() =>
-        Assert.Contains("must be absolute", Assert.Throws<ArgumentException>(() => cluster.Data.ReadText("books")).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "must be absolute", Assert.Throws<ArgumentException>(() => cluster.Data.ReadText("books")).Message, StringComparison.Ordinal);
 
     private string Write(string name, string content)
     {

@@ -19,8 +19,10 @@ public sealed class PipelineTests(DataCluster cluster) : IDisposable
     public Task WordCount_AsPipeline_HasTheHashOfTheJob_ForAllTexts() => Assert.AllAsync(Golden.Texts, async text =>
     {
         var file = Path.Combine(_folder, text + ".json");
-        await cluster.Data.ReadText(Golden.PathOf(text)).SelectMany(line => line.Words()).CountByKey().WriteJsonAsync(file, cancellationToken: Ended);
-        var words = File.ReadLines(file).Select(line => JsonSerializer.Deserialize<KeyValuePair<string, long>>(line, JsonSerializerOptions.Web));
+        await cluster.Data.ReadText(Golden.PathOf(text)).SelectMany(line => line.Words()).CountByKey()
+            .WriteJsonAsync(file, cancellationToken: Ended);
+        var words = File.ReadLines(file)
+            .Select(line => JsonSerializer.Deserialize<KeyValuePair<string, long>>(line, JsonSerializerOptions.Web));
         Golden.Of(text, WordDefinition.Ascii).Check(words.Select(word => (word.Key, word.Value)));
     });
 
@@ -43,7 +45,8 @@ public sealed class PipelineTests(DataCluster cluster) : IDisposable
     {
         var path = Golden.PathOf("devils-dictionary.txt");
         var known = await cluster.Data.ReadText(path).SelectMany(line => line.Words()).CountByKey().ToListAsync(Ended);
-        var own = await cluster.Data.ReadText(path).SelectMany(line => line.Words().Where(word => word.Length > 0)).CountByKey().ToListAsync(Ended);
+        var own = await cluster.Data.ReadText(path).SelectMany(line => line.Words().Where(word => word.Length > 0)).CountByKey()
+            .ToListAsync(Ended);
 
         Assert.Equal(known, own);
     }
@@ -52,16 +55,23 @@ public sealed class PipelineTests(DataCluster cluster) : IDisposable
     public async Task Function_OverBytes_YieldsWhatOneOverStringsYields()
     {
         var path = Path.Combine(_folder, "words.txt");
-        await File.WriteAllBytesAsync(path, [.. "a bb ccc dddd eeeee ffffff ggggggg hhhhhhhh iiiiiiiii\r\né 日本語 a\0 a\n\nx"u8, 0xFF, .. " x"u8, 0xC3, .. "\nbb"u8], Ended);
+        await File.WriteAllBytesAsync(
+            path,
+            [.. "a bb ccc dddd eeeee ffffff ggggggg hhhhhhhh iiiiiiiii\r\né 日本語 a\0 a\n\nx"u8, 0xFF, .. " x"u8, 0xC3, .. "\nbb"u8],
+            Ended);
         var (lines, separator) = (cluster.Data.ReadText(path), (byte)' ');
         var expected = File.ReadLines(path).SelectMany(line => line.Split(' ')).ToList();
 
         Assert.Equal(expected, await Words(lines).ToListAsync(Ended));
-        Assert.Equal(expected.CountBy(word => word).ToDictionary(word => word.Key, word => (long)word.Value), (await Words(lines).CountByKey().ToListAsync(Ended)).ToDictionary());
+        Assert.Equal(
+            expected.CountBy(word => word).ToDictionary(word => word.Key, word => (long)word.Value),
+            (await Words(lines).CountByKey().ToListAsync(Ended)).ToDictionary());
         Assert.Equal(expected, await Words(lines.Select(line => line.Length == 0 ? null! : line)).ToListAsync(Ended));
 
         // A character that is cut is the same key, whichever character it was.
-        Assert.Equal(["", "a", "b", "c", "d", "e", "f", "g", "h", "i", "x", "\uFFFD"], await Words(lines).SelectMany((word, first) => first.Add(word[..Math.Min(1, word.Length)])).Distinct().ToListAsync(Ended));
+        Assert.Equal(
+            ["", "a", "b", "c", "d", "e", "f", "g", "h", "i", "x", "\uFFFD"],
+            await Words(lines).SelectMany((word, first) => first.Add(word[..Math.Min(1, word.Length)])).Distinct().ToListAsync(Ended));
 
         Dataset<string> Words(Dataset<string> texts) => texts.SelectMany((line, words) =>
         {
@@ -84,10 +94,14 @@ public sealed class PipelineTests(DataCluster cluster) : IDisposable
         Assert.Equal(sales.Count, await data.CountAsync(Ended));
         Assert.Equal(
             sales.Where(sale => sale.Quantity > least && wanted.Contains(sale.City)).Select(sale => (sale.City, sale.Quantity * 2)),
-            await data.Where(sale => sale.Quantity > least && wanted.Contains(sale.City)).Select(sale => (sale.City, sale.Quantity * 2)).ToListAsync(Ended));
+            await data.Where(sale => sale.Quantity > least && wanted.Contains(sale.City)).Select(sale => (sale.City, sale.Quantity * 2))
+                .ToListAsync(Ended));
         Assert.Equal(
-            sales.Select(sale => sale.City).Distinct().Order(StringComparer.Ordinal), await data.Select(sale => sale.City).Distinct().ToListAsync(Ended));
-        Assert.Equal(sales.OrderBy(sale => sale.Price).ThenBy(sale => sale.Id).Take(50), await data.OrderBy(sale => (sale.Price, sale.Id)).Take(50).ToListAsync(Ended));
+            sales.Select(sale => sale.City).Distinct().Order(StringComparer.Ordinal),
+            await data.Select(sale => sale.City).Distinct().ToListAsync(Ended));
+        Assert.Equal(
+            sales.OrderBy(sale => sale.Price).ThenBy(sale => sale.Id).Take(50),
+            await data.OrderBy(sale => (sale.Price, sale.Id)).Take(50).ToListAsync(Ended));
         Assert.Equal(sales.OrderByDescending(sale => sale.Day), await data.OrderByDescending(sale => sale.Day).ToListAsync(Ended));
         Assert.Equal(sales.OrderByDescending(sale => sale.Quantity).Take(7), await data.TopAsync(7, sale => sale.Quantity, Ended));
         Assert.Equal(sales.Take(12), await data.Take(12).ToListAsync(Ended));
@@ -141,7 +155,8 @@ public sealed class PipelineTests(DataCluster cluster) : IDisposable
         var (path, sales) = await WriteSalesAsync();
         var data = cluster.Data.ReadJson<Sale>(path);
         var cities = Path.Combine(_folder, "cities.jsonl");
-        await File.WriteAllLinesAsync(cities, Cities.Skip(1).Select((city, i) => JsonSerializer.Serialize(new City(city, i % 2 == 0 ? "north" : "south"))), Ended);
+        await File.WriteAllLinesAsync(
+            cities, Cities.Skip(1).Select((city, i) => JsonSerializer.Serialize(new City(city, i % 2 == 0 ? "north" : "south"))), Ended);
 
         var found = await data
             .Join(cluster.Data.ReadJson<City>(cities), sale => sale.City, city => city.Name, (sale, city) => (city.Region, sale.Quantity))
@@ -149,20 +164,27 @@ public sealed class PipelineTests(DataCluster cluster) : IDisposable
             .Select(group => (Region: group.Key, Quantity: group.Sum(sale => sale.Quantity)))
             .OrderByDescending(region => region.Quantity)
             .ToListAsync(Ended);
-        var counts = await data.Select(sale => sale.Quantity).CountByKey().Select(count => count.Value % 10).CountByKey().ToListAsync(Ended);
-        var union = await data.Select(sale => sale.City).Union(cluster.Data.ReadJson<City>(cities).Select(city => city.Region)).ToListAsync(Ended);
+        var counts = await data.Select(sale => sale.Quantity).CountByKey().Select(count => count.Value % 10).CountByKey()
+            .ToListAsync(Ended);
+        var union = await data.Select(sale => sale.City).Union(cluster.Data.ReadJson<City>(cities).Select(city => city.Region))
+            .ToListAsync(Ended);
         var self = await data.Where(sale => sale.Id < 100)
             .Join(data.Where(sale => sale.Id < 50), sale => sale.Id, sale => sale.Id, (left, right) => left.Id + right.Id)
             .ToListAsync(Ended);
 
         Assert.Equal(
-            sales.Join(Cities.Skip(1).Select((city, i) => new City(city, i % 2 == 0 ? "north" : "south")), sale => sale.City, city => city.Name, (sale, city) => (city.Region, sale.Quantity))
+            sales.Join(
+                Cities.Skip(1).Select((city, i) => new City(city, i % 2 == 0 ? "north" : "south")),
+                sale => sale.City,
+                city => city.Name,
+                (sale, city) => (city.Region, sale.Quantity))
                 .GroupBy(sale => sale.Region)
                 .Select(group => (Region: group.Key, Quantity: group.Sum(sale => (long)sale.Quantity)))
                 .OrderByDescending(region => region.Quantity),
             found);
         Assert.Equal(
-            sales.CountBy(sale => sale.Quantity).CountBy(count => (long)count.Value % 10).OrderBy(count => count.Key).Select(count => KeyValuePair.Create(count.Key, (long)count.Value)),
+            sales.CountBy(sale => sale.Quantity).CountBy(count => (long)count.Value % 10).OrderBy(count => count.Key)
+                .Select(count => KeyValuePair.Create(count.Key, (long)count.Value)),
             counts);
         Assert.Equal(Cities.Append("north").Append("south").Order(StringComparer.Ordinal), union);
         Assert.Equal(Enumerable.Range(0, 50).Select(id => 2 * id), self);

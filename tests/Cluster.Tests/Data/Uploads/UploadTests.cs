@@ -107,7 +107,11 @@ public sealed class UploadTests : IDisposable
         // Of a program with many packages, only its projects are uploaded; and a package that the silos lack, or have another version of.
         var tests = await data.UploadAsync(typeof(UploadTests).Assembly.Location, Token);
         List<string> files = [];
-        await silo.Services.GetRequiredService<BuildStore>().ReadAsync(tests, file => { files.Add(file.Name); return true; });
+        await silo.Services.GetRequiredService<BuildStore>().ReadAsync(tests, file =>
+        {
+            files.Add(file.Name);
+            return true;
+        });
         Assert.Contains("Trips", files);
         Assert.DoesNotContain(files, file => file is "Cluster" or "Cluster.Silo" or "CsCheck" or "Microsoft.CodeAnalysis");
         PackageAssembly[] packages = [new("Dapper", new(2, 0)), new("CsCheck", new(0, 1)), new("System.Text.Json", new(99, 0))];
@@ -214,7 +218,8 @@ public sealed class UploadTests : IDisposable
         client.Data.ReadText(Items).Select(item => item.ToUpperInvariant()).ToListAsync(Token);
 
     private Task<StreamJob> StartStreamAsync(ClusterClient client) =>
-        client.Streams.From(new TextFiles(Items)).Select(item => item.ToUpperInvariant()).To(new TextFileOutput(Priced)).StartAsync("s", Token);
+        client.Streams.From(new TextFiles(Items)).Select(item => item.ToUpperInvariant()).To(new TextFileOutput(Priced))
+            .StartAsync("s", Token);
 
     private async Task OrderAsync(string item, params string[] priced)
     {

@@ -7,7 +7,8 @@ namespace Cluster.Tests.Data;
 internal static class Golden
 {
     private static readonly JsonElement Files = JsonDocument
-        .Parse(File.ReadAllBytes(Path.Combine(Repository.Root, "tests", "data", "golden", "wordcount.json"))).RootElement.GetProperty("files");
+        .Parse(File.ReadAllBytes(Path.Combine(Repository.Root, "tests", "data", "golden", "wordcount.json"))).RootElement
+            .GetProperty("files");
 
     public static string TextFolder { get; } = Path.Combine(Repository.Root, "samples", "data", "text");
 

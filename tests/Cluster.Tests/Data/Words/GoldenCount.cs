@@ -9,7 +9,8 @@ internal sealed record GoldenCount(long Total, long Distinct, long Empty, IReadO
 {
     /// <summary>Checks all words with their counts, in the order of the words' bytes.</summary>
     public void Check(IEnumerable<(string Word, long Count)> words) =>
-        Assert.Equal(Sha256, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Concat(words.Select(word => $"{word.Word}\t{word.Count}\n"))))));
+        Assert.Equal(Sha256, Convert.ToHexStringLower(
+            SHA256.HashData(Encoding.UTF8.GetBytes(string.Concat(words.Select(word => $"{word.Word}\t{word.Count}\n"))))));
 
     public void Check(JobResult result)
     {

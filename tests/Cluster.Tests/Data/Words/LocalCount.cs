@@ -48,7 +48,8 @@ internal static class LocalCount
             outputs.ForEach(output => output.Dispose());
             merges.ForEach(merge => merge.Dispose());
             return new JobResult(
-                digest.Total, digest.Distinct, digest.Empty, top.Entries, digest.Finish(), files.Count, files.Sum(file => file.Length), TimeSpan.Zero);
+                digest.Total, digest.Distinct, digest.Empty, top.Entries, digest.Finish(), files.Count, files.Sum(file => file.Length),
+                TimeSpan.Zero);
         }
     }
 

@@ -91,7 +91,9 @@ public sealed class WordCountCoreTests : IDisposable
     {
         var result = Count(text, new WordCountOptions { Paths = [], Words = WordDefinition.Text });
 
-        Assert.Equal(words.Split('|', StringSplitOptions.RemoveEmptyEntries).Order(StringComparer.Ordinal), result.Top.Select(entry => entry.Key).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            words.Split('|', StringSplitOptions.RemoveEmptyEntries).Order(StringComparer.Ordinal),
+            result.Top.Select(entry => entry.Key).Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -118,7 +120,8 @@ public sealed class WordCountCoreTests : IDisposable
         byte[] text = [.. "a "u8, 0xE2, 0x82, .. " b"u8, 0xFF, 0xFE, .. "\n"u8];
 
         Assert.Equal(
-            [new("a", 1), new("b\uFFFD\uFFFD", 1), new("\uFFFD", 1)], Count(text, new WordCountOptions { Paths = [], Words = WordDefinition.Unicode }).Top);
+            [new("a", 1), new("b\uFFFD\uFFFD", 1), new("\uFFFD", 1)],
+            Count(text, new WordCountOptions { Paths = [], Words = WordDefinition.Unicode }).Top);
         var ascii = Count(text, new WordCountOptions { Paths = [] });
         Assert.Equal(3, ascii.Distinct);
         Assert.NotEqual(ascii.Sha256, Count(text, new WordCountOptions { Paths = [], Words = WordDefinition.Unicode }).Sha256);
@@ -152,7 +155,8 @@ public sealed class WordCountCoreTests : IDisposable
         Assert.Equal(5, result.Total);
     }
 
-    private JobResult Count(string text, WordCountOptions options, long splitBytes = 7) => Count(Encoding.UTF8.GetBytes(text), options, splitBytes);
+    private JobResult Count(string text, WordCountOptions options, long splitBytes = 7) =>
+        Count(Encoding.UTF8.GetBytes(text), options, splitBytes);
 
     private JobResult Count(byte[] text, WordCountOptions options, long splitBytes = 7)
     {

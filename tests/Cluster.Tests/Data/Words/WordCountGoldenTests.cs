@@ -27,7 +27,8 @@ public sealed class WordCountGoldenTests(DataCluster cluster)
     public async Task WordCount_OfABundledText_IsTheGoldenOne(string text, WordDefinition words)
     {
         var result = await cluster.Data.WordCountAsync(
-            new WordCountOptions { Paths = [Golden.PathOf(text)], Words = words, Top = 20, SplitBytes = 256 << 10 }, cancellationToken: Cancelled);
+            new WordCountOptions { Paths = [Golden.PathOf(text)], Words = words, Top = 20, SplitBytes = 256 << 10 },
+            cancellationToken: Cancelled);
 
         Golden.Of(text, words).Check(result);
         Assert.Equal(1, result.Files);

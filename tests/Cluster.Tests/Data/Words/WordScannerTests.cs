@@ -10,7 +10,8 @@ public sealed class WordScannerTests
 {
     private static readonly string[] Pieces =
     [
-        " ", "\n", "\r\n", "\t", "\v", "\f", "\u001C", "\u001F", "\u0085", "\u00A0", "\u1680", "\u2000", "\u200A", "\u200B", "\u2028", "\u202F",
+        " ", "\n", "\r\n", "\t", "\v", "\f", "\u001C", "\u001F", "\u0085", "\u00A0", "\u1680", "\u2000", "\u200A", "\u200B", "\u2028",
+        "\u202F",
         "\u205F", "\u3000", "\u3001", "a", "word", "é", "詩", "𝒳", "longer-than-eight-bytes",
     ];
 
@@ -27,7 +28,8 @@ public sealed class WordScannerTests
     [InlineData(WordDefinition.Space)]
     public void Scan_OfAnyBytes_FindsWhatTheModelFinds(WordDefinition words)
     {
-        var bytes = Gen.OneOfConst<byte>(0x20, 0x0A, 0x0D, 0x1C, 0x41, 0x80, 0x81, 0x85, 0x8A, 0x9A, 0x9F, 0xA0, 0xA8, 0xAF, 0xC2, 0xE1, 0xE2, 0xE3, 0xF0, 0xFF);
+        var bytes = Gen.OneOfConst<byte>(
+            0x20, 0x0A, 0x0D, 0x1C, 0x41, 0x80, 0x81, 0x85, 0x8A, 0x9A, 0x9F, 0xA0, 0xA8, 0xAF, 0xC2, 0xE1, 0xE2, 0xE3, 0xF0, 0xFF);
         bytes.Array[0, 300].Sample(text => Check(text, words), iter: 4000);
     }
 

@@ -28,11 +28,14 @@ public sealed class DeadlockFinderTests
                     collected.Add(world.Show(shard));
                 }
 
-                var deadlocked = finder.Look(collected.SelectMany(GraphEntry.Of))?.Entries.OfType<ClaimEntry>().Where(e => !e.Holds).Select(e => e.Contender.Owner).ToHashSet() ?? [];
+                var deadlocked = finder.Look(collected.SelectMany(GraphEntry.Of))?.Entries.OfType<ClaimEntry>().Where(e => !e.Holds)
+                    .Select(e => e.Contender.Owner).ToHashSet()
+                    ?? [];
                 var really = OwnersAndLocks.DeadlockedAfter(steps.Take(done));
                 Assert.Subset(really, deadlocked);
                 found += deadlocked.Count;
-                if (new WaitGraph(collected.SelectMany(GraphEntry.Of)).Deadlocked() is { } atOnce && !atOnce.Entries.OfType<ClaimEntry>().All(e => really.Contains(e.Contender.Owner)))
+                if (new WaitGraph(collected.SelectMany(GraphEntry.Of)).Deadlocked() is { } atOnce
+                    && !atOnce.Entries.OfType<ClaimEntry>().All(e => really.Contains(e.Contender.Owner)))
                     circlesThatNeverWere++;
             }
         }, iter: 3_000, threads: 1);
@@ -50,7 +53,9 @@ public sealed class DeadlockFinderTests
         var finder = new DeadlockFinder();
 
         Assert.Null(finder.Look(world.ShowAll().SelectMany(GraphEntry.Of)));
-        var found = finder.Look(world.ShowAll().SelectMany(GraphEntry.Of))?.Entries.OfType<ClaimEntry>().Where(e => !e.Holds).Select(e => e.Contender.Owner).ToHashSet() ?? [];
+        var found = finder.Look(world.ShowAll().SelectMany(GraphEntry.Of))?.Entries.OfType<ClaimEntry>().Where(e => !e.Holds)
+            .Select(e => e.Contender.Owner).ToHashSet()
+            ?? [];
 
         Assert.Equal(OwnersAndLocks.DeadlockedAfter(steps).Order(), found.Order());
     }, iter: 3_000, threads: 1);

@@ -6,7 +6,9 @@ using CsCheck;
 
 namespace Cluster.Tests.Locks.Deadlocks;
 
-/// <summary>Owners that take locks of all kinds and let go of them, over the queues that silos use; each lock is a shard of its own.</summary>
+/// <summary>
+/// Owners that take locks of all kinds and let go of them, over the queues that silos use; each lock is a shard of its own.
+/// </summary>
 internal sealed class OwnersAndLocks
 {
     public const int Owners = 5;
@@ -16,7 +18,8 @@ internal sealed class OwnersAndLocks
     public static readonly Gen<Step> Steps = Gen.Select(Gen.Int[0, 9], Gen.Int[0, Owners - 1], Gen.Int[0, Locks - 1], Gen.Int[0, 5])
         .Select((kind, owner, which, detail) => new Step(kind < 7, owner, which, detail));
 
-    private readonly LockQueue[] _queues = [.. Enumerable.Range(0, Locks).Select(i => new LockQueue(new LockKey($"lock-{i}", i == Locks - 1), LockRules.Standard))];
+    private readonly LockQueue[] _queues =
+        [.. Enumerable.Range(0, Locks).Select(i => new LockQueue(new LockKey($"lock-{i}", i == Locks - 1), LockRules.Standard))];
     private readonly ShardSession _session = new(Guid.NewGuid(), SessionState.Open) { Route = "route", Label = "client" };
     private readonly List<LockClaim> _claims = [];
     private long _last;
@@ -54,7 +57,10 @@ internal sealed class OwnersAndLocks
             End(own);
     }
 
-    /// <summary>By playing on: whoever waits for nothing lets go of everything, until nobody can any more. Gives who waits then, and does not change this.</summary>
+    /// <summary>
+    /// By playing on: whoever waits for nothing lets go of everything, until nobody can any more. Gives who waits then, and does not change
+    /// this.
+    /// </summary>
     public static HashSet<long> DeadlockedAfter(IEnumerable<Step> steps, Action<OwnersAndLocks>? then = null)
     {
         var world = new OwnersAndLocks();
@@ -81,7 +87,8 @@ internal sealed class OwnersAndLocks
             var terms = queue.Key.IsSemaphore
                 ? new LockTerms(queue.Key.Name, LockMode.Permits, (detail % Limit) + 1, Limit)
                 : new LockTerms(queue.Key.Name, (LockMode)(detail % 3));
-            var claim = new LockClaim(_session, ++_last, terms) { Queue = queue, Owner = owner, OwnerName = $"owner-{owner}", Ticket = _last };
+            var claim =
+                new LockClaim(_session, ++_last, terms) { Queue = queue, Owner = owner, OwnerName = $"owner-{owner}", Ticket = _last };
             _claims.Add(claim);
             queue.Enqueue(claim);
         }
@@ -104,5 +111,6 @@ internal sealed class OwnersAndLocks
     }
 
     private Contender Show(LockClaim claim, LockMode mode, long upgradeAttempt) => new(
-        _session.Id, claim.Id, "route", "client", claim.Owner, claim.OwnerName, mode, claim.Terms.Permits, claim.Terms.Limit, upgradeAttempt, TimeSpan.FromSeconds(100 - claim.Id));
+        _session.Id, claim.Id, "route", "client", claim.Owner, claim.OwnerName, mode, claim.Terms.Permits, claim.Terms.Limit,
+        upgradeAttempt, TimeSpan.FromSeconds(100 - claim.Id));
 }

@@ -19,7 +19,9 @@ public sealed class WaitGraphTests
             foreach (var step in steps)
                 world.Do(step);
 
-            var found = GraphOf(world.ShowAll()).Deadlocked()?.Entries.OfType<ClaimEntry>().Where(e => !e.Holds).Select(e => e.Contender.Owner).ToHashSet() ?? [];
+            var found = GraphOf(world.ShowAll()).Deadlocked()?.Entries.OfType<ClaimEntry>().Where(e => !e.Holds)
+                .Select(e => e.Contender.Owner).ToHashSet()
+                ?? [];
 
             Assert.Equal(OwnersAndLocks.DeadlockedAfter(steps).Order(), found.Order());
             deadlocks += found.Count;
@@ -58,7 +60,8 @@ public sealed class WaitGraphTests
         var deadlock = Assert.Single(graph.BreakAll());
 
         Assert.Equal((3, "second"), (deadlock.Victim.Shard, deadlock.Victim.Contender.OwnerName));
-        Assert.Equal("second (host/1) waits for a, held by first (host/1), which waits for b, held by second (host/1)", Rotated(deadlock.Cycle));
+        Assert.Equal(
+            "second (host/1) waits for a, held by first (host/1), which waits for b, held by second (host/1)", Rotated(deadlock.Cycle));
     }
 
     [Fact]
@@ -111,5 +114,9 @@ public sealed class WaitGraphTests
     /// <summary>The circle may begin anywhere; here with the second.</summary>
     private static string Rotated(string cycle) => cycle.StartsWith("second", StringComparison.Ordinal)
         ? cycle
-        : "second (host/1) waits for a, held by " + cycle.Replace(" waits for b, held by second (host/1), which waits for a, held by first (host/1)", ", which waits for b, held by second (host/1)", StringComparison.Ordinal);
+        : "second (host/1) waits for a, held by "
+            + cycle.Replace(
+                " waits for b, held by second (host/1), which waits for a, held by first (host/1)",
+                ", which waits for b, held by second (host/1)",
+                StringComparison.Ordinal);
 }

@@ -66,18 +66,19 @@ public sealed class FencedFileTests : IDisposable
             },
             Token);
         var newest = 0L;
-        await Parallel.ForEachAsync(Enumerable.Range(1, 60), new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = Token }, async (i, token) =>
-        {
-            try
+        await Parallel.ForEachAsync(
+            Enumerable.Range(1, 60), new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = Token }, async (i, token) =>
             {
-                await new FencedFile(Path).WriteAsync(new string((char)('a' + (i % 26)), 20_000), i, token);
-                Interlocked.Exchange(ref newest, Math.Max(newest, i));
-            }
-            catch (StaleTokenException stale)
-            {
-                Assert.True(stale.Newest > i);
-            }
-        });
+                try
+                {
+                    await new FencedFile(Path).WriteAsync(new string((char)('a' + (i % 26)), 20_000), i, token);
+                    Interlocked.Exchange(ref newest, Math.Max(newest, i));
+                }
+                catch (StaleTokenException stale)
+                {
+                    Assert.True(stale.Newest > i);
+                }
+            });
         await done.CancelAsync();
         await reader;
 

@@ -85,7 +85,8 @@ public sealed class FencedRegisterTests(RegisterCluster cluster) : IClassFixture
         var watch = Task.Run(
             async () =>
             {
-                await foreach (var seen in cluster.Other.Registers.Get<FencedValue<long>>("fenced/raced").WatchAsync(cancellationToken: Token))
+                await foreach (var seen in cluster.Other.Registers.Get<FencedValue<long>>("fenced/raced")
+                    .WatchAsync(cancellationToken: Token))
                 {
                     if (seen.Exists)
                         watched.Add(seen.Value!.NewestToken);

@@ -11,7 +11,8 @@ public sealed class PostgresFenceTests : SqlFenceTests
         Assert.SkipWhen(server is null, PostgresServer.WhyNot);
         await test(async () =>
         {
-            var connection = new NpgsqlConnection(server!.ConnectionString.Replace("Database=grains", "Database=postgres", StringComparison.Ordinal));
+            var connection = new NpgsqlConnection(
+                server!.ConnectionString.Replace("Database=grains", "Database=postgres", StringComparison.Ordinal));
             await connection.OpenAsync(Token);
             return connection;
         });

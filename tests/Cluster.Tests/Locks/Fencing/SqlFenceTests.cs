@@ -54,24 +54,25 @@ public abstract class SqlFenceTests
         }
 
         var refused = 0;
-        await Parallel.ForEachAsync(Enumerable.Range(1, 80), new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = Token }, async (i, token) =>
-        {
-            await using var connection = await open();
-            await using var transaction = await connection.BeginTransactionAsync(token);
-            try
+        await Parallel.ForEachAsync(
+            Enumerable.Range(1, 80), new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = Token }, async (i, token) =>
             {
-                await fence.EnterAsync(transaction, "r", i, token);
+                await using var connection = await open();
+                await using var transaction = await connection.BeginTransactionAsync(token);
+                try
+                {
+                    await fence.EnterAsync(transaction, "r", i, token);
 
-                // Would the fence let an older one in after a newer one, this changes no row.
-                Assert.Equal(1, await ExecuteAsync(connection, transaction, $"UPDATE guarded SET token = {i} WHERE token <= {i}"));
-                await transaction.CommitAsync(token);
-            }
-            catch (StaleTokenException)
-            {
-                Interlocked.Increment(ref refused);
-                await transaction.RollbackAsync(token);
-            }
-        });
+                    // Would the fence let an older one in after a newer one, this changes no row.
+                    Assert.Equal(1, await ExecuteAsync(connection, transaction, $"UPDATE guarded SET token = {i} WHERE token <= {i}"));
+                    await transaction.CommitAsync(token);
+                }
+                catch (StaleTokenException)
+                {
+                    Interlocked.Increment(ref refused);
+                    await transaction.RollbackAsync(token);
+                }
+            });
 
         await using var last = await open();
         await Assert.ThrowsAsync<StaleTokenException>(() => EnterAndCommitAsync(last, fence, "r", 79));

@@ -5,13 +5,16 @@ using CsCheck;
 
 namespace Cluster.Tests.Locks.Shards;
 
-/// <summary>Queue, lease, session and reclaim rules, as the clients and the shard carry them out together, against a model of a page.</summary>
+/// <summary>
+/// Queue, lease, session and reclaim rules, as the clients and the shard carry them out together, against a model of a page.
+/// </summary>
 public sealed class LockShardModelTests
 {
     private static readonly LockTimes Times = new();
 
     private static readonly Gen<ShardStep[]> Steps = Gen.Frequency(
-        (6, Gen.Select(Gen.Int[0, 2], Gen.Int[0, 1], Gen.Int[0, 2], (client, name, mode) => new ShardStep(ShardStepKind.Ask, client, name, mode > 0))),
+        (6, Gen.Select(
+            Gen.Int[0, 2], Gen.Int[0, 1], Gen.Int[0, 2], (client, name, mode) => new ShardStep(ShardStepKind.Ask, client, name, mode > 0))),
         (4, Of(ShardStepKind.LetGo)),
         (2, Of(ShardStepKind.Silence)),
         (3, Of(ShardStepKind.Wake)),
@@ -41,7 +44,8 @@ public sealed class LockShardModelTests
     public void Model_HeldAgainstABrokenRule_FindsIt(string fault)
     {
         var (times, rules) = Broken[fault];
-        Assert.ThrowsAny<Exception>(() => Steps.Sample(steps => ShardRun.Play(steps, times(), rules()), iter: 2_000, threads: 1, print: Print));
+        Assert.ThrowsAny<Exception>(
+            () => Steps.Sample(steps => ShardRun.Play(steps, times(), rules()), iter: 2_000, threads: 1, print: Print));
     }
 
     private static Gen<ShardStep> Of(ShardStepKind kind) => Gen.Int[0, 20].Select(which => new ShardStep(kind, which, 0, false));

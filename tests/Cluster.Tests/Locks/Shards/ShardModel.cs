@@ -1,9 +1,10 @@
 namespace Cluster.Tests.Locks.Shards;
 
 /// <summary>
-/// What is promised of the locks of a shard, for a reader to check by eye: a list for each name, in order of arrival; who is silent for long loses all; after a crash, who is silent
-/// holds what it held until it speaks or its lease ends, and nothing is granted that it could hold; who waits finds its place if it speaks within a second. Places that are given soon after a crash are
-/// told when the activation before surely grants nothing any more.
+/// What is promised of the locks of a shard, for a reader to check by eye: a list for each name, in order of arrival; who is silent for
+/// long loses all; after a crash, who is silent holds what it held until it speaks or its lease ends, and nothing is granted that it could
+/// hold; who waits finds its place if it speaks within a second. Places that are given soon after a crash are told when the activation
+/// before surely grants nothing any more.
 /// </summary>
 internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan authorityWait)
 {
@@ -71,7 +72,9 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
         GoOn(now);
     }
 
-    /// <summary>An activation is gone with all it knew. Those of <paramref name="connected"/> that are not silent tell the next one at once.</summary>
+    /// <summary>
+    /// An activation is gone with all it knew. Those of <paramref name="connected"/> that are not silent tell the next one at once.
+    /// </summary>
     public void Crash(IReadOnlySet<int> connected, TimeSpan now)
     {
         _epoch++;
@@ -92,7 +95,8 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
         }
 
         // Who was told a place has it still; others ask anew, one client after another.
-        var waiting = _queues.SelectMany(q => q).Where(c => !c.Holds).OrderBy(c => c.Client).ThenBy(c => c.ToldRank == 0).ThenBy(c => c.Id).ToList();
+        var waiting = _queues.SelectMany(q => q).Where(c => !c.Holds).OrderBy(c => c.Client).ThenBy(c => c.ToldRank == 0).ThenBy(c => c.Id)
+            .ToList();
         waiting.ForEach(claim => _queues[claim.Name].Remove(claim));
         waiting.ForEach(Place);
         GoOn(now);

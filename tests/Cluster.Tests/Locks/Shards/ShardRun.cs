@@ -5,7 +5,9 @@ using Cluster.Silo.Locks.Protocol;
 
 namespace Cluster.Tests.Locks.Shards;
 
-/// <summary>A shard and its clients over a network and a storage that answer at once, and the model that they are held against after every step.</summary>
+/// <summary>
+/// A shard and its clients over a network and a storage that answer at once, and the model that they are held against after every step.
+/// </summary>
 internal sealed class ShardRun : ILockShardHost
 {
     private const int Clients = 3;
@@ -150,7 +152,8 @@ internal sealed class ShardRun : ILockShardHost
         _model.LetGo(model, _now);
     }
 
-    private HashSet<int> Connected() => [.. _clients.Where(c => c.IsSilent ? c.IsConnected : c.Link.State != LinkState.Closed).Select(c => c.Number)];
+    private HashSet<int> Connected() =>
+        [.. _clients.Where(c => c.IsSilent ? c.IsConnected : c.Link.State != LinkState.Closed).Select(c => c.Number)];
 
     private void Activate()
     {
@@ -158,7 +161,9 @@ internal sealed class ShardRun : ILockShardHost
         _due.Clear();
         var last = _record;
         _record = LockShard.TakeOver(last, _owner, _times);
-        _shard = new LockShard(0, _record, last, _times, _rules, new LockShardSettings { ResendAfter = TimeSpan.FromMilliseconds(1), ReclaimWindow = Window }, this, _now, _now);
+        _shard = new LockShard(
+            0, _record, last, _times, _rules, new LockShardSettings { ResendAfter = TimeSpan.FromMilliseconds(1), ReclaimWindow = Window },
+            this, _now, _now);
     }
 
     private void Pass(TimeSpan time, TimeSpan grain)
@@ -207,13 +212,15 @@ internal sealed class ShardRun : ILockShardHost
         for (var name = 0; name < Names; name++)
         {
             var queue = _shard.Locks().FirstOrDefault(q => q.Key.Name == $"{name}");
-            Assert.Equal(_model.Queue(name).Where(c => c.Holds).Select(c => c.Id).Order(), (queue?.Holders ?? []).Select(c => c.Id).Order());
+            Assert.Equal(
+                _model.Queue(name).Where(c => c.Holds).Select(c => c.Id).Order(), (queue?.Holders ?? []).Select(c => c.Id).Order());
             Assert.Equal(_model.Queue(name).Where(c => !c.Holds).Select(c => c.Id), (queue?.Waiters ?? []).Select(c => c.Id));
 
             // Whatever the model says, and whether they are silent or not: nobody takes for his what excludes another.
             var holders = _clients.Where(c => _now < c.Link.HeldUntil).SelectMany(c => c.Link.Claims)
                 .Where(c => c.State == ClaimState.Held && c.Terms.Name == $"{name}").ToList();
-            Assert.True(holders.Count < 2 || holders.TrueForAll(c => c.Mode == LockMode.Shared), $"{string.Join(" and ", holders)} hold at once");
+            Assert.True(
+                holders.Count < 2 || holders.TrueForAll(c => c.Mode == LockMode.Shared), $"{string.Join(" and ", holders)} hold at once");
         }
     }
 

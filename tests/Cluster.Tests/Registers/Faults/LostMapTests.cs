@@ -39,10 +39,12 @@ public sealed class LostMapTests : IAsyncDisposable
         // silo-0 comes first by name, too: it looks after the map.
         var first = await StartAsync("silo-0", sharesFolder);
         var early = await ClientAsync("00:00:10");
-        var atOnce = Assert.ThrowsAsync<QuorumUnreachableException>(async () => await early.Registers.Get<int>("kept/1").ReadAsync(cancellationToken: Token));
+        var atOnce = Assert.ThrowsAsync<QuorumUnreachableException>(
+            async () => await early.Registers.Get<int>("kept/1").ReadAsync(cancellationToken: Token));
         await Eventually.TrueAsync(() => ProblemOf(first) is not null, "the silo knows why it cannot serve");
         var refused = await Task.WhenAll(
-            Assert.ThrowsAsync<QuorumUnreachableException>(async () => await early.Registers.Get<int>("kept/1").ReadAsync(cancellationToken: Token)),
+            Assert.ThrowsAsync<QuorumUnreachableException>(
+                async () => await early.Registers.Get<int>("kept/1").ReadAsync(cancellationToken: Token)),
             Assert.ThrowsAsync<QuorumUnreachableException>(() => early.Registers.DescribeAsync("kept/1", cancellationToken: Token)),
             Assert.ThrowsAsync<QuorumUnreachableException>(() => early.Registers.ListAsync(cancellationToken: Token)),
             atOnce);
@@ -78,34 +80,45 @@ public sealed class LostMapTests : IAsyncDisposable
 
         var others = await Task.WhenAll(Members.Select(name => StartAsync(name, sharesFolder: false)));
         IHost[] all = [first, .. others];
-        await Eventually.TrueAsync(async () => (await Task.WhenAll(all.Select(HealthAsync))).All(health => health.Status == HealthStatus.Unhealthy), "all silos report that they cannot serve");
+        await Eventually.TrueAsync(
+            async () => (await Task.WhenAll(all.Select(HealthAsync))).All(health => health.Status == HealthStatus.Unhealthy),
+            "all silos report that they cannot serve");
         var refused = await Task.WhenAll(
-            Assert.ThrowsAsync<QuorumUnreachableException>(async () => await client.Registers.Get<int>("kept/2").ReadAsync(cancellationToken: Token)),
-            Assert.ThrowsAsync<QuorumUnreachableException>(async () => await client.Registers.Get<int>("kept/2").ReadAsync(ConsistencyLevel.Eventual, Token)));
+            Assert.ThrowsAsync<QuorumUnreachableException>(
+                async () => await client.Registers.Get<int>("kept/2").ReadAsync(cancellationToken: Token)),
+            Assert.ThrowsAsync<QuorumUnreachableException>(
+                async () => await client.Registers.Get<int>("kept/2").ReadAsync(ConsistencyLevel.Eventual, Token)));
         Assert.Contains("Decide whose registers to give up", refused[0].Message, StringComparison.Ordinal);
 
         await Cluster.StopAsync(first);
         Directory.Delete(_folder.File("disk-of-silo-0"), recursive: true);
         await StartAsync("silo-0", sharesFolder: false);
         await AssertKeptAsync();
-        await Eventually.TrueAsync(async () => (await Task.WhenAll(others.Select(HealthAsync))).All(health => health.Status == HealthStatus.Healthy), "the silos are healthy again");
+        await Eventually.TrueAsync(
+            async () => (await Task.WhenAll(others.Select(HealthAsync))).All(health => health.Status == HealthStatus.Healthy),
+            "the silos are healthy again");
     }
 
-    private static bool IsServing(IHost silo) => silo.Services.GetRequiredService<RegisterConfigurations>() is { Serving.IsCompleted: true, Latest: { } map } && map.Shards.All(shard => shard.IsActive);
+    private static bool IsServing(IHost silo) =>
+        silo.Services.GetRequiredService<RegisterConfigurations>() is { Serving.IsCompleted: true, Latest: { } map }
+            && map.Shards.All(shard => shard.IsActive);
 
     private static RegisterProblem? ProblemOf(IHost silo) => silo.Services.GetRequiredService<RegisterConfigurations>().Problem;
 
     private static async Task<HealthReportEntry> HealthAsync(IHost silo) =>
-        (await silo.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Name == "registers", Token)).Entries["registers"];
+        (await silo.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Name == "registers", Token))
+            .Entries["registers"];
 
     private async Task FillAsync(bool sharesFolder)
     {
         var silos = await Task.WhenAll(Members.Select(name => StartAsync(name, sharesFolder)));
         await Eventually.TrueAsync(
-            () => silos.All(silo => silo.Services.GetRequiredService<RegisterConfigurations>().Latest is { } map && map.Shards.All(shard => shard is { IsActive: true, Members.Count: 3 })),
+            () => silos.All(silo => silo.Services.GetRequiredService<RegisterConfigurations>().Latest is { } map
+                && map.Shards.All(shard => shard is { IsActive: true, Members.Count: 3 })),
             "all three silos hold all registers");
         var client = await ClientAsync("00:01:00");
-        await client.Registers.WriteManyAsync(Enumerable.Range(0, Count).ToDictionary(number => $"kept/{number}"), cancellationToken: Token);
+        await client.Registers.WriteManyAsync(
+            Enumerable.Range(0, Count).ToDictionary(number => $"kept/{number}"), cancellationToken: Token);
         await client.Registers.Counter("kept").AddAsync(7, Token);
         await Task.WhenAll(silos.Select(Cluster.StopAsync));
     }
@@ -129,13 +142,20 @@ public sealed class LostMapTests : IAsyncDisposable
     private async Task AssertKeptAsync()
     {
         var client = await ClientAsync("00:01:00");
-        var read = await client.Registers.ReadManyAsync<int>([.. Enumerable.Range(0, Count).Select(number => $"kept/{number}")], cancellationToken: Token);
-        Assert.All(Enumerable.Range(0, Count), number => Assert.Equal((true, number), (read[$"kept/{number}"].Exists, read[$"kept/{number}"].Value)));
+        var read = await client.Registers.ReadManyAsync<int>(
+            [.. Enumerable.Range(0, Count).Select(number => $"kept/{number}")], cancellationToken: Token);
+        Assert.All(
+            Enumerable.Range(0, Count),
+            number => Assert.Equal((true, number), (read[$"kept/{number}"].Exists, read[$"kept/{number}"].Value)));
         await Eventually.TrueAsync(async () => await client.Registers.Counter("kept").ReadAsync(Token) == 7, "the counter is kept");
     }
 
     private Task<IHost> StartAsync(string name, bool sharesFolder) => Cluster.StartSiloAsync(
-        name, settings: new Dictionary<string, string?> { ["Cluster:Registers:Folder"] = _folder.File(sharesFolder ? "registers" : $"disk-of-{name}") });
+        name,
+        settings: new Dictionary<string, string?>
+        {
+            ["Cluster:Registers:Folder"] = _folder.File(sharesFolder ? "registers" : $"disk-of-{name}"),
+        });
 
     private Task<ClusterClient> ClientAsync(string timeout) =>
         Cluster.StartClientAsync(settings: new Dictionary<string, string?> { ["Cluster:Registers:Timeout"] = timeout });

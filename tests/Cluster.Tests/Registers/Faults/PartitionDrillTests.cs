@@ -15,24 +15,34 @@ public sealed class PartitionDrillTests(RegisterCluster cluster) : IClassFixture
     {
         Assert.True(await Registers.AllowsDrillsAsync(Token));
         await Registers.StartPartitionDrillAsync(["silo-3"], TimeSpan.FromSeconds(6), Token);
-        var second = await Assert.ThrowsAsync<DrillRefusedException>(() => Registers.StartPartitionDrillAsync(["silo-1"], TimeSpan.FromSeconds(1), Token));
+        var second = await Assert.ThrowsAsync<DrillRefusedException>(
+            () => Registers.StartPartitionDrillAsync(["silo-1"], TimeSpan.FromSeconds(1), Token));
         Assert.Contains("under way", second.Message, StringComparison.Ordinal);
 
-        var drill = await Eventually.GivesAsync(() => Registers.PartitionDrillAsync(cancellationToken: Token), found => found is { Phase: PartitionPhase.Ended });
+        var drill = await Eventually.GivesAsync(
+            () => Registers.PartitionDrillAsync(cancellationToken: Token), found => found is { Phase: PartitionPhase.Ended });
 
         Assert.True(drill!.Problem is null, drill.Problem);
         Assert.True(drill.CutAt < drill.HealedAt && drill.HealedAt <= drill.AgreedAt);
 
         // What began when the cut was surely known to all, and had ended before the healing.
-        var during = drill.Samples.Where(sample => sample.At > drill.CutAt + TimeSpan.FromSeconds(1) && sample.At + sample.Took < drill.HealedAt).ToList();
+        var during = drill.Samples
+            .Where(sample => sample.At > drill.CutAt + TimeSpan.FromSeconds(1) && sample.At + sample.Took < drill.HealedAt)
+            .ToList();
         var minority = during.Where(sample => sample.Silo == "silo-3").ToList();
         Assert.Contains(minority, sample => sample.Level == ConsistencyKind.Strong);
         Assert.DoesNotContain(minority, sample => sample is { Level: ConsistencyKind.Strong, Outcome: PartitionOutcome.Done });
         Assert.Contains(minority, sample => sample is { Level: ConsistencyKind.Eventual, IsRead: false, Outcome: PartitionOutcome.Done });
-        Assert.Contains(minority, sample => sample is { Level: ConsistencyKind.Eventual, IsRead: true, Outcome: PartitionOutcome.Done } && sample.Value!.StartsWith("silo-3", StringComparison.Ordinal));
-        Assert.Contains(during, sample => sample is { Silo: "silo-1", Level: ConsistencyKind.Strong, IsRead: false, Outcome: PartitionOutcome.Done });
-        Assert.Contains(during, sample => sample is { Silo: "silo-1", Level: ConsistencyKind.Eventual, IsRead: true, Outcome: PartitionOutcome.Done } && sample.Value!.StartsWith("silo-1", StringComparison.Ordinal));
-        Assert.Contains(drill.Samples, sample => sample is { Silo: "silo-3", Level: ConsistencyKind.Strong, Outcome: PartitionOutcome.Done } && sample.At > drill.HealedAt);
+        Assert.Contains(minority, sample => sample is { Level: ConsistencyKind.Eventual, IsRead: true, Outcome: PartitionOutcome.Done }
+            && sample.Value!.StartsWith("silo-3", StringComparison.Ordinal));
+        Assert.Contains(
+            during, sample => sample is { Silo: "silo-1", Level: ConsistencyKind.Strong, IsRead: false, Outcome: PartitionOutcome.Done });
+        Assert.Contains(
+            during,
+            sample => sample is { Silo: "silo-1", Level: ConsistencyKind.Eventual, IsRead: true, Outcome: PartitionOutcome.Done }
+                && sample.Value!.StartsWith("silo-1", StringComparison.Ordinal));
+        Assert.Contains(drill.Samples, sample =>
+            sample is { Silo: "silo-3", Level: ConsistencyKind.Strong, Outcome: PartitionOutcome.Done } && sample.At > drill.HealedAt);
         Assert.Empty((await Registers.PartitionDrillAsync(drill.Samples.Count, Token))!.Samples);
     }
 
@@ -42,10 +52,12 @@ public sealed class PartitionDrillTests(RegisterCluster cluster) : IClassFixture
     [InlineData(new[] { "silo-9" }, "no silo silo-9")]
     public async Task StartPartitionDrillAsync_OfNoTwoSides_IsRefused(string[] cutOff, string reason)
     {
-        var refused = await Assert.ThrowsAsync<DrillRefusedException>(() => Registers.StartPartitionDrillAsync(cutOff, TimeSpan.FromSeconds(1), Token));
+        var refused = await Assert.ThrowsAsync<DrillRefusedException>(
+            () => Registers.StartPartitionDrillAsync(cutOff, TimeSpan.FromSeconds(1), Token));
 
         Assert.Contains(reason, refused.Message, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Registers.StartPartitionDrillAsync(["silo-1"], TimeSpan.FromMinutes(2), Token));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(
+            () => Registers.StartPartitionDrillAsync(["silo-1"], TimeSpan.FromMinutes(2), Token));
     }
 
     [Fact]
@@ -55,7 +67,8 @@ public sealed class PartitionDrillTests(RegisterCluster cluster) : IClassFixture
         await closed.StartSiloAsync("silo-1");
         var client = await closed.StartClientAsync();
 
-        var refused = await Assert.ThrowsAsync<DrillRefusedException>(() => client.Registers.StartPartitionDrillAsync(["silo-1"], TimeSpan.FromSeconds(1), Token));
+        var refused = await Assert.ThrowsAsync<DrillRefusedException>(
+            () => client.Registers.StartPartitionDrillAsync(["silo-1"], TimeSpan.FromSeconds(1), Token));
 
         Assert.Contains("Cluster:Registers:AllowDrills", refused.Message, StringComparison.Ordinal);
         Assert.False(await client.Registers.AllowsDrillsAsync(Token));

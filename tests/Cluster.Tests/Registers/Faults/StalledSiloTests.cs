@@ -27,7 +27,10 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         Assert.Equal(Written, reply);
     }
 
-    /// <summary>Messages keep no order: after a stall questions can come before the operation, and many of them before a silo that lacks processor time takes it up.</summary>
+    /// <summary>
+    /// Messages keep no order: after a stall questions can come before the operation, and many of them before a silo that lacks processor
+    /// time takes it up.
+    /// </summary>
     [Fact]
     public async Task Write_OvertakenByTheQuestionWhatBecameOfIt_IsAskedAboutAgain()
     {
@@ -56,7 +59,15 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
     public async Task Operation_AskedForAgainWhileItsAnswerIsRead_StillEnds()
     {
         var route = new ForgetfulRoute();
-        var call = new RegisterCall(new RegisterOp { Id = new RegisterOpId(Guid.NewGuid(), 1), Name = "asked again", Kind = RegisterOpKind.Write, Timeout = Timeout }, Timeout);
+        var call = new RegisterCall(
+            new RegisterOp
+            {
+                Id = new RegisterOpId(Guid.NewGuid(), 1),
+                Name = "asked again",
+                Kind = RegisterOpKind.Write,
+                Timeout = Timeout,
+            },
+            Timeout);
 
         route.Sender.Collect([call]);
 
@@ -89,9 +100,18 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         var silo = new ObstructedSilo(time);
         var client = new RegisterClient(_ => silo, time, new RegistersClientOptions { Timeout = Timeout }, near: null);
 
-        var reply = await client.ExecuteAsync(new RegisterOp { Id = client.NextId(), Name = "stalled", Kind = isRead ? RegisterOpKind.Read : RegisterOpKind.Write, Timeout = Timeout }, Token);
+        var reply = await client.ExecuteAsync(
+            new RegisterOp
+            {
+                Id = client.NextId(),
+                Name = "stalled",
+                Kind = isRead ? RegisterOpKind.Read : RegisterOpKind.Write,
+                Timeout = Timeout,
+            },
+            Token);
 
-        Assert.Equal((isRead ? RegisterReplyKind.NoQuorum : RegisterReplyKind.NoQuorumUnknown, ObstructedSilo.Reason), (reply.Kind, reply.Reason));
+        Assert.Equal(
+            (isRead ? RegisterReplyKind.NoQuorum : RegisterReplyKind.NoQuorumUnknown, ObstructedSilo.Reason), (reply.Kind, reply.Reason));
     }
 
     [Theory]
@@ -102,9 +122,16 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
     {
         var time = new FakeTimeProvider();
         var (table, timeout) = (new OpTable(time), TimeSpan.FromSeconds(40));
-        var op = new RegisterOp { Id = new RegisterOpId(Guid.NewGuid(), 1), Name = "remembered", Kind = RegisterOpKind.Write, Timeout = timeout };
+        var op = new RegisterOp
+        {
+            Id = new RegisterOpId(Guid.NewGuid(), 1),
+            Name = "remembered",
+            Kind = RegisterOpKind.Write,
+            Timeout = timeout,
+        };
         var reply = new RegisterReply(
-            isDone ? RegisterReplyKind.Done : RegisterReplyKind.Mismatch, new Carstamp(3, 4, 5).ToVersion(), value is null ? null : Encoding.UTF8.GetBytes(value), "silo-2", TimeSpan.Zero, VersionsBehind: 0);
+            isDone ? RegisterReplyKind.Done : RegisterReplyKind.Mismatch, new Carstamp(3, 4, 5).ToVersion(),
+            value is null ? null : Encoding.UTF8.GetBytes(value), "silo-2", TimeSpan.Zero, VersionsBehind: 0);
         Answer(op);
 
         void Answer(RegisterOp answered)
@@ -133,12 +160,15 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
     [Fact]
     public async Task CollectAsync_OfWhatNobodyHereHasHeardOf_SaysSo_WhateverSiloIsItsHome()
     {
-        var keys = Enumerable.Range(0, 30).Select(number => new RegisterOpKey(new RegisterOpId(Guid.NewGuid(), number), $"stalled/{number}", RegisterDurability.Durable)).ToList();
+        var keys = Enumerable.Range(0, 30)
+            .Select(number => new RegisterOpKey(new RegisterOpId(Guid.NewGuid(), number), $"stalled/{number}", RegisterDurability.Durable))
+            .ToList();
 
         while (keys.Count > 0)
         {
             var reply = await Gateway.CollectAsync([.. keys]);
-            Assert.All(reply.Replies, answer => Assert.Contains(answer.Kind, new[] { RegisterReplyKind.NotKnown, RegisterReplyKind.Pending }));
+            Assert.All(
+                reply.Replies, answer => Assert.Contains(answer.Kind, new[] { RegisterReplyKind.NotKnown, RegisterReplyKind.Pending }));
             keys = [.. keys.Where((_, index) => reply.Replies[index].Kind == RegisterReplyKind.Pending)];
         }
     }
@@ -151,8 +181,10 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         var time = new FakeTimeProvider();
         var over = Task.Delay(stall, time, Token);
         var sent = new ConcurrentBag<RegisterOpId>();
-        var client = new RegisterClient(way => new Silo(way, over, sent, known, questionsBefore), time, new RegistersClientOptions { Timeout = Timeout }, near: null);
-        var writing = client.ExecuteAsync(new RegisterOp { Id = client.NextId(), Name = "stalled", Kind = RegisterOpKind.Write, Value = [1], Timeout = Timeout }, Token);
+        var client = new RegisterClient(
+            way => new Silo(way, over, sent, known, questionsBefore), time, new RegistersClientOptions { Timeout = Timeout }, near: null);
+        var writing = client.ExecuteAsync(
+            new RegisterOp { Id = client.NextId(), Name = "stalled", Kind = RegisterOpKind.Write, Value = [1], Timeout = Timeout }, Token);
 
         while (!writing.IsCompleted)
         {
@@ -179,7 +211,8 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
 
         public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops, TimeSpan left) => throw new NotSupportedException();
 
-        public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) => Task.FromResult(new RegisterBatchReply("forgetful", [_questions++ == 0 ? RegisterReply.NotKnown : Written], []));
+        public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) =>
+            Task.FromResult(new RegisterBatchReply("forgetful", [_questions++ == 0 ? RegisterReply.NotKnown : Written], []));
 
         public void Heard(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
         {
@@ -207,7 +240,8 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
     }
 
     /// <summary>The first silo that is sent something stalls. The others know nothing of it.</summary>
-    private sealed class Silo(int way, Task over, ConcurrentBag<RegisterOpId> sent, RegisterReply known, int questionsBefore) : IRegisterGateway
+    private sealed class Silo(int way, Task over, ConcurrentBag<RegisterOpId> sent, RegisterReply known, int questionsBefore)
+        : IRegisterGateway
     {
         private bool _isStalled;
         private int _questions;

@@ -1,6 +1,8 @@
 namespace Cluster.Tests.Registers;
 
-/// <summary>What a convergent map means: a value shows unless a change of its key, made by somebody to whom it showed, has arrived.</summary>
+/// <summary>
+/// What a convergent map means: a value shows unless a change of its key, made by somebody to whom it showed, has arrived.
+/// </summary>
 internal sealed class ConvergentModel
 {
     private readonly HashSet<Change> _changes = [];

@@ -112,7 +112,8 @@ public sealed class ConvergentTests
     }
 
     [Fact]
-    public void GrowOnlyCounter_AmountBelowOne_IsRefused() => Assert.Throws<ArgumentOutOfRangeException>(() => GrowOnlyCounter.Empty.Add(1, 0));
+    public void GrowOnlyCounter_AmountBelowOne_IsRefused() =>
+        Assert.Throws<ArgumentOutOfRangeException>(() => GrowOnlyCounter.Empty.Add(1, 0));
 
     private static void AssertSame(ConvergentModel model, ObservedRemoveMap<int, int> map)
     {

@@ -15,8 +15,10 @@ public sealed class DurableReplicasTests
     private static readonly int Seeds = SampleSize.Of(100);
     private static readonly ReplicaConfiguration Alone = ReplicaConfiguration.First([new ReplicaMember("silo-1", 0)]);
 
-    private static readonly Gen<Carstamp> Carstamps = Gen.Select(Gen.Long[0, 1 << 40], Gen.Long, Gen.Int[0, 1 << 20], (time, writer, step) => new Carstamp(time, writer, step));
-    private static readonly Gen<Ballot> Ballots = Gen.Select(Gen.Long[0, 1 << 40], Gen.Long, (round, proposer) => new Ballot(round, proposer));
+    private static readonly Gen<Carstamp> Carstamps = Gen.Select(
+        Gen.Long[0, 1 << 40], Gen.Long, Gen.Int[0, 1 << 20], (time, writer, step) => new Carstamp(time, writer, step));
+    private static readonly Gen<Ballot> Ballots = Gen.Select(
+        Gen.Long[0, 1 << 40], Gen.Long, (round, proposer) => new Ballot(round, proposer));
 
     private static readonly Gen<Versioned> Values = Gen.Select(Carstamps, Gen.Long, Gen.Long[0, 1 << 40], Gen.Byte.Array[0, 50], Gen.Bool,
         (version, proposer, number, value, isAbsent) => new Versioned(version, new OperationId(proposer, number), isAbsent ? null : value));
@@ -29,8 +31,11 @@ public sealed class DurableReplicasTests
         Gen.Select(Gen.String, Ballots, (register, ballot) => (JournalEntry)new PromisedEntry(register, ballot)),
         Gen.Select(Gen.String, Proposals, (register, proposal) => (JournalEntry)new AcceptedEntry(register, proposal)),
         Gen.Select(Gen.String, Carstamps, (register, version) => (JournalEntry)new ChosenEntry(register, version)),
-        Gen.Select(Gen.String, Values, Ballots, Proposals, Gen.Bool, Carstamps, (register, current, promised, accepted, isOpen, mark) => (JournalEntry)new InstalledEntry(
-            register, new RegisterState(current, promised, isOpen ? accepted : null, new RecentProposals(accepted.Mark, new ProposalMark(promised, mark))))),
+        Gen.Select(Gen.String, Values, Ballots, Proposals, Gen.Bool, Carstamps, (register, current, promised, accepted, isOpen, mark) =>
+            (JournalEntry)new InstalledEntry(
+                register,
+                new RegisterState(
+                    current, promised, isOpen ? accepted : null, new RecentProposals(accepted.Mark, new ProposalMark(promised, mark))))),
         Gen.Select(Gen.Long[0, 1 << 40], Gen.Long[0, 1 << 40], (epoch, complete) => (JournalEntry)new EpochEntry(epoch, complete)));
 
     [Fact]
@@ -50,18 +55,23 @@ public sealed class DurableReplicasTests
     {
         var requests = Gen.OneOf<ReplicaRequest>(
             Gen.Select(Gen.Long[0, 1 << 40], Gen.String, (epoch, register) => (ReplicaRequest)new ReadRequest(epoch, register)),
-            Gen.Select(Gen.Long[0, 1 << 40], Gen.String, Values, (epoch, register, value) => (ReplicaRequest)new StoreRequest(epoch, register, value)),
-            Gen.Select(Gen.Long[0, 1 << 40], Gen.String, Ballots, (epoch, register, ballot) => (ReplicaRequest)new PrepareRequest(epoch, register, ballot)),
-            Gen.Select(Gen.String, Proposals, Ballots, Values, Gen.Bool, Gen.Bool, (register, proposal, ballot, value, hasBallot, hasValue) =>
-                (ReplicaRequest)new ProposeRequest(3, register, proposal, hasBallot ? ballot : null, hasValue ? value : null)),
-            Gen.Select(Gen.String, Ballots, Carstamps, (register, ballot, version) => (ReplicaRequest)new CommitRequest(7, register, ballot, version)));
+            Gen.Select(Gen.Long[0, 1 << 40], Gen.String, Values, (epoch, register, value) =>
+                (ReplicaRequest)new StoreRequest(epoch, register, value)),
+            Gen.Select(Gen.Long[0, 1 << 40], Gen.String, Ballots, (epoch, register, ballot) =>
+                (ReplicaRequest)new PrepareRequest(epoch, register, ballot)),
+            Gen.Select(
+                Gen.String, Proposals, Ballots, Values, Gen.Bool, Gen.Bool, (register, proposal, ballot, value, hasBallot, hasValue) =>
+                    (ReplicaRequest)new ProposeRequest(3, register, proposal, hasBallot ? ballot : null, hasValue ? value : null)),
+            Gen.Select(Gen.String, Ballots, Carstamps, (register, ballot, version) =>
+                (ReplicaRequest)new CommitRequest(7, register, ballot, version)));
         Gen.Select(Gen.Int[0, 127], requests, (shard, request) => new ReplicaShardRequest(shard, request)).Array[0, 20].Sample(calls =>
         {
             var bytes = ReplicaMessages.Encode(calls);
             var again = ReplicaMessages.DecodeRequests(bytes);
 
             Assert.Equal(bytes, ReplicaMessages.Encode(again));
-            Assert.Equal(calls.Select(call => (call.Shard, call.Request.GetType())), again.Select(call => (call.Shard, call.Request.GetType())));
+            Assert.Equal(
+                calls.Select(call => (call.Shard, call.Request.GetType())), again.Select(call => (call.Shard, call.Request.GetType())));
             Assert.Throws<FormatException>(() => ReplicaMessages.DecodeRequests(bytes[..^1]));
             Assert.Throws<FormatException>(() => ReplicaMessages.DecodeRequests([0, .. bytes[1..]]));
         }, iter: 500);
@@ -72,15 +82,21 @@ public sealed class DurableReplicasTests
     {
         var value = new Versioned(new Carstamp(5, 6, 7), new OperationId(8, 9), [1, 2, 3]);
         var mark = new ProposalMark(new Ballot(3, 4), new Carstamp(5, 6, 6));
-        var state = new RegisterState(value, new Ballot(3, 4), new Proposal(new Ballot(3, 4), value.Version, value, Guarded: true), new RecentProposals(mark, default));
-        ReplicaShardRequest[] calls = [new(0, new ReadRequest(1, "r")), new(0, new StoreRequest(1, "r", value)), new(1, new CommitRequest(1, "r", default, default))];
-        var answers = ReplicaMessages.DecodeResponses(ReplicaMessages.Encode(calls, [new(ReplicaAnswer.Done, 2, state), new(ReplicaAnswer.Overtaken, 2, state), null]));
+        var state = new RegisterState(
+            value, new Ballot(3, 4), new Proposal(new Ballot(3, 4), value.Version, value, Guarded: true), new RecentProposals(
+            mark, default));
+        ReplicaShardRequest[] calls =
+            [new(0, new ReadRequest(1, "r")), new(0, new StoreRequest(1, "r", value)), new(1, new CommitRequest(1, "r", default, default))];
+        var answers = ReplicaMessages.DecodeResponses(
+            ReplicaMessages.Encode(calls, [new(ReplicaAnswer.Done, 2, state), new(ReplicaAnswer.Overtaken, 2, state), null]));
 
         Assert.Equal(3, answers.Length);
         Assert.Equal((ReplicaAnswer.Done, 2), (answers[0]!.Answer, answers[0]!.Epoch));
         Assert.Equal(value.Value, answers[0]!.State.Current.Value);
         Assert.Equal(state.Accepted!.Mark, answers[0]!.State.Accepted!.Mark);
-        Assert.Equal((ReplicaAnswer.Overtaken, state.Promised, state.Recent), (answers[1]!.Answer, answers[1]!.State.Promised, answers[1]!.State.Recent));
+        Assert.Equal(
+            (ReplicaAnswer.Overtaken, state.Promised, state.Recent),
+            (answers[1]!.Answer, answers[1]!.State.Promised, answers[1]!.State.Recent));
         Assert.Equal(Carstamp.Zero, answers[1]!.State.Current.Version);
         Assert.Null(answers[2]);
     }
@@ -91,7 +107,8 @@ public sealed class DurableReplicasTests
         var disk = new SimulatedDisk();
         var (replicas, log) = Open(disk);
         var before = log.DurableSequence;
-        var handled = replicas.HandleAsync([new(0, Write("r", 1)), new(1, Write("s", 1)), new(0, new ReadRequest(1, "t"))], (_, failure) => throw failure);
+        var handled = replicas.HandleAsync(
+            [new(0, Write("r", 1)), new(1, Write("s", 1)), new(0, new ReadRequest(1, "t"))], (_, failure) => throw failure);
 
         Assert.False(handled.IsCompleted);
         log.FlushPending();
@@ -164,7 +181,8 @@ public sealed class DurableReplicasTests
             {
                 var read = Finish(log, replicas.HandleAsync(shard, new ReadRequest(1, register)));
                 Assert.True(
-                    Newest(read.State) >= Newest(state) && read.State.Promised >= state.Promised && read.State.Recent.Last >= state.Recent.Last,
+                    Newest(read.State) >= Newest(state) && read.State.Promised >= state.Promised
+                        && read.State.Recent.Last >= state.Recent.Last,
                     $"Seed {seed}, life {life}: of {register} in shard {shard} it had {state} and has {read.State}.");
             }
 
@@ -191,7 +209,11 @@ public sealed class DurableReplicasTests
             var (shard, register) = (random.Next(2), $"r{random.Next(3)}");
             var state = Finish(log, replicas.HandleAsync(shard, new ReadRequest(1, register))).State;
             var ballot = new Ballot(state.Promised.Round + random.Next(2), 1);
-            var proposal = new Proposal(ballot, state.Current.Version, new Versioned(state.Current.Version.Plus(1), new OperationId(1, step), [(byte)step]), Guarded: false);
+            var proposal = new Proposal(
+                ballot,
+                state.Current.Version,
+                new Versioned(state.Current.Version.Plus(1), new OperationId(1, step), [(byte)step]),
+                Guarded: false);
             ReplicaRequest request = random.Next(5) switch
             {
                 0 => Write(register, state.Current.Version.Time + 1),
@@ -212,7 +234,8 @@ public sealed class DurableReplicasTests
         }
     }
 
-    private static StoreRequest Write(string register, long time) => new(1, register, new Versioned(new Carstamp(time, 1, 0), new OperationId(1, time), [1]));
+    private static StoreRequest Write(string register, long time) =>
+        new(1, register, new Versioned(new Carstamp(time, 1, 0), new OperationId(1, time), [1]));
 
     private static (DurableReplicas Replicas, WriteAheadLog Log) Open(SimulatedDisk disk)
     {

@@ -29,14 +29,16 @@ public sealed class MapSettlementTests
         Assert.Equal((MapVerdict.Step.Wait, false), (waiting.Kind, waiting.Problem!.IsLasting));
         Assert.Contains("start silo-2, silo-3", waiting.Problem.Reason, StringComparison.Ordinal);
 
-        AssertContinues(_map, Settle(null, [Empty("silo-0"), Holding("silo-1", _map), Holding("silo-3", _map)], [_map], missing: ["silo-2"]));
+        AssertContinues(
+            _map, Settle(null, [Empty("silo-0"), Holding("silo-1", _map), Holding("silo-3", _map)], [_map], missing: ["silo-2"]));
     }
 
     [Fact]
     public void WithoutARecord_ACopyThatIsOlderThanWhatAMajorityKnows_DoesNotGoOn()
     {
         var later = _map with { Shards = [.. _map.Shards.Select(configuration => configuration.Next(configuration.Members).Activate())] };
-        Assert.Equal(MapVerdict.Step.Wait, Settle(null, [Holding("silo-1", later), Holding("silo-2", later), Holding("silo-3", _map)], [_map]).Kind);
+        Assert.Equal(
+            MapVerdict.Step.Wait, Settle(null, [Holding("silo-1", later), Holding("silo-2", later), Holding("silo-3", _map)], [_map]).Kind);
         AssertContinues(later, Settle(null, [Holding("silo-1", later), Holding("silo-2", later), Holding("silo-3", _map)], [later]));
     }
 
@@ -65,11 +67,15 @@ public sealed class MapSettlementTests
         var disputed = Stored(Settle(empty, [founder, Holding("silo-2", _map)], [empty, _map]));
         Assert.Equal(["silo-2"], disputed.Rivals);
         Assert.All(disputed.Shards, configuration => Assert.False(configuration.IsActive));
-        Assert.Equal(MapVerdict.Step.Wait, Settle(disputed, [founder, Holding("silo-1", _map), Holding("silo-2", _map)], [empty, _map]).Kind);
+        Assert.Equal(
+            MapVerdict.Step.Wait, Settle(disputed, [founder, Holding("silo-1", _map), Holding("silo-2", _map)], [empty, _map]).Kind);
 
         founder = Empty("silo-0", disputed);
-        Assert.Equal(MapVerdict.Step.Wait, Settle(disputed, [founder, Holding("silo-2", _map)], [disputed, _map], missing: ["silo-1", "silo-3"]).Kind);
-        AssertContinues(_map, Settle(disputed, [founder, Holding("silo-1", _map), Holding("silo-2", _map)], [disputed, _map], missing: ["silo-3"]));
+        Assert.Equal(
+            MapVerdict.Step.Wait,
+            Settle(disputed, [founder, Holding("silo-2", _map)], [disputed, _map], missing: ["silo-1", "silo-3"]).Kind);
+        AssertContinues(
+            _map, Settle(disputed, [founder, Holding("silo-1", _map), Holding("silo-2", _map)], [disputed, _map], missing: ["silo-3"]));
 
         // What the founder holds is not known while it is away.
         ReplicaHostStatus[] others = [Holding("silo-1", _map), Holding("silo-2", _map)];
@@ -94,13 +100,19 @@ public sealed class MapSettlementTests
         Assert.Equal(MapVerdict.Step.Wait, Settle(disputed, [user], [disputed]).Kind);
         Assert.False(Stored(Settle(disputed, [user, Empty("silo-1"), Empty("silo-2")], [disputed])).IsDisputed);
         Assert.False(Stored(Settle(disputed, [user, Empty("silo-1")], [disputed], givenUp: ["silo-2"])).IsDisputed);
-        AssertContinues(_map, Settle(disputed, [Empty("silo-0") with { Incarnation = 1, Memory = 2 }, Holding("silo-1", _map), Holding("silo-2", _map)], [_map]));
+        AssertContinues(_map, Settle(
+            disputed, [Empty("silo-0") with { Incarnation = 1, Memory = 2 }, Holding("silo-1", _map), Holding("silo-2", _map)], [_map]));
     }
 
     [Fact]
     public void MapOf010_GetsAnIdentity_ThatSilosOf010HandOn()
     {
-        var old = new RegisterMap(7, [.. Enumerable.Range(0, RegisterShards.Count).Select(_ => ReplicaConfiguration.First([new ReplicaMember("silo-1", 1)]).Activate())]);
+        var old = new RegisterMap(
+            7,
+            [
+                .. Enumerable.Range(0, RegisterShards.Count)
+                    .Select(_ => ReplicaConfiguration.First([new ReplicaMember("silo-1", 1)]).Activate()),
+            ]);
         Assert.Null(old.Identity);
         var identified = old.Identify();
         Assert.True(identified.IsFor(isVacant: false, kept: null, [1, 5]));
@@ -112,7 +124,8 @@ public sealed class MapSettlementTests
         Assert.Equal(identified.Identity, RegisterMap.Parse(changed.ToString()).Identity);
     }
 
-    private static MapVerdict Settle(RegisterMap? record, ReplicaHostStatus[] present, RegisterMap[] kept, string[]? missing = null, string[]? givenUp = null)
+    private static MapVerdict Settle(
+        RegisterMap? record, ReplicaHostStatus[] present, RegisterMap[] kept, string[]? missing = null, string[]? givenUp = null)
     {
         Assert.True(MapSettlement.IsNeeded(record, present));
         return new MapSettlement(record, present, kept, missing ?? [], givenUp ?? []).Settle();
@@ -140,8 +153,10 @@ public sealed class MapSettlementTests
 
     private static RegisterMap Serving(DateTimeOffset founded, params string[] silos)
     {
-        var planner = new RegisterPlanner(3, [.. silos.Select(name => Empty(name))], new HashSet<string>(), new Dictionary<string, string>());
-        var map = RegisterMap.Found([.. Enumerable.Range(0, RegisterShards.Count).Select(shard => planner.Plan(shard, [])!)], planner.Zones, founded);
+        var planner = new RegisterPlanner(
+            3, [.. silos.Select(name => Empty(name))], new HashSet<string>(), new Dictionary<string, string>());
+        var map = RegisterMap.Found(
+            [.. Enumerable.Range(0, RegisterShards.Count).Select(shard => planner.Plan(shard, [])!)], planner.Zones, founded);
         return map with { Revision = 20, Shards = [.. map.Shards.Select(configuration => configuration.Activate())] };
     }
 
@@ -150,6 +165,8 @@ public sealed class MapSettlementTests
     private static ReplicaHostStatus Holding(string name, RegisterMap? map)
     {
         long[] epochs = [.. Enumerable.Range(0, RegisterShards.Count).Select(shard => map?.Shards[shard].Epoch ?? 0)];
-        return new ReplicaHostStatus(name, (ulong)name[^1], 100 + (ulong)name[^1], null, false, epochs, epochs, false, map?.Identity?.ToString(), map?.Revision ?? 0);
+        return new ReplicaHostStatus(
+            name, (ulong)name[^1], 100 + (ulong)name[^1], null, false, epochs, epochs, false, map?.Identity?.ToString(),
+            map?.Revision ?? 0);
     }
 }

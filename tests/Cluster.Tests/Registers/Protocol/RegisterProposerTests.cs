@@ -180,7 +180,8 @@ public sealed class RegisterProposerTests
     {
         var proposer = _harness.AddProposer();
         _harness.RunUntilDone(proposer.Write([0]));
-        var updates = Enumerable.Range(0, 64).Select(_ => proposer.Update(current => new RegisterChange([(byte)(current.Value![0] + 1)]))).ToArray();
+        var updates = Enumerable.Range(0, 64).Select(_ => proposer.Update(current => new RegisterChange([(byte)(current.Value![0] + 1)])))
+            .ToArray();
 
         Assert.Equal(1, _harness.RunUntilDone(updates[^1]));
         Assert.Equal(Enumerable.Range(1, 64).Select(value => (byte)value), updates.Select(update => update.Result!.Value![0]));

@@ -68,7 +68,9 @@ public sealed class RegisterReplicaTests
     {
         var replica = Serving([]);
 
-        Assert.Equal(ReplicaAnswer.BaseMissing, replica.Handle(new ProposeRequest(1, "a", Proposal(new Ballot(1, 1), new Carstamp(3, 1, 0)), null, null)).Response.Answer);
+        Assert.Equal(
+            ReplicaAnswer.BaseMissing,
+            replica.Handle(new ProposeRequest(1, "a", Proposal(new Ballot(1, 1), new Carstamp(3, 1, 0)), null, null)).Response.Answer);
     }
 
     [Theory]
@@ -79,7 +81,8 @@ public sealed class RegisterReplicaTests
         var replica = Serving([]);
         replica.Handle(new StoreRequest(1, "a", new Versioned(new Carstamp(9, 1, 0), default, [9])));
 
-        var answer = replica.Handle(new ProposeRequest(1, "a", Proposal(new Ballot(1, 1), new Carstamp(3, 1, 0)) with { Guarded = isGuarded }, null, null));
+        var answer = replica.Handle(
+            new ProposeRequest(1, "a", Proposal(new Ballot(1, 1), new Carstamp(3, 1, 0)) with { Guarded = isGuarded }, null, null));
         Assert.Equal(expected, answer.Response.Answer);
         Assert.Null(replica.Peek("a").Accepted);
     }
@@ -137,7 +140,8 @@ public sealed class RegisterReplicaTests
         Assert.Equal(Members, third.Sources);
     }
 
-    private static Proposal Proposal(Ballot ballot, Carstamp @base) => new(ballot, @base, new Versioned(@base.Plus(1), new OperationId(ballot.Proposer, 1), [42]), Guarded: false);
+    private static Proposal Proposal(Ballot ballot, Carstamp @base) =>
+        new(ballot, @base, new Versioned(@base.Plus(1), new OperationId(ballot.Proposer, 1), [42]), Guarded: false);
 
     private static RegisterReplica Serving(List<JournalEntry> journal, ReplicaMember? member = null)
     {

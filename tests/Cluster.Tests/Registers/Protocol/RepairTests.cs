@@ -144,7 +144,9 @@ public sealed class RepairTests
         return (nodes, Math.Max(toA.Count, toB.Count));
     }
 
-    private static Dictionary<string, ulong> Leaves(ConvergentStore<GrowOnlyCounter> a, ConvergentStore<GrowOnlyCounter> b, TreeDigest digest) =>
-        new(AntiEntropy.DifferingLeaves(
-            b, new TreeDigest(digest.Level, digest.Nodes.Keys.ToDictionary(index => index, index => a.Tree.Node(digest.Level, index)))));
+    private static Dictionary<string, ulong> Leaves(
+        ConvergentStore<GrowOnlyCounter> a, ConvergentStore<GrowOnlyCounter> b, TreeDigest digest) =>
+            new(AntiEntropy.DifferingLeaves(
+                b,
+                new TreeDigest(digest.Level, digest.Nodes.Keys.ToDictionary(index => index, index => a.Tree.Node(digest.Level, index)))));
 }

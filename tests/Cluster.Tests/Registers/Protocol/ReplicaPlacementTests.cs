@@ -4,7 +4,8 @@ namespace Cluster.Tests.Registers;
 
 public sealed class ReplicaPlacementTests
 {
-    private static readonly ReplicaCandidate[] Silos = [.. Enumerable.Range(1, 6).Select(index => new ReplicaCandidate($"silo-{index}", $"zone-{(index - 1) / 2}"))];
+    private static readonly ReplicaCandidate[] Silos =
+        [.. Enumerable.Range(1, 6).Select(index => new ReplicaCandidate($"silo-{index}", $"zone-{(index - 1) / 2}"))];
 
     [Fact]
     public void Choose_WithEnoughZones_TakesEachZoneOnce()
@@ -39,7 +40,8 @@ public sealed class ReplicaPlacementTests
     public void Choose_OverManyShards_LoadsSilosEvenly()
     {
         ReplicaCandidate[] silos = [.. Enumerable.Range(1, 6).Select(index => new ReplicaCandidate($"silo-{index}"))];
-        var load = Enumerable.Range(0, 4096).SelectMany(shard => ReplicaPlacement.Choose($"shard-{shard}", silos, 3)).CountBy(silo => silo.Name).ToDictionary();
+        var load = Enumerable.Range(0, 4096).SelectMany(shard => ReplicaPlacement.Choose($"shard-{shard}", silos, 3))
+            .CountBy(silo => silo.Name).ToDictionary();
 
         Assert.All(load.Values, replicas => Assert.InRange(replicas, 2048 * 0.9, 2048 * 1.1));
     }

@@ -6,12 +6,17 @@ using Orleans.Serialization;
 
 namespace Cluster.Tests.Registers.Typing;
 
-/// <summary>Values as they are stored: read as what they are, or refused. What Orleans' serializer alone writes and reads is what programs did before there were shapes.</summary>
+/// <summary>
+/// Values as they are stored: read as what they are, or refused. What Orleans' serializer alone writes and reads is what programs did
+/// before there were shapes.
+/// </summary>
 public sealed class TypedValueTests
 {
-    private static readonly Serializer Serializer = new ServiceCollection().AddSerializer().BuildServiceProvider().GetRequiredService<Serializer>();
+    private static readonly Serializer Serializer = new ServiceCollection().AddSerializer().BuildServiceProvider()
+        .GetRequiredService<Serializer>();
 
-    private static readonly Order Order = new() { Customer = "Ada", Cents = 1250, To = new Address("Mill Lane", 7), Amounts = [1, 2_000_000] };
+    private static readonly Order Order =
+        new() { Customer = "Ada", Cents = 1250, To = new Address("Mill Lane", 7), Amounts = [1, 2_000_000] };
 
     public static TheoryData<object, object> Converted() => new()
     {
@@ -49,7 +54,8 @@ public sealed class TypedValueTests
 
     [Theory]
     [MemberData(nameof(Converted))]
-    public void Read_AsANumberThatIsTheSame_ConvertsIt(object written, object expected) => Assert.Equal(expected, Read(Write(written), expected.GetType()));
+    public void Read_AsANumberThatIsTheSame_ConvertsIt(object written, object expected) =>
+        Assert.Equal(expected, Read(Write(written), expected.GetType()));
 
     [Theory]
     [MemberData(nameof(Refused))]
@@ -94,8 +100,10 @@ public sealed class TypedValueTests
         AssertRefused<OrderToElsewhere>(stored, "[Id(2)].[Id(1)] was Int32 and is Boolean here");
         AssertRefused<OrderOfFractions>(stored, "[Id(3)]<0> was Int32 and is Double here");
         AssertRefused<List<OrderWithFraction>>(TypedValue.Write<Order[]>(Serializer, [Order]), "<0>.[Id(1)] was Int32 and is Double here");
-        AssertRefused<BranchWithFraction>(TypedValue.Write(Serializer, new Branch { Branches = [new Branch()] }), "was Int32 and is Double here");
-        Assert.Throws<RegisterTypeException>(() => TypedValue.Read<OrderWithShort>(Serializer, TypedValue.Write(Serializer, new Order { Cents = 2_000_000 })));
+        AssertRefused<BranchWithFraction>(
+            TypedValue.Write(Serializer, new Branch { Branches = [new Branch()] }), "was Int32 and is Double here");
+        Assert.Throws<RegisterTypeException>(
+            () => TypedValue.Read<OrderWithShort>(Serializer, TypedValue.Write(Serializer, new Order { Cents = 2_000_000 })));
     }
 
     [Fact]
@@ -118,7 +126,9 @@ public sealed class TypedValueTests
         Assert.Equal(100, Serializer.Deserialize<int>(TypedValue.Write(Serializer, 100)));
         Assert.Equal("text", Serializer.Deserialize<string>(TypedValue.Write(Serializer, "text")));
         Assert.Null(Serializer.Deserialize<int?>(TypedValue.Write<int?>(Serializer, null)));
-        Assert.Equal((1250, 7), (Serializer.Deserialize<Order>(TypedValue.Write(Serializer, Order))!.Cents, Serializer.Deserialize<Order>(TypedValue.Write(Serializer, Order))!.To!.Number));
+        Assert.Equal((1250, 7), (
+            Serializer.Deserialize<Order>(TypedValue.Write(Serializer, Order))!.Cents,
+            Serializer.Deserialize<Order>(TypedValue.Write(Serializer, Order))!.To!.Number));
     }
 
     [Fact]
@@ -141,7 +151,8 @@ public sealed class TypedValueTests
     }
 
     [Fact]
-    public void Read_AsObject_GivesTheSimpleValue() => Assert.Equal(100, TypedValue.Read<object>(Serializer, TypedValue.Write(Serializer, 100)));
+    public void Read_AsObject_GivesTheSimpleValue() =>
+        Assert.Equal(100, TypedValue.Read<object>(Serializer, TypedValue.Write(Serializer, 100)));
 
     [Fact]
     public void Describe_ShowsSimpleValuesAsText_AndOthersByTypeAndSize()
@@ -152,22 +163,28 @@ public sealed class TypedValueTests
         }.Select(value => TypedValue.Describe(Serializer, Write(value)).ToString()));
         var order = TypedValue.Describe(Serializer, TypedValue.Write(Serializer, Order));
 
-        Assert.Equal(("Order", null, false, Serializer.SerializeToArray(Order).Length), (order.Type, order.Text, order.IsNull, order.Bytes));
+        Assert.Equal(
+            ("Order", null, false, Serializer.SerializeToArray(Order).Length), (order.Type, order.Text, order.IsNull, order.Bytes));
         Assert.Equal(string.Create(CultureInfo.InvariantCulture, $"(Order, {order.Bytes} bytes)"), order.ToString());
         Assert.Equal("List<Int32>", TypedValue.Describe(Serializer, TypedValue.Write<List<int>>(Serializer, [1])).Type);
-        Assert.Equal(("Size", "1"), (TypedValue.Describe(Serializer, Write(Size.Large)).Type, TypedValue.Describe(Serializer, Write(Size.Large)).Text));
+        Assert.Equal(
+            ("Size", "1"),
+            (TypedValue.Describe(Serializer, Write(Size.Large)).Type, TypedValue.Describe(Serializer, Write(Size.Large)).Text));
         Assert.Equal("null", TypedValue.Describe(Serializer, TypedValue.Write<string?>(Serializer, null)).ToString());
         Assert.Equal("text", TypedValue.Describe(Serializer, Serializer.SerializeToArray("text")).ToString());
         Assert.Equal("(a type that was not noted, 3 bytes)", TypedValue.Describe(Serializer, Serializer.SerializeToArray(100)).ToString());
     }
 
     private static byte[] Write(object value) =>
-        (byte[])typeof(TypedValue).GetMethod(nameof(TypedValue.Write))!.MakeGenericMethod(value.GetType()).Invoke(null, [Serializer, value])!;
+        (byte[])typeof(TypedValue).GetMethod(nameof(TypedValue.Write))!.MakeGenericMethod(value.GetType()).Invoke(
+            null, [Serializer, value])!;
 
-    private static object? Read(byte[] stored, Type type) => ((IReader)Activator.CreateInstance(typeof(Reader<>).MakeGenericType(type))!).Read(stored);
+    private static object? Read(byte[] stored, Type type) =>
+        ((IReader)Activator.CreateInstance(typeof(Reader<>).MakeGenericType(type))!).Read(stored);
 
     private static void AssertRefused<T>(byte[] stored, string why) =>
-        Assert.Contains(why, Assert.Throws<RegisterTypeException>(() => TypedValue.Read<T>(Serializer, stored)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            why, Assert.Throws<RegisterTypeException>(() => TypedValue.Read<T>(Serializer, stored)).Message, StringComparison.Ordinal);
 
     private interface IReader
     {

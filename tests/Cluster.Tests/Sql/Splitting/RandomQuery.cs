@@ -3,13 +3,25 @@ namespace Cluster.Tests.Sql.Splitting;
 /// <summary>Writes queries over the tests' trips and airports, most of which silos can share. The same seed gives the same query.</summary>
 internal sealed class RandomQuery
 {
-    private static readonly string[] Numbers = ["id", "delay", "distance", "price", "big", "id % 13", "delay + distance", "-price", "coalesce(price, 0)", "abs(delay)", "len(tags)", "day - DATE '2001-01-01'"];
-    private static readonly string[] Texts = ["carrier", "origin", "upper(carrier)", "left(origin, 1)", "coalesce(carrier, '-')", "carrier || origin", "nullif(carrier, 'B')"];
-    private static readonly string[] Others = ["day", "date_trunc('month', day)", "is_late", "is_late OR delay > 0", "hours", "tags", "tags[1]", "CASE WHEN delay > 30 THEN 'late' WHEN delay < 0 THEN 'early' END"];
+    private static readonly string[] Numbers =
+    [
+        "id", "delay", "distance", "price", "big", "id % 13", "delay + distance", "-price", "coalesce(price, 0)", "abs(delay)", "len(tags)",
+        "day - DATE '2001-01-01'",
+    ];
+    private static readonly string[] Texts =
+        ["carrier", "origin", "upper(carrier)", "left(origin, 1)", "coalesce(carrier, '-')", "carrier || origin", "nullif(carrier, 'B')"];
+    private static readonly string[] Others =
+    [
+        "day", "date_trunc('month', day)", "is_late", "is_late OR delay > 0", "hours", "tags", "tags[1]",
+        "CASE WHEN delay > 30 THEN 'late' WHEN delay < 0 THEN 'early' END",
+    ];
     private static readonly string[] Conditions =
     [
-        "delay > 0", "price BETWEEN 10 AND 400", "carrier = 'B'", "carrier IS NULL", "NOT is_late", "distance % 3 = 1", "origin LIKE '1%'", "len(tags) > 1", "id < 0", "day >= DATE '2001-02-01'",
-        "price > (SELECT avg(price) FROM 'trips')", "origin IN (SELECT iata FROM 'airports.csv' WHERE state < 'F')", "EXISTS (SELECT 1 FROM 'airports.csv' a WHERE a.iata = origin AND a.state = 'TX')",
+        "delay > 0", "price BETWEEN 10 AND 400", "carrier = 'B'", "carrier IS NULL", "NOT is_late", "distance % 3 = 1", "origin LIKE '1%'",
+        "len(tags) > 1", "id < 0", "day >= DATE '2001-02-01'",
+        "price > (SELECT avg(price) FROM 'trips')",
+        "origin IN (SELECT iata FROM 'airports.csv' WHERE state < 'F')",
+        "EXISTS (SELECT 1 FROM 'airports.csv' a WHERE a.iata = origin AND a.state = 'TX')",
     ];
 
     private readonly Random _random;
@@ -37,28 +49,38 @@ internal sealed class RandomQuery
     }
 
     private string Rows(string from, string where, bool isOrdered) =>
-        $"SELECT {(Maybe(4) ? "*" : List(3, Value))} FROM {from}{where}{(isOrdered ? $" ORDER BY {Value()}{Pick(" DESC", " NULLS FIRST", "")}, id{Limit()}" : "")}";
+        $"SELECT {(Maybe(4) ? "*" : List(3, Value))} FROM "
+        + $"{from}{where}{(isOrdered ? $" ORDER BY {Value()}{Pick(" DESC", " NULLS FIRST", "")}, id{Limit()}" : "")}";
 
     private string Windows(string from, string where, bool isOrdered)
     {
         var by = Value();
-        var windows = List(2, () => $"{Pick(ExactAggregate(), "row_number()", "lag(delay, 2)", "median(distance)")} OVER (PARTITION BY {by}{(Maybe(2) ? "" : $", {Value()}")} ORDER BY {Pick("delay, ", "")}id)");
-        return $"SELECT {Pick("id", "*")}, {windows} FROM {from}{where}" + (Maybe(2) ? $" QUALIFY rank() OVER (PARTITION BY {by} ORDER BY id) < 9" : "") + (isOrdered ? $" ORDER BY id{Limit()}" : "");
+        var windows = List(2, () =>
+            $"{Pick(ExactAggregate(), "row_number()", "lag(delay, 2)", "median(distance)")} OVER (PARTITION BY "
+            + $"{by}{(Maybe(2) ? "" : $", {Value()}")} ORDER BY {Pick("delay, ", "")}id)");
+        return $"SELECT {Pick("id", "*")}, {windows} FROM {from}{where}"
+            + (Maybe(2) ? $" QUALIFY rank() OVER (PARTITION BY {by} ORDER BY id) < 9" : "") + (isOrdered ? $" ORDER BY id{Limit()}" : "");
     }
 
     private string Nested(string from, string where, out bool isOrdered)
     {
         isOrdered = false;
-        return $"SELECT {Pick("max(k)", "count(DISTINCT k)", "min(n)")}, sum(n), count(*) FROM (SELECT {Value()} AS k, {ExactAggregate()} AS n FROM {from}{where} GROUP BY k)";
+        return $"SELECT {Pick("max(k)", "count(DISTINCT k)", "min(n)")}, sum(n), count(*) FROM (SELECT {Value()} AS k, {ExactAggregate()} "
+            + $"AS n FROM {from}{where} GROUP BY k)";
     }
 
     private string Groups(string from, string where, bool isOrdered)
     {
         var groups = Enumerable.Range(0, _random.Next(3)).Select(_ => Value()).Distinct().ToList();
-        var selected = groups.Select((group, i) => Maybe(2) ? $"{group} AS g{i}" : group).Concat(Enumerable.Range(0, 1 + _random.Next(3)).Select(i => $"{Aggregate()} AS a{i}"));
-        var by = groups.Count == 0 ? "" : $" GROUP BY {Pick("ALL", string.Join(", ", groups), string.Join(", ", groups.Select((_, i) => i + 1)))}";
+        var selected = groups.Select((group, i) => Maybe(2) ? $"{group} AS g{i}" : group)
+            .Concat(Enumerable.Range(0, 1 + _random.Next(3)).Select(i => $"{Aggregate()} AS a{i}"));
+        var by = groups.Count == 0
+            ? ""
+            : $" GROUP BY {Pick("ALL", string.Join(", ", groups), string.Join(", ", groups.Select((_, i) => i + 1)))}";
         var having = Maybe(4) ? $" HAVING {ExactAggregate()} > {_random.Next(50)}" : "";
-        var order = isOrdered ? $" ORDER BY {(groups.Count == 0 ? "1" : $"{ExactAggregate()}{Pick(" DESC", "")}, {string.Join(", ", groups)}")}{Limit()}" : "";
+        var order = isOrdered
+            ? $" ORDER BY {(groups.Count == 0 ? "1" : $"{ExactAggregate()}{Pick(" DESC", "")}, {string.Join(", ", groups)}")}{Limit()}"
+            : "";
         return $"SELECT {string.Join(", ", selected)} FROM {from}{where}{by}{having}{order}";
     }
 
@@ -71,7 +93,9 @@ internal sealed class RandomQuery
         3 => "(SELECT * FROM 'trips' WHERE delay <> 3) trips",
         4 => "(SELECT * REPLACE (delay / 2 AS delay) FROM 'trips')",
         5 => "read_parquet(['trips/2.parquet', 'trips/0.parquet'])",
-        6 => "(SELECT iata, city FROM 'airports.csv') JOIN 'trips' ON origin = iata JOIN (SELECT id AS other, price AS paid FROM 'trips/*.parquet') ON id = other",
+        6 =>
+            "(SELECT iata, city FROM 'airports.csv') JOIN 'trips' ON origin = iata JOIN (SELECT id AS other, price AS paid FROM "
+            + "'trips/*.parquet') ON id = other",
         7 => "'trips' JOIN (FROM 'airports.csv' SELECT iata) ON origin = iata",
         _ => "'trips'",
     };
@@ -81,7 +105,8 @@ internal sealed class RandomQuery
     private string Value() => Pick(Pick(Numbers), Pick(Texts), Pick(Others));
 
     /// <summary>An aggregate that is the same whatever the order of the rows, so that a query can filter and sort by it.</summary>
-    private string ExactAggregate() => Pick("count(*)", $"count({Value()})", $"sum({Pick(Numbers)})", $"max({Pick(Numbers)})", $"min({Pick(Numbers)})");
+    private string ExactAggregate() =>
+        Pick("count(*)", $"count({Value()})", $"sum({Pick(Numbers)})", $"max({Pick(Numbers)})", $"min({Pick(Numbers)})");
 
     private string Aggregate() => _random.Next(12) switch
     {

@@ -29,7 +29,8 @@ public sealed class SharedQueryEndTests(SplittingCluster cluster)
         await SqlCluster.UntilAsync(() => greedy.IsCompleted || cluster.Silos.Silos.All(silo => SqlCluster.Workers(silo) > 0), Token);
 
         Assert.True((await _both.CompareAsync("SELECT carrier, count(*), median(delay) FROM 'trips' GROUP BY carrier")).IsSplit);
-        Assert.Contains("Cluster:Sql:MaxResultBytes", (await Assert.ThrowsAsync<SqlFailedException>(() => greedy)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "Cluster:Sql:MaxResultBytes", (await Assert.ThrowsAsync<SqlFailedException>(() => greedy)).Message, StringComparison.Ordinal);
     }
 
     private Task<SqlTable> AskAsync(string text, CancellationToken cancellationToken)

@@ -17,8 +17,11 @@ internal sealed class SplitAndWhole(SplittingCluster cluster, string? folder = n
     /// <summary>Whether a query may fail. Both must then give the same error.</summary>
     public bool MayFail { get; init; }
 
-    /// <summary>Fails unless both give the same columns and rows, in the same order if the query has one. Returns how the cluster ran it.</summary>
-    public async Task<SqlPlan> CompareAsync(string text, bool isOrdered = false, IReadOnlyDictionary<string, object?>? parameters = null, int? maxRows = null)
+    /// <summary>
+    /// Fails unless both give the same columns and rows, in the same order if the query has one. Returns how the cluster ran it.
+    /// </summary>
+    public async Task<SqlPlan> CompareAsync(
+        string text, bool isOrdered = false, IReadOnlyDictionary<string, object?>? parameters = null, int? maxRows = null)
     {
         var query = SqlQuery.FromText(text, parameters);
         (query.Folder, query.MaxRows) = (folder ?? QueryFiles.Folder, maxRows);

@@ -32,48 +32,87 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     [InlineData("SELECT carrier, count(*) AS n, sum(price) AS total FROM 'trips' GROUP BY carrier ORDER BY total DESC", true)]
     [InlineData("SELECT carrier, is_late, count(*) FROM 'trips' GROUP BY ALL")]
     [InlineData("SELECT carrier FROM 'trips' GROUP BY carrier")]
-    [InlineData("SELECT date_trunc('month', day) AS month, sum(delay) / count(*) AS mean, max(tags) FROM 'trips' GROUP BY month HAVING mean > 1 ORDER BY month", true)]
+    [InlineData(
+        "SELECT date_trunc('month', day) AS month, sum(delay) / count(*) AS mean, max(tags) FROM 'trips' GROUP BY month HAVING "
+        + "mean > 1 ORDER BY month",
+        true)]
     [InlineData("SELECT upper(carrier) AS carrier, count(*) AS n FROM 'trips' GROUP BY carrier ORDER BY n, 1", true)]
     [InlineData("SELECT upper(carrier) AS c, count(*) AS n FROM 'trips' GROUP BY c ORDER BY n, 1", true)]
-    [InlineData("SELECT sum(price) FILTER (WHERE is_late) AS late, count(*) FILTER (is_late IS NULL) AS n, n * 2 AS twice FROM (SELECT * FROM 'trips') GROUP BY ()")]
+    [InlineData(
+        "SELECT sum(price) FILTER (WHERE is_late) AS late, count(*) FILTER (is_late IS NULL) AS n, n * 2 AS twice FROM (SELECT * FROM "
+        + "'trips') GROUP BY ()")]
     [InlineData("SELECT count(*) AS n, n * 2 AS twice, sum(id) // n FROM 'trips'")]
     [InlineData("SELECT t.carrier, round(avg(t.hours), 3) FROM 'trips' t GROUP BY carrier")]
-    [InlineData("SELECT day % 2, carrier || '!', count(*) FROM (SELECT *, id % 10 AS day FROM (SELECT * EXCLUDE (day) FROM 'trips')) GROUP BY day % 2, carrier ORDER BY ALL", true)]
-    [InlineData("SELECT origin, min(price), max(price) FROM 'trips' GROUP BY origin HAVING count(*) > 280 AND min(price) IS NOT NULL ORDER BY max(price) - min(price), origin LIMIT 7", true)]
+    [InlineData(
+        "SELECT day % 2, carrier || '!', count(*) FROM (SELECT *, id % 10 AS day FROM (SELECT * EXCLUDE (day) FROM 'trips')) GROUP BY day "
+        + "% 2, carrier ORDER BY ALL",
+        true)]
+    [InlineData(
+        "SELECT origin, min(price), max(price) FROM 'trips' GROUP BY origin HAVING count(*) > 280 AND min(price) IS NOT NULL ORDER BY "
+        + "max(price) - min(price), origin LIMIT 7",
+        true)]
     [InlineData("SELECT CASE WHEN delay > 0 THEN 'late' ELSE 'early' END AS kind, count(*) FROM 'trips' GROUP BY kind")]
     [InlineData("SELECT DISTINCT count(*) % 10 FROM 'trips' GROUP BY origin")]
-    [InlineData("SELECT carrier, count(DISTINCT origin), count(*), sum(DISTINCT delay), sum(delay), count(DISTINCT day) AS days FROM 'trips' GROUP BY carrier HAVING days > 5 ORDER BY days DESC, 1", true)]
+    [InlineData(
+        "SELECT carrier, count(DISTINCT origin), count(*), sum(DISTINCT delay), sum(delay), count(DISTINCT day) AS days FROM 'trips' GROUP "
+        + "BY carrier HAVING days > 5 ORDER BY days DESC, 1",
+        true)]
     [InlineData("SELECT count(DISTINCT origin), avg(DISTINCT price), count(*), count_if(is_late), sum(price) FROM 'trips' WHERE id < 0")]
-    [InlineData("SELECT count(*), current_date - max(day) > 1 FROM 'trips' WHERE current_timestamp > TIMESTAMPTZ '2020-01-01 00:00:00+00' AND day < today() AND now() = now()")]
+    [InlineData(
+        "SELECT count(*), current_date - max(day) > 1 FROM 'trips' WHERE current_timestamp > TIMESTAMPTZ '2020-01-01 00:00:00+00' AND day "
+        + "< today() AND now() = now()")]
     // Aggregates of the values themselves, several sets of groups, and groups that several silos share.
-    [InlineData("SELECT carrier, median(delay), count(*), quantile_cont(price, [0.25, 0.5]), count(DISTINCT origin) FILTER (is_late) FROM 'trips' GROUP BY carrier")]
-    [InlineData("SELECT origin, string_agg(id::VARCHAR, ',' ORDER BY id) FROM 'trips' WHERE delay > 100 GROUP BY origin HAVING median(delay) > 110 ORDER BY 1 LIMIT 5", true)]
+    [InlineData(
+        "SELECT carrier, median(delay), count(*), quantile_cont(price, [0.25, 0.5]), count(DISTINCT origin) FILTER (is_late) FROM "
+        + "'trips' GROUP BY carrier")]
+    [InlineData(
+        "SELECT origin, string_agg(id::VARCHAR, ',' ORDER BY id) FROM 'trips' WHERE delay > 100 GROUP BY origin HAVING median(delay) > "
+        + "110 ORDER BY 1 LIMIT 5",
+        true)]
     [InlineData("SELECT carrier, is_late, count(*), sum(price), count(DISTINCT origin) FROM 'trips' GROUP BY ROLLUP (carrier, is_late)")]
-    [InlineData("SELECT id % 3001 AS part, count(*) AS n, sum(price) AS total FROM 'trips' GROUP BY part HAVING n > 1 ORDER BY total DESC, part LIMIT 20 OFFSET 7", true)]
+    [InlineData(
+        "SELECT id % 3001 AS part, count(*) AS n, sum(price) AS total FROM 'trips' GROUP BY part HAVING n > 1 ORDER BY total DESC, "
+        + "part LIMIT 20 OFFSET 7",
+        true)]
     // Window functions.
-    [InlineData("SELECT * EXCLUDE (tags), sum(delay) OVER w AS s FROM 'trips' WINDOW w AS (PARTITION BY carrier, day ORDER BY id ROWS BETWEEN 2 PRECEDING AND CURRENT ROW) ORDER BY id LIMIT 50", true)]
-    [InlineData("SELECT id, delay - avg(delay) OVER (PARTITION BY t.origin) AS more, state FROM 'trips' t JOIN 'airports.csv' ON origin = iata QUALIFY rank() OVER (PARTITION BY origin ORDER BY id) < 3 AND more > 0")]
+    [InlineData(
+        "SELECT * EXCLUDE (tags), sum(delay) OVER w AS s FROM 'trips' WINDOW w AS (PARTITION BY carrier, day ORDER BY id ROWS BETWEEN 2 "
+        + "PRECEDING AND CURRENT ROW) ORDER BY id LIMIT 50",
+        true)]
+    [InlineData(
+        "SELECT id, delay - avg(delay) OVER (PARTITION BY t.origin) AS more, state FROM 'trips' t JOIN 'airports.csv' ON origin = iata "
+        + "QUALIFY rank() OVER (PARTITION BY origin ORDER BY id) < 3 AND more > 0")]
     // Joins, subqueries and named queries.
-    [InlineData("SELECT state, count(*) AS n, avg(price) FROM 'trips' JOIN 'airports.csv' ON origin = iata GROUP BY state ORDER BY n DESC, state", true)]
-    [InlineData("SELECT trips.id, city FROM 'trips/*.parquet' trips LEFT JOIN 'airports.csv' a ON trips.origin = a.iata WHERE trips.id % 100 = 0")]
+    [InlineData(
+        "SELECT state, count(*) AS n, avg(price) FROM 'trips' JOIN 'airports.csv' ON origin = iata GROUP BY state ORDER BY n DESC, state",
+        true)]
+    [InlineData(
+        "SELECT trips.id, city FROM 'trips/*.parquet' trips LEFT JOIN 'airports.csv' a ON trips.origin = a.iata WHERE trips.id % 100 = 0")]
     [InlineData("SELECT count(*), count(id) FROM 'airports.csv' RIGHT JOIN 'trips' ON origin = iata")]
     [InlineData("SELECT count(*) FROM 'trips' SEMI JOIN 'airports.csv' ON origin = iata AND state = 'TX'")]
     [InlineData("SELECT city, count(*) FROM 'trips' JOIN (SELECT iata AS origin, city FROM 'airports.csv') USING (origin) GROUP BY city")]
     [InlineData("SELECT count(*) FROM 'trips' WHERE price > (SELECT avg(price) FROM 'trips')")]
     [InlineData("SELECT id FROM 'trips' t WHERE delay = (SELECT max(delay) FROM 'trips' u WHERE u.day = t.day)")]
     [InlineData("SELECT count(*) FROM 'trips' WHERE origin IN (SELECT iata FROM 'airports.csv' WHERE state = 'TX')")]
-    [InlineData("WITH late AS (SELECT *, delay / 60 AS hour FROM 'trips' WHERE delay > 0) SELECT hour::INT AS h, count(*) FROM late GROUP BY h")]
+    [InlineData(
+        "WITH late AS (SELECT *, delay / 60 AS hour FROM 'trips' WHERE delay > 0) SELECT hour::INT AS h, count(*) FROM late GROUP BY h")]
     [InlineData("WITH a AS (SELECT id, price FROM 'trips'), b(x, y) AS (SELECT * FROM a WHERE id > 5) SELECT sum(x), sum(y) FROM b")]
     [InlineData("WITH a AS (SELECT avg(price) AS mean FROM 'trips') SELECT count(*) FROM 'trips', a WHERE price > mean")]
     // Tables that are divided by the key that joins them.
-    [InlineData("SELECT a.carrier, count(*), sum(b.delay) FROM 'trips' a JOIN 'trips/*.parquet' b ON a.id = b.id WHERE a.delay > 3 GROUP BY a.carrier")]
-    [InlineData("SELECT * FROM 'trips' JOIN (SELECT iata FROM 'airports.csv') ON origin = iata JOIN read_parquet('trips/*.parquet') again USING (id) WHERE again.price > 100")]
+    [InlineData(
+        "SELECT a.carrier, count(*), sum(b.delay) FROM 'trips' a JOIN 'trips/*.parquet' b ON a.id = b.id WHERE a.delay > "
+        + "3 GROUP BY a.carrier")]
+    [InlineData(
+        "SELECT * FROM 'trips' JOIN (SELECT iata FROM 'airports.csv') ON origin = iata JOIN read_parquet('trips/*.parquet') again USING "
+        + "(id) WHERE again.price > 100")]
     [InlineData("SELECT state, count(id), max(price) FROM 'airports.csv' LEFT JOIN 'trips' ON origin = iata AND delay > 20 GROUP BY state")]
     [InlineData("SELECT iata, id FROM 'airports.csv' FULL JOIN 'trips' ON origin = iata WHERE id IS NULL OR iata IS NULL")]
     [InlineData("SELECT city FROM 'airports.csv' ANTI JOIN 'trips' ON origin = iata")]
     // A query within another one.
     [InlineData("SELECT count(*), max(n) FROM (SELECT origin, count(*) AS n FROM 'trips' GROUP BY origin)")]
-    [InlineData("WITH best AS (SELECT origin, max(price) AS top FROM 'trips' GROUP BY origin) SELECT city, top FROM best JOIN 'airports.csv' ON origin = iata WHERE top = (SELECT max(top) FROM best)")]
+    [InlineData(
+        "WITH best AS (SELECT origin, max(price) AS top FROM 'trips' GROUP BY origin) SELECT city, top FROM best JOIN 'airports.csv' ON "
+        + "origin = iata WHERE top = (SELECT max(top) FROM best)")]
     // What changes when DuckDB makes text of a tree, or when two numbers are added before they are rounded.
     [InlineData("SELECT count(*), sum(id + 1e2) FROM 'trips' WHERE (id % 4 + 0.5e0)::INT = 2")]
     [InlineData("SELECT id FROM 'trips' ORDER BY id LIMIT 1.5 OFFSET 1.5", true)]
@@ -86,7 +125,9 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     [InlineData("WITH b(delay, id) AS (SELECT id, delay FROM 'trips') SELECT sum(x), sum(id) FROM b t(x)")]
     [InlineData("SELECT id, price / (SELECT sum(price) FROM 'trips') FROM 'trips' WHERE id < 50")]
     // A single file, divided by its rows.
-    [InlineData("SELECT distance, count(*) AS flights, avg(delay) FROM 'flights-200k.parquet' GROUP BY distance ORDER BY flights DESC, distance", true)]
+    [InlineData(
+        "SELECT distance, count(*) AS flights, avg(delay) FROM 'flights-200k.parquet' GROUP BY distance ORDER BY flights DESC, distance",
+        true)]
     [InlineData("SELECT flights.distance FROM 'flights.parquet' WHERE flights.delay > 100")]
     [InlineData("SELECT count(*), sum(delay) FROM read_parquet(['flights.parquet', 'flights-200k.parquet'])")]
     public async Task Query_SharedBySilos_GivesTheAnswerOfOneDuckDb(string query, bool isOrdered = false)
@@ -102,16 +143,20 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     [InlineData("SELECT id, count(*), sum(big) FROM 'trips' GROUP BY id ORDER BY id DESC LIMIT 9", "divided by key")]
     [InlineData("SELECT count(*), max(n) FROM (SELECT id, is_late, count(*) AS n FROM 'trips' GROUP BY ALL)", "divided by key")]
     [InlineData("SELECT carrier, median(delay) FROM 'trips' GROUP BY carrier", "divided by key")]
-    [InlineData("SELECT if(id % 2 = 0, 0.0, -1e-300 * 1e-300) = 0, median(id) FROM 'trips' GROUP BY if(id % 2 = 0, 0.0, -1e-300 * 1e-300)", "divided by key")]
+    [InlineData("SELECT if(id % 2 = 0, 0.0, -1e-300 * 1e-300) = 0, median(id) FROM 'trips' GROUP BY if(id % 2 = 0, 0.0, -1e-300 * 1e-300)",
+        "divided by key")]
     [InlineData("SELECT id, lag(id) OVER (PARTITION BY price ORDER BY id) FROM 'trips'", "divided by key")]
     [InlineData("SELECT id, state, sum(big) FROM 'trips' JOIN 'airports.csv' ON origin = iata GROUP BY ALL", "the silos share the groups")]
     [InlineData("SELECT distance, median(delay), sum(delay) FROM 'flights.csv', range(9) GROUP BY distance", "the silos share the groups")]
-    [InlineData("SELECT distance, rank() OVER (PARTITION BY distance ORDER BY delay), [delay] FROM 'flights.csv'", "the silos share the partitions")]
+    [InlineData("SELECT distance, rank() OVER (PARTITION BY distance ORDER BY delay), [delay] FROM 'flights.csv'",
+        "the silos share the partitions")]
     public async Task Groups_AreShared_InTheWayThatSuitsTheirNumberAndTheFiles(string query, string how) =>
         Assert.Contains(how, (await _both.CompareAsync(query)).Reason, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("[170141183460469231731687303715884105727, -170141183460469231731687303715884105727, 9223372036854775807, 9223372036854775808, -9223372036854775809, 0, NULL]::HUGEINT[]")]
+    [InlineData(
+        "[170141183460469231731687303715884105727, -170141183460469231731687303715884105727, 9223372036854775807, 9223372036854775808, "
+        + "-9223372036854775809, 0, NULL]::HUGEINT[]")]
     [InlineData("['0', '-0', 'nan', 'inf', '-inf', '4.9e-324', NULL]::DOUBLE[]")]
     [InlineData("['0', '-0', 'nan', '1.1']::FLOAT[]")]
     [InlineData("[18446744073709551615, 0]::UBIGINT[]")]
@@ -123,13 +168,15 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     [InlineData("[INTERVAL 1 MICROSECOND, INTERVAL '-1 month']")]
     public async Task Values_ThatTravelBetweenSilos_StayTheSame(string values)
     {
-        var plan = await _both.CompareAsync($"SELECT id, value::VARCHAR FROM (SELECT id, ({values})[1 + id % 7] AS value FROM 'trips' WHERE id % 10 = 0 ORDER BY id)");
+        var plan = await _both.CompareAsync(
+            $"SELECT id, value::VARCHAR FROM (SELECT id, ({values})[1 + id % 7] AS value FROM 'trips' WHERE id % 10 = 0 ORDER BY id)");
 
         Assert.Contains("one silo ran the rest of the query", plan.Reason, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("SELECT median(id) FROM 'trips', (SELECT sum(latitude) AS total FROM 'airports.csv') GROUP BY total", "would travel for longer")]
+    [InlineData(
+        "SELECT median(id) FROM 'trips', (SELECT sum(latitude) AS total FROM 'airports.csv') GROUP BY total", "would travel for longer")]
     [InlineData("SELECT count(*) FROM range(5)", "none of its tables")]
     [InlineData("FROM 'trips' LIMIT 3", "first rows")]
     [InlineData("SELECT median(price) FROM 'trips'", "median cannot be merged")]
@@ -137,8 +184,10 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     [InlineData("SELECT string_agg(carrier, ',' ORDER BY id) FROM 'trips'", "string_agg")]
     [InlineData("SELECT carrier, list(price) IS NULL FROM 'trips' GROUP BY carrier", "list cannot be merged")]
     [InlineData("SELECT id, row_number() OVER (ORDER BY id) FROM 'trips'", "no PARTITION BY in common")]
-    [InlineData("SELECT count(*) FROM (SELECT rank() OVER (PARTITION BY origin ORDER BY id) FROM 'trips'), 'trips'", "window function in a subquery")]
-    [InlineData("SELECT origin, count(*) AS n FROM 'trips' GROUP BY origin HAVING n > (SELECT count(*) / 41 FROM 'trips')", "subquery beside aggregates")]
+    [InlineData("SELECT count(*) FROM (SELECT rank() OVER (PARTITION BY origin ORDER BY id) FROM 'trips'), 'trips'",
+        "window function in a subquery")]
+    [InlineData("SELECT origin, count(*) AS n FROM 'trips' GROUP BY origin HAVING n > (SELECT count(*) / 41 FROM 'trips')",
+        "subquery beside aggregates")]
     [InlineData("SELECT count(*) FROM 'airports.csv' LEFT JOIN 'trips' ON origin < iata", "cannot be divided")]
     [InlineData("SELECT id FROM 'trips' UNION ALL SELECT id FROM 'trips'", "combines several queries")]
     [InlineData("SELECT count(*) FROM 'trips' WHERE id IN (SELECT id FROM 'trips' ORDER BY id LIMIT 10)", "subquery with LIMIT")]
@@ -223,7 +272,8 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         await File.WriteAllTextAsync(path, "id;price\n" + Lines(i => $"{i};{i},5"), TestContext.Current.CancellationToken);
 
         var plan = await _both.CompareAsync(
-            "SELECT sum(price) FROM read_csv($file, delim = ';', decimal_separator = ',') WHERE id > $least", parameters: new Dictionary<string, object?> { ["file"] = path, ["least"] = 7 });
+            "SELECT sum(price) FROM read_csv($file, delim = ';', decimal_separator = ',') WHERE id > $least",
+            parameters: new Dictionary<string, object?> { ["file"] = path, ["least"] = 7 });
 
         Assert.True(plan.IsSplit, plan.Reason);
     }
@@ -231,9 +281,17 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     [Fact]
     public async Task Parameters_ReachTheStepsThatUseThem()
     {
-        var parameters = new Dictionary<string, object?> { ["least"] = 100, ["files"] = "trips/*.parquet", ["more"] = 5L, ["ids"] = new[] { "b", "B" }, ["rows"] = 2 };
+        var parameters = new Dictionary<string, object?>
+        {
+            ["least"] = 100,
+            ["files"] = "trips/*.parquet",
+            ["more"] = 5L,
+            ["ids"] = new[] { "b", "B" },
+            ["rows"] = 2,
+        };
         var plan = await _both.CompareAsync(
-            "SELECT carrier, sum(delay) + $more AS total FROM read_parquet($files) WHERE distance > $least AND carrier IN $ids GROUP BY carrier HAVING count(*) > $more ORDER BY 1 LIMIT $rows",
+            "SELECT carrier, sum(delay) + $more AS total FROM read_parquet($files) WHERE distance > $least AND carrier IN $ids GROUP BY "
+                + "carrier HAVING count(*) > $more ORDER BY 1 LIMIT $rows",
             isOrdered: true,
             parameters);
 

@@ -17,7 +17,11 @@ internal static class LogWriterProcess
 
     public static Process Start(string folder)
     {
-        var start = new ProcessStartInfo("dotnet", ["exec", typeof(LogWriterProcess).Assembly.Location]) { UseShellExecute = false, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("dotnet", ["exec", typeof(LogWriterProcess).Assembly.Location])
+        {
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+        };
         start.Environment[Variable] = folder;
         start.Environment["DOTNET_STARTUP_HOOKS"] = typeof(LogWriterProcess).Assembly.Location;
         return Process.Start(start)!;
@@ -26,7 +30,8 @@ internal static class LogWriterProcess
     public static ILogDirectory Folder(string folder) => new PhysicalLogDirectory(Path.Combine(folder, "log"));
 
     /// <summary>How many records the writers of this folder have acknowledged: one byte each.</summary>
-    public static long Acknowledged(string folder) => new FileInfo(Path.Combine(folder, "acknowledged")) is { Exists: true } file ? file.Length : 0;
+    public static long Acknowledged(string folder) =>
+        new FileInfo(Path.Combine(folder, "acknowledged")) is { Exists: true } file ? file.Length : 0;
 
     public static LogReplay Collect(List<long> records) => (_, payload) => records.Add(BitConverter.ToInt64(payload));
 
@@ -41,7 +46,8 @@ internal static class LogWriterProcess
     {
         var state = new List<long>();
         await using var log = WriteAheadLog.Open(Folder(folder), Options, Collect(state), NullLogger.Instance);
-        await using var acknowledged = new FileStream(Path.Combine(folder, "acknowledged"), FileMode.Append, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
+        await using var acknowledged = new FileStream(
+            Path.Combine(folder, "acknowledged"), FileMode.Append, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
         while (true)
         {
             var batch = Enumerable.Range(0, Callers).Select(_ =>

@@ -20,7 +20,9 @@ internal sealed class SimulatedDisk
     /// <summary>The operation at which the machine stops; it and all later ones throw.</summary>
     public int? CrashAt { get; set; }
 
-    /// <summary>The operation that fails if it is a sync of a file, as fsync does: the data stays readable, and a later sync says it is fine.</summary>
+    /// <summary>
+    /// The operation that fails if it is a sync of a file, as fsync does: the data stays readable, and a later sync says it is fine.
+    /// </summary>
     public int? FailSyncAt { get; set; }
 
     /// <summary>How many bytes all files may have together.</summary>

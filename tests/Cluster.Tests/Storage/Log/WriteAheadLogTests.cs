@@ -26,7 +26,8 @@ public sealed class WriteAheadLogTests
 
             Assert.True(BatchHeader.TryRead(bytes, 7, out var header));
             Assert.Equal((11, records.Count, bytes.Length - BatchHeader.Bytes), (header.First, header.Count, header.BodyBytes));
-            Assert.True(LogBatch.TryReplay(bytes.AsSpan(BatchHeader.Bytes), header.Count, 0, (stream, payload) => read.Add((stream, payload.ToArray()))));
+            Assert.True(LogBatch.TryReplay(
+                bytes.AsSpan(BatchHeader.Bytes), header.Count, 0, (stream, payload) => read.Add((stream, payload.ToArray()))));
             Assert.Equal(records.Select(record => record.Item1), read.Select(record => record.Item1));
             Assert.All(records.Zip(read), pair => Assert.Equal(pair.First.Item2, pair.Second.Item2));
         }, iter: 300);
@@ -167,10 +168,12 @@ public sealed class WriteAheadLogTests
     {
         var disk = new SimulatedDisk();
         var records = new List<string>();
-        var log = WriteAheadLog.Open(disk.Mount(), new WriteAheadLogOptions { MaxPendingBytes = 4096 }, Ignore, NullLogger.Instance, flushes: false);
+        var log = WriteAheadLog.Open(
+            disk.Mount(), new WriteAheadLogOptions { MaxPendingBytes = 4096 }, Ignore, NullLogger.Instance, flushes: false);
         var first = log.AppendAsync(1, new byte[4000], TestContext.Current.CancellationToken);
         using var cancelled = new CancellationTokenSource();
-        var second = log.AppendAsync(1, Text("cancelled, and long enough not to fit behind the first record, which takes nearly all of the room"), cancelled.Token);
+        var second = log.AppendAsync(
+            1, Text("cancelled, and long enough not to fit behind the first record, which takes nearly all of the room"), cancelled.Token);
         var third = log.AppendAsync(1, Text("third"), TestContext.Current.CancellationToken);
 
         Assert.False(log.TryAppend(1, Text("x"), out _));
@@ -208,9 +211,11 @@ public sealed class WriteAheadLogTests
     public async Task AppendLater_BeyondTheBound_DoesNotHoldUpThoseInLine()
     {
         using var folder = new TemporaryFolder();
-        await using var log = WriteAheadLog.Open(new PhysicalLogDirectory(folder.Path), new WriteAheadLogOptions { MaxPendingBytes = 4096 }, Ignore, NullLogger.Instance);
+        await using var log = WriteAheadLog.Open(
+            new PhysicalLogDirectory(folder.Path), new WriteAheadLogOptions { MaxPendingBytes = 4096 }, Ignore, NullLogger.Instance);
 
-        await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => log.AppendLaterAsync(1, new byte[1000], TestContext.Current.CancellationToken)));
+        await Task.WhenAll(
+            Enumerable.Range(0, 50).Select(_ => log.AppendLaterAsync(1, new byte[1000], TestContext.Current.CancellationToken)));
 
         Assert.Equal(50, log.DurableSequence);
     }
@@ -230,7 +235,8 @@ public sealed class WriteAheadLogTests
                 appends.Add(log.AppendAsync(1, Text(text), TestContext.Current.CancellationToken));
                 if (record % 500 == 499)
                 {
-                    await log.SaveSnapshotAsync(() => [.. state.Select(entry => new LogRecord(1, Text(entry)))], TestContext.Current.CancellationToken);
+                    await log.SaveSnapshotAsync(
+                        () => [.. state.Select(entry => new LogRecord(1, Text(entry)))], TestContext.Current.CancellationToken);
                     Assert.Equal(1, log.SegmentCount);
                 }
             }
@@ -261,7 +267,8 @@ public sealed class WriteAheadLogTests
                 sizes.Add(records);
         });
         listener.Start();
-        await using var log = WriteAheadLog.Open(new PhysicalLogDirectory(folder.Path), new WriteAheadLogOptions(), Ignore, NullLogger.Instance);
+        await using var log = WriteAheadLog.Open(
+            new PhysicalLogDirectory(folder.Path), new WriteAheadLogOptions(), Ignore, NullLogger.Instance);
 
         await Task.WhenAll(Enumerable.Range(0, 64).Select(async caller =>
         {
@@ -310,7 +317,8 @@ public sealed class WriteAheadLogTests
 
             var acknowledged = LogWriterProcess.Acknowledged(folder.Path);
             var recovered = new List<long>();
-            await using var log = WriteAheadLog.Open(LogWriterProcess.Folder(folder.Path), LogWriterProcess.Options, LogWriterProcess.Collect(recovered), NullLogger.Instance);
+            await using var log = WriteAheadLog.Open(
+                LogWriterProcess.Folder(folder.Path), LogWriterProcess.Options, LogWriterProcess.Collect(recovered), NullLogger.Instance);
             Assert.Equal(Enumerable.Range(1, recovered.Count).Select(number => (long)number), recovered);
             Assert.True(recovered.Count >= acknowledged, $"{acknowledged} records were acknowledged and {recovered.Count} came back.");
         }

@@ -86,7 +86,10 @@ public sealed class FileSourceTests : IDisposable
         }
     }
 
-    /// <summary>Logs that programs write, rotate and compress in all orders, read by somebody who is restarted now and then: each line comes once, and in its order.</summary>
+    /// <summary>
+    /// Logs that programs write, rotate and compress in all orders, read by somebody who is restarted now and then: each line comes once,
+    /// and in its order.
+    /// </summary>
     [Fact]
     public async Task Logs_HoweverTheyAreRotated_GiveEachLineOnce()
     {
@@ -126,7 +129,8 @@ public sealed class FileSourceTests : IDisposable
             }
 
             read.AddRange(await ReadAsync(run));
-            Assert.True(read.Count == written && read.Distinct().Count() == written, $"Seed {seed}: {written} lines, {string.Join(", ", read)}. Steps: {steps}. {string.Join(' ', _log.Lines)}");
+            Assert.True(read.Count == written && read.Distinct().Count() == written,
+                $"Seed {seed}: {written} lines, {string.Join(", ", read)}. Steps: {steps}. {string.Join(' ', _log.Lines)}");
         }
     }
 
@@ -191,7 +195,8 @@ public sealed class FileSourceTests : IDisposable
     {
         var written = TextEncodings.Find(encoding)!;
         File.WriteAllBytes(Log, [.. declared is null ? written.GetPreamble() : [], .. written.GetBytes("Straße\ncafé")]);
-        await using var run = new SourceRun<string>(() => new TextFileSource(new TextFiles(Log, declared), Options.Create(new ClusterDataOptions()), new Logger<TextFileSource>(_loggers), _time));
+        await using var run = new SourceRun<string>(() => new TextFileSource(
+            new TextFiles(Log, declared), Options.Create(new ClusterDataOptions()), new Logger<TextFileSource>(_loggers), _time));
         Assert.Equal(["Straße"], await ReadAsync(run));
 
         File.AppendAllBytes(Log, written.GetBytes("s\nĊ".Replace('Ċ', declared is null ? 'Ċ' : 'C')));
@@ -227,7 +232,8 @@ public sealed class FileSourceTests : IDisposable
             {"productId":2,"city":"Ulm","price":3}
 
             """);
-        await using var run = new SourceRun<Sale>(() => new JsonFileSource<Sale>(new JsonFiles<Sale>(file), Options.Create(new ClusterDataOptions()), new Logger<JsonFileSource<Sale>>(_loggers), _time));
+        await using var run = new SourceRun<Sale>(() => new JsonFileSource<Sale>(
+            new JsonFiles<Sale>(file), Options.Create(new ClusterDataOptions()), new Logger<JsonFileSource<Sale>>(_loggers), _time));
         Assert.Equal([new Sale(1, "Köln", 2.5m), new Sale(2, "Ulm", 3)], await ReadAsync(run));
 
         await run.RestartAsync();
@@ -315,16 +321,21 @@ public sealed class FileSourceTests : IDisposable
     public async Task MissingFolder_IsNamed()
     {
         var error = await Assert.ThrowsAsync<InputException>(() => Lines(_folder.File("gone/*.log")).ReadAsync());
-        Assert.Equal($"The folder {_folder.File("gone")} of the input {_folder.File("gone/*.log")} does not exist on this silo. Create it, or mount it under the same path on all silos.", error.Message);
+        Assert.Equal(
+            $"The folder {_folder.File("gone")} of the input {_folder.File("gone/*.log")} does not exist on this silo. "
+                + $"Create it, or mount it under the same path on all silos.",
+            error.Message);
     }
 
     private SourceRun<string> Lines(string path) =>
-        new(() => new TextFileSource(new TextFiles(path), Options.Create(new ClusterDataOptions()), new Logger<TextFileSource>(_loggers), _time));
+        new(() =>
+            new TextFileSource(new TextFiles(path), Options.Create(new ClusterDataOptions()), new Logger<TextFileSource>(_loggers), _time));
 
     private sealed record Key(int Id);
 
     private SourceRun<Sale> Csv(string path) =>
-        new(() => new CsvFileSource<Sale>(new CsvFiles<Sale>(path), Options.Create(new ClusterDataOptions()), new Logger<CsvFileSource<Sale>>(_loggers), _time));
+        new(() => new CsvFileSource<Sale>(
+            new CsvFiles<Sale>(path), Options.Create(new ClusterDataOptions()), new Logger<CsvFileSource<Sale>>(_loggers), _time));
 
     /// <summary>Reads a moment later, so that a new look is taken at the files.</summary>
     private Task<List<T>> ReadAsync<T>(SourceRun<T> run, int limit = int.MaxValue)

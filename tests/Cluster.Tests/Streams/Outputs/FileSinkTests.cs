@@ -67,7 +67,8 @@ public sealed class FileSinkTests : IDisposable
     public async Task Items_AreWrittenAsTextAndJson()
     {
         await new TextFileSink(new TextOutput(_folder.File("lines.txt")), Output).PublishAsync(1, ["one", "Köln"]);
-        await new JsonFileSink<Visits>(new JsonOutput<Visits>(_folder.File("lines.json")), Output).PublishAsync(1, [new("Köln", 1), new("b", 2)]);
+        await new JsonFileSink<Visits>(new JsonOutput<Visits>(_folder.File("lines.json")), Output)
+            .PublishAsync(1, [new("Köln", 1), new("b", 2)]);
 
         Assert.Equal("one\nKöln\n", File.ReadAllText(_folder.File("lines.txt")));
         Assert.Equal("{\"Page\":\"Köln\",\"Clicks\":1}\n{\"Page\":\"b\",\"Clicks\":2}\n", File.ReadAllText(_folder.File("lines.json")));
@@ -85,15 +86,21 @@ public sealed class FileSinkTests : IDisposable
     public async Task FileOfSomebodyElse_IsRefused()
     {
         File.WriteAllText(Path, "mine");
-        Assert.Equal($"The output {Path} exists, and is none of this stream's. Move it away, or name another file.", await RefusalAsync(Csv()));
+        Assert.Equal(
+            $"The output {Path} exists, and is none of this stream's. Move it away, or name another file.", await RefusalAsync(Csv()));
         File.Delete(Path);
 
         await Csv().PublishAsync(1, [new("a", 1)]);
-        Assert.StartsWith($"The output {Path} belongs to the stream output page-clicks.0. Name another file.", await RefusalAsync(new CsvFileSink<Visits>(new CsvOutput<Visits>(Path), new StreamOutput("other", 1))));
+        Assert.StartsWith(
+            $"The output {Path} belongs to the stream output page-clicks.0. Name another file.",
+            await RefusalAsync(new CsvFileSink<Visits>(new CsvOutput<Visits>(Path), new StreamOutput("other", 1))));
 
         File.WriteAllText(Path, "a");
-        Assert.Contains("somebody has changed it", (await Assert.ThrowsAsync<ResultException>(() => Csv().PublishAsync(2, [new Visits("a", 1)]))).Message);
-        Assert.Contains("does not exist on this silo", await RefusalAsync(new TextFileSink(new TextOutput(_folder.File("gone/x.txt")), Output)));
+        Assert.Contains(
+            "somebody has changed it",
+            (await Assert.ThrowsAsync<ResultException>(() => Csv().PublishAsync(2, [new Visits("a", 1)]))).Message);
+        Assert.Contains(
+            "does not exist on this silo", await RefusalAsync(new TextFileSink(new TextOutput(_folder.File("gone/x.txt")), Output)));
         Assert.Contains("is not an absolute path", await RefusalAsync(new TextFileSink(new TextOutput("x.txt"), Output)));
     }
 
@@ -134,7 +141,8 @@ public sealed class FileSinkTests : IDisposable
     private static async Task<IEnumerable<int>> RefusedAsync<T>(IStreamSink<T> sink, T[] items) =>
         (await Assert.ThrowsAsync<BadResultsException>(() => sink.PublishAsync(1, items))).Refused.Keys.Order();
 
-    private static async Task<string> RefusalAsync<T>(IStreamSink<T> sink) => (await Assert.ThrowsAsync<ResultException>(() => sink.LastPublishedAsync())).Message;
+    private static async Task<string> RefusalAsync<T>(IStreamSink<T> sink) =>
+        (await Assert.ThrowsAsync<ResultException>(() => sink.LastPublishedAsync())).Message;
 
     private CsvFileSink<Visits> Csv() => new(new CsvOutput<Visits>(Path), Output);
 

@@ -6,7 +6,8 @@ namespace Cluster.Tests.Transactions;
 /// <summary>An account with two states.</summary>
 [Reentrant]
 internal sealed class AccountGrain(
-    [TransactionalState("balance")] ITransactionalState<long> balance, [TransactionalState("entries")] ITransactionalState<List<string>> entries,
+    [TransactionalState("balance")] ITransactionalState<long> balance,
+    [TransactionalState("entries")] ITransactionalState<List<string>> entries,
     ClusterClient cluster) : Grain, IAccountGrain
 {
     public Task<long> BalanceAsync() => balance.ReadAsync();

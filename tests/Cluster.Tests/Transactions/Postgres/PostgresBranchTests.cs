@@ -23,7 +23,8 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
     {
         _server = await PostgresServer.TryStartAsync("max_prepared_transactions=20");
         Assert.SkipWhen(_server is null, PostgresServer.WhyNot);
-        _source = NpgsqlDataSource.Create(_server!.ConnectionString.Replace("Database=grains", "Database=postgres", StringComparison.Ordinal));
+        _source = NpgsqlDataSource.Create(
+            _server!.ConnectionString.Replace("Database=grains", "Database=postgres", StringComparison.Ordinal));
         await ExecuteAsync("CREATE TABLE account (id int PRIMARY KEY, balance int NOT NULL); INSERT INTO account VALUES (1, 100)");
     }
 
@@ -89,7 +90,8 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
             CREATE FOREIGN TABLE account_elsewhere (id int, balance int) SERVER elsewhere OPTIONS (table_name 'account')
             """);
         await using var branch = await BeginAsync();
-        await using (var command = new NpgsqlCommand("INSERT INTO account_elsewhere SELECT id, 1 FROM generate_series(2, 20) id", branch.Connection))
+        await using (var command = new NpgsqlCommand(
+            "INSERT INTO account_elsewhere SELECT id, 1 FROM generate_series(2, 20) id", branch.Connection))
             Assert.Equal(19, await command.ExecuteNonQueryAsync(Token));
 
         await RefusedAsync(branch, "postgres_fdw");
@@ -194,7 +196,8 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
     public async Task PreparedTransactionOfAnotherCluster_IsLeftAlone()
     {
         var name = new PreparedName(Guid.NewGuid(), NextTransaction(), 1);
-        await using var branch = await PostgresBranch.BeginAsync(_source, name, PostgresIsolation.ReadCommitted, TimeProvider.System, Token);
+        await using var branch = await PostgresBranch.BeginAsync(
+            _source, name, PostgresIsolation.ReadCommitted, TimeProvider.System, Token);
         await WithdrawAsync(branch);
         await branch.PrepareAsync(Token);
 
@@ -209,10 +212,13 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
     public async Task ServerWithoutPreparedTransactions_IsRefused_WithTheSettingToChange()
     {
         await using var without = await PostgresServer.TryStartAsync("max_prepared_transactions=0");
-        await using var source = NpgsqlDataSource.Create(without!.ConnectionString.Replace("Database=grains", "Database=postgres", StringComparison.Ordinal));
+        await using var source = NpgsqlDataSource.Create(
+            without!.ConnectionString.Replace("Database=grains", "Database=postgres", StringComparison.Ordinal));
 
         var refused = await Assert.ThrowsAsync<ClusterException>(
-            () => PostgresBranch.BeginAsync(source, new PreparedName(Guid.NewGuid(), NextTransaction(), 1), PostgresIsolation.Serializable, TimeProvider.System, Token));
+            () => PostgresBranch.BeginAsync(
+                source, new PreparedName(Guid.NewGuid(), NextTransaction(), 1), PostgresIsolation.Serializable, TimeProvider.System,
+                Token));
         Assert.Contains("max_prepared_transactions is 0", refused.Message, StringComparison.Ordinal);
     }
 
@@ -234,7 +240,8 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         _transaction = NextTransaction();
         var identity = await new ClusterIdentity(cluster.Client.Registers).GetAsync(Token);
         Assert.Equal(identity, await new ClusterIdentity(cluster.Other.Registers).GetAsync(Token));
-        return await PostgresBranch.BeginAsync(_source, new PreparedName(identity, _transaction, 1), PostgresIsolation.Serializable, TimeProvider.System, Token);
+        return await PostgresBranch.BeginAsync(
+            _source, new PreparedName(identity, _transaction, 1), PostgresIsolation.Serializable, TimeProvider.System, Token);
     }
 
     private PostgresTransactionRecovery Recovery(TimeSpan leaveFor) => new(

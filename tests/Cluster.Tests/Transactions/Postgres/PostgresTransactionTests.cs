@@ -19,8 +19,11 @@ public sealed class PostgresTransactionTests(RegisterCluster cluster) : IClassFi
     {
         _server = await PostgresServer.TryStartAsync("max_prepared_transactions=20");
         Assert.SkipWhen(_server is null, PostgresServer.WhyNot);
-        _source = NpgsqlDataSource.Create(_server!.ConnectionString.Replace("Database=grains", "Database=postgres", StringComparison.Ordinal));
-        await using var command = _source.CreateCommand("CREATE TABLE account (id int PRIMARY KEY, balance int NOT NULL CHECK (balance >= 0)); INSERT INTO account VALUES (1, 100), (2, 0)");
+        _source = NpgsqlDataSource.Create(
+            _server!.ConnectionString.Replace("Database=grains", "Database=postgres", StringComparison.Ordinal));
+        await using var command = _source.CreateCommand(
+            "CREATE TABLE account (id int PRIMARY KEY, balance int NOT NULL CHECK (balance >= 0)); "
+            + "INSERT INTO account VALUES (1, 100), (2, 0)");
         await command.ExecuteNonQueryAsync(Token);
     }
 
@@ -51,7 +54,8 @@ public sealed class PostgresTransactionTests(RegisterCluster cluster) : IClassFi
 
         await Eventually.TrueAsync(async () => await BalanceAsync(1) == 90, "the database has committed");
         Assert.Equal(10, (await register.ReadAsync(cancellationToken: Token)).Value);
-        Assert.Equal(10, await cluster.Client.Transactions.RunAsync(_ => cluster.Client.Grains.GetGrain<IAccountGrain>("with a database").BalanceAsync(), Patient, Token));
+        Assert.Equal(10, await cluster.Client.Transactions.RunAsync(
+            _ => cluster.Client.Grains.GetGrain<IAccountGrain>("with a database").BalanceAsync(), Patient, Token));
     }
 
     [Fact]

@@ -54,7 +54,9 @@ internal sealed record BarrierRecord
         if (Members.FirstOrDefault(m => m.Id == id) is not { } lost)
             return (this, false);
         var rest = Without(id);
-        return (rest with { Broken = rest.Members.Count == 0 ? null : Broken ?? $"a participant in {lost.Client} was lost in phase {Phase}" }, true);
+        return (
+            rest with { Broken = rest.Members.Count == 0 ? null : Broken ?? $"a participant in {lost.Client} was lost in phase {Phase}" },
+            true);
     }
 
     public (BarrierRecord Changed, bool Result) Reset() =>
@@ -66,14 +68,16 @@ internal sealed record BarrierRecord
             return new BarrierNews(BarrierStanding.Broken, Phase, Broken);
         return Has(id)
             ? new BarrierNews(BarrierStanding.Whole, Phase)
-            : new BarrierNews(BarrierStanding.Broken, Phase, "this participant is no longer part of it: it was taken for lost, or the barrier was reset");
+            : new BarrierNews(
+                BarrierStanding.Broken, Phase, "this participant is no longer part of it: it was taken for lost, or the barrier was reset");
     }
 
     private bool Has(Guid id) => Members.Any(m => m.Id == id);
 
     private bool IsAwaited(Guid id, long phase) => Broken is null && phase == Phase && Has(id);
 
-    private BarrierRecord With(Guid id, Func<BarrierMember, BarrierMember> change) => this with { Members = [.. Members.Select(m => m.Id == id ? change(m) : m)] };
+    private BarrierRecord With(Guid id, Func<BarrierMember, BarrierMember> change) =>
+        this with { Members = [.. Members.Select(m => m.Id == id ? change(m) : m)] };
 
     private BarrierRecord Without(Guid id) => this with { Members = [.. Members.Where(m => m.Id != id)] };
 

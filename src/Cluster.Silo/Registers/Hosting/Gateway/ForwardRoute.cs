@@ -9,7 +9,9 @@ internal sealed class ForwardRoute : IRegisterRoute
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>A message is answered within tens of milliseconds; a silo that takes so long is passed over, long before membership finds it dead.</summary>
+    /// <summary>
+    /// A message is answered within tens of milliseconds; a silo that takes so long is passed over, long before membership finds it dead.
+    /// </summary>
     private readonly AdaptiveTimeout _answerTimeout = new(TimeSpan.FromMilliseconds(700));
 
     private readonly RegisterDispatcher _dispatcher;
@@ -30,9 +32,11 @@ internal sealed class ForwardRoute : IRegisterRoute
     /// <summary>The host of one incarnation of the silo.</summary>
     public object? Destination => _hosts.FindUncut(_silo);
 
-    public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops, TimeSpan left) => Host().ExecuteAsync(ops).WaitAsync(_answerTimeout.Within(left), _dispatcher.Time);
+    public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops, TimeSpan left) =>
+        Host().ExecuteAsync(ops).WaitAsync(_answerTimeout.Within(left), _dispatcher.Time);
 
-    public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) => Host().CollectAsync(ops).WaitAsync(_answerTimeout.Within(left), _dispatcher.Time);
+    public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) =>
+        Host().CollectAsync(ops).WaitAsync(_answerTimeout.Within(left), _dispatcher.Time);
 
     public void Heard(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
     {
@@ -40,7 +44,10 @@ internal sealed class ForwardRoute : IRegisterRoute
         _homes.Heard(_silo);
     }
 
-    /// <summary>A read is begun anew at the next home. Of anything else only the silo that was lost knows what became of it, for as long as it may be back.</summary>
+    /// <summary>
+    /// A read is begun anew at the next home. Of anything else only the silo that was lost knows what became of it, for as long as it may
+    /// be back.
+    /// </summary>
     public void Lost(RegisterCall call, Exception failure)
     {
         _answerTimeout.NotHeard();
@@ -69,7 +76,9 @@ internal sealed class ForwardRoute : IRegisterRoute
             call.EndUnanswered();
     }
 
-    /// <summary>Nobody knows what became of it; whether that silo was lost or this one is cut off from the others is found out by a read.</summary>
+    /// <summary>
+    /// Nobody knows what became of it; whether that silo was lost or this one is cut off from the others is found out by a read.
+    /// </summary>
     private async Task EndAsync(RegisterCall call)
     {
         if (await _dispatcher.HasQuorumAsync(call.Op, call.Deadline))

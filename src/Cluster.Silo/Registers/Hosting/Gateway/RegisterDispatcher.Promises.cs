@@ -7,10 +7,15 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <remarks>Operations that are held up wait here: those that meet a promise until it is over, and those that another proposer has overtaken until it is known what became of them.</remarks>
+/// <remarks>
+/// Operations that are held up wait here: those that meet a promise until it is over, and those that another proposer has overtaken until
+/// it is known what became of them.
+/// </remarks>
 internal sealed partial class RegisterDispatcher
 {
-    /// <summary>How long a promise may stand undecided before whoever meets it breaks it. Nothing but the fate of slow transactions rests on it.</summary>
+    /// <summary>
+    /// How long a promise may stand undecided before whoever meets it breaks it. Nothing but the fate of slow transactions rests on it.
+    /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     /// <summary>Between two tries when a decision register can't be reached.</summary>
@@ -23,10 +28,12 @@ internal sealed partial class RegisterDispatcher
     private TimeSpan _sweepAt;
 
     /// <summary>Called under a shard's gate, so it only starts what is to be done.</summary>
-    private void Resume(LocalOp op) => _ = Task.Run(() => op.Overtaken is { } change ? FindOutAndResumeAsync(op, change) : SettleAndResumeAsync(op));
+    private void Resume(LocalOp op) =>
+        _ = Task.Run(() => op.Overtaken is { } change ? FindOutAndResumeAsync(op, change) : SettleAndResumeAsync(op));
 
     /// <summary>
-    /// Two silos that both take themselves for a register's home overtake each other, as happens while one is slow. Replicas remember for a while which changes they took: the operation has taken effect, or it is begun again.
+    /// Two silos that both take themselves for a register's home overtake each other, as happens while one is slow. Replicas remember for a
+    /// while which changes they took: the operation has taken effect, or it is begun again.
     /// </summary>
     private async Task FindOutAndResumeAsync(LocalOp op, ProposedChange change)
     {
@@ -124,14 +131,19 @@ internal sealed partial class RegisterDispatcher
             {
                 case SettlingStep.Ask:
                     // After the first look, it is told as soon as the decision register changes; that may be for another promise.
-                    var question = PromiseOp(promise.DecisionRegister, isFirst ? RegisterOpKind.Read : RegisterOpKind.Watch, op, settling.Left(Now)) with { Expected = known };
+                    var question = PromiseOp(
+                        promise.DecisionRegister, isFirst ? RegisterOpKind.Read : RegisterOpKind.Watch, op, settling.Left(Now)) with
+                    {
+                        Expected = known,
+                    };
                     var found = await RunAsync(question);
                     isFirst = false;
                     known = found.Kind == RegisterReplyKind.Done ? found.Version : known;
                     await TellAsync(settling, found, promise);
                     break;
                 case SettlingStep.Break:
-                    var decided = await RunAsync(PromiseOp(promise.DecisionRegister, RegisterOpKind.Decide, op, null) with { Promise = promise });
+                    var decided = await RunAsync(
+                        PromiseOp(promise.DecisionRegister, RegisterOpKind.Decide, op, null) with { Promise = promise });
                     await TellAsync(settling, decided, promise);
                     break;
                 default:
@@ -152,7 +164,8 @@ internal sealed partial class RegisterDispatcher
     /// <summary>Puts what is to follow the promise, if it still stands; false when it is not known whether that was done.</summary>
     private async Task<bool> SettleMetAsync(LocalOp op, RegisterContent met, bool isKept)
     {
-        var reply = await RunAsync(PromiseOp(op.Op.Name, RegisterOpKind.Settle, op, null) with { Promise = met.Pending!.Promise, IsKept = isKept });
+        var reply = await RunAsync(
+            PromiseOp(op.Op.Name, RegisterOpKind.Settle, op, null) with { Promise = met.Pending!.Promise, IsKept = isKept });
         if (reply.Kind is RegisterReplyKind.Done)
             return true;
         await Task.Delay(Pause, time);
@@ -171,7 +184,10 @@ internal sealed partial class RegisterDispatcher
         };
     }
 
-    /// <summary>Ends promises that have stood for long without anybody having met them: whoever made them may be dead. To be called from time to time.</summary>
+    /// <summary>
+    /// Ends promises that have stood for long without anybody having met them: whoever made them may be dead. To be called from time to
+    /// time.
+    /// </summary>
     private void SettleForgotten()
     {
         var now = Now;

@@ -8,16 +8,20 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// Carries out clients' operations: those whose home is here with this silo's proposers, the others by passing them on. Safe for use by many threads at once.
+/// Carries out clients' operations: those whose home is here with this silo's proposers, the others by passing them on. Safe for use by
+/// many threads at once.
 /// </summary>
 internal sealed partial class RegisterDispatcher(
-    ReplicaHosts hosts, ReplicaRouter router, RegisterHomes homes, RegisterConfigurations configurations, ConvergentReplicas convergent, WeakOps weak, RegisterMeasures measures, ReplicaRanks ranks, TimeProvider time, IFatalErrorHandler fatal,
+    ReplicaHosts hosts, ReplicaRouter router, RegisterHomes homes, RegisterConfigurations configurations, ConvergentReplicas convergent,
+    WeakOps weak, RegisterMeasures measures, ReplicaRanks ranks, TimeProvider time, IFatalErrorHandler fatal,
     RegisterSpace space, ILogger<RegisterDispatcher> logger)
     : SiloLoop(fatal), INearRegisters
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>So many rounds come at the pace after the last operation has ended: what could wait for others to go with goes then.</summary>
+    /// <summary>
+    /// So many rounds come at the pace after the last operation has ended: what could wait for others to go with goes then.
+    /// </summary>
     private const int RoundsAfter = 5;
 
     /// <summary>How long an answer waits for operations that take long; their outcome has to be collected then.</summary>
@@ -59,7 +63,8 @@ internal sealed partial class RegisterDispatcher(
         await prompt.WaitAsync(AnswerAfter, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var elsewhere = isHome || Array.TrueForAll(ops, op => homes[op.Shard] == hosts.Local)
             ? []
-            : ops.Select(op => op.Shard).Distinct().Where(shard => homes[shard] != hosts.Local).Select(shard => KeyValuePair.Create(shard, homes[shard])).ToArray();
+            : ops.Select(op => op.Shard).Distinct().Where(shard => homes[shard] != hosts.Local)
+                .Select(shard => KeyValuePair.Create(shard, homes[shard])).ToArray();
         var answers = Answer(replies);
         _ops.Compact(ops, answers);
         if (!isHome)
@@ -72,7 +77,8 @@ internal sealed partial class RegisterDispatcher(
     }
 
     /// <summary>
-    /// Carries out a strong operation of the silo's own with its own proposers, wherever its home is: for registers that only this silo writes. Waits for its end.
+    /// Carries out a strong operation of the silo's own with its own proposers, wherever its home is: for registers that only this silo
+    /// writes. Waits for its end.
     /// </summary>
     public Task<RegisterReply> ExecuteHereAsync(RegisterOp op)
     {
@@ -87,7 +93,8 @@ internal sealed partial class RegisterDispatcher(
         var left = deadline - Now < QuorumWithin ? deadline - Now : QuorumWithin;
         if (left <= TimeSpan.Zero)
             return false;
-        var reply = await ExecuteHereAsync(new RegisterOp { Id = NextId(), Name = op.Name, Durability = op.Durability, Kind = RegisterOpKind.Read, Timeout = left });
+        var reply = await ExecuteHereAsync(
+            new RegisterOp { Id = NextId(), Name = op.Name, Durability = op.Durability, Kind = RegisterOpKind.Read, Timeout = left });
         return reply.Kind == RegisterReplyKind.Done;
     }
 
@@ -97,11 +104,14 @@ internal sealed partial class RegisterDispatcher(
     {
         var (now, begun) = (Now, new HostedRegister?[ops.Count]);
         for (var index = 0; index < begun.Length; index++)
-            begun[index] = Begin(new LocalOp(ops[index].Op, now + ops[index].Op.Timeout, hosts.Local, time) { Told = ops[index].Ended }, now);
+            begun[index] = Begin(
+                new LocalOp(ops[index].Op, now + ops[index].Op.Timeout, hosts.Local, time) { Told = ops[index].Ended }, now);
         Send(begun);
     }
 
-    /// <summary>What programs in this silo ask for and its replicas can do alone: without a message, and what needs no disk without a thread, too.</summary>
+    /// <summary>
+    /// What programs in this silo ask for and its replicas can do alone: without a message, and what needs no disk without a thread, too.
+    /// </summary>
     public Task<RegisterReply>? TryExecute(RegisterOp op)
     {
         if (!op.IsWeak || !weak.CanServe(op.Shard))
@@ -191,13 +201,15 @@ internal sealed partial class RegisterDispatcher(
         }
     }
 
-    private async Task MeasureAsync(RegisterOp op, Task<RegisterReply> reply, TimeSpan began) => measures.Count(op, await reply, Now - began);
+    private async Task MeasureAsync(RegisterOp op, Task<RegisterReply> reply, TimeSpan began) =>
+        measures.Count(op, await reply, Now - began);
 
     private static async Task EndWithAsync(RegisterCall call, Task<RegisterReply> reply) => call.End(await reply);
 
     /// <summary>Begins operations; where homes are given, those of other homes are passed on.</summary>
     /// <returns>
-    /// What becomes of each, and the end of those that nothing keeps waiting: the others wait for a change of the register, or for earlier operations on it. The end of all, if each of them waits.
+    /// What becomes of each, and the end of those that nothing keeps waiting: the others wait for a change of the register, or for earlier
+    /// operations on it. The end of all, if each of them waits.
     /// </returns>
     private (Task<RegisterReply>[] All, Task Prompt) Begin(RegisterOp[] ops, string[]? homes)
     {
@@ -252,7 +264,8 @@ internal sealed partial class RegisterDispatcher(
     }
 
     /// <summary>
-    /// A weaker operation has to wait until it is known which silos hold the register: this one might find it absent, or write what nobody else ever gets.
+    /// A weaker operation has to wait until it is known which silos hold the register: this one might find it absent, or write what nobody
+    /// else ever gets.
     /// </summary>
     private async Task<RegisterReply> ExecuteOnceServedAsync(RegisterOp op)
     {
@@ -286,7 +299,8 @@ internal sealed partial class RegisterDispatcher(
     }
 
     /// <summary>
-    /// Strong reads until one finds another version: as soon as this silo's replica changes, and from time to time, should it be no member, or have missed it.
+    /// Strong reads until one finds another version: as soon as this silo's replica changes, and from time to time, should it be no member,
+    /// or have missed it.
     /// </summary>
     private async Task<RegisterReply> WatchAsync(RegisterOp op)
     {
@@ -312,7 +326,8 @@ internal sealed partial class RegisterDispatcher(
 
     /// <summary>Says why there is no quorum, where this silo knows.</summary>
     private RegisterReply Explain(RegisterReply reply) =>
-        reply is { Kind: RegisterReplyKind.NoQuorum or RegisterReplyKind.NoQuorumUnknown or RegisterReplyKind.Pending, Reason: null } && configurations.Problem is { } problem
+        reply is { Kind: RegisterReplyKind.NoQuorum or RegisterReplyKind.NoQuorumUnknown or RegisterReplyKind.Pending, Reason: null }
+            && configurations.Problem is { } problem
             ? reply with { Reason = problem.Reason }
             : reply;
 
@@ -327,14 +342,17 @@ internal sealed partial class RegisterDispatcher(
             return Task.FromResult(RegisterReply.NotKnown);
 
         // Only its outcome is asked for; were it begun anew it might happen twice.
-        var call = new RegisterCall(new RegisterOp { Id = key.Id, Name = key.Name, Durability = key.Durability, Kind = RegisterOpKind.Write, Timeout = CollectFor }, Now + CollectFor);
+        var call = new RegisterCall(
+            new RegisterOp { Id = key.Id, Name = key.Name, Durability = key.Durability, Kind = RegisterOpKind.Write, Timeout = CollectFor },
+            Now + CollectFor);
         RouteTo(home).Sender.Collect([call]);
         return call.Reply;
     }
 
     private ForwardRoute RouteTo(string silo) => _routes.GetOrAdd(silo, name => new ForwardRoute(this, hosts, homes, name));
 
-    private string[] CurrentHomes() => (_homes is { } known && Now - known.At <= HomesAfter ? known : _homes = new KnownHomes(Now, homes.All())).Homes;
+    private string[] CurrentHomes() =>
+        (_homes is { } known && Now - known.At <= HomesAfter ? known : _homes = new KnownHomes(Now, homes.All())).Homes;
 
     private void Configure(RegisterMap map)
     {

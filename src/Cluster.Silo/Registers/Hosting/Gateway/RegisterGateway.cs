@@ -10,7 +10,8 @@ namespace Cluster.Silo.Registers.Hosting;
 /// <remarks>Orleans would look for idle workers twice a second, for each way of each client.</remarks>
 [StatelessWorker(1, removeIdleWorkers: false), Reentrant]
 [GrainType("registergateway")]
-internal sealed class RegisterGateway(RegisterDispatcher dispatcher, Links links, ILogger<RegisterGateway> logger) : Grain, IRegisterGateway, IIncomingGrainCallFilter
+internal sealed class RegisterGateway(RegisterDispatcher dispatcher, Links links, ILogger<RegisterGateway> logger)
+    : Grain, IRegisterGateway, IIncomingGrainCallFilter
 {
     /// <summary>How Orleans names the client that a silo has in its own process.</summary>
     private const string OfASilo = "hosted-";
@@ -23,11 +24,13 @@ internal sealed class RegisterGateway(RegisterDispatcher dispatcher, Links links
     public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult(links.Offer);
 
     /// <summary>
-    /// Refuses changes of registers that only silos change. Today's clients refuse them by themselves; those of earlier versions are told that there was no effect, in an answer that they know.
+    /// Refuses changes of registers that only silos change. Today's clients refuse them by themselves; those of earlier versions are told
+    /// that there was no effect, in an answer that they know.
     /// </summary>
     public async Task Invoke(IIncomingGrainCallContext context)
     {
-        if (context.Request.GetArgumentCount() != 1 || context.Request.GetArgument(0) is not RegisterOp[] ops || !Array.Exists(ops, IsRefused) || !IsFromOutside(context.SourceId))
+        if (context.Request.GetArgumentCount() != 1 || context.Request.GetArgument(0) is not RegisterOp[] ops
+            || !Array.Exists(ops, IsRefused) || !IsFromOutside(context.SourceId))
         {
             await context.Invoke();
             return;

@@ -35,7 +35,8 @@ internal sealed class RegisterHomes(ReplicaHosts hosts, RegisterConfigurations c
     {
         if (map is null)
             return hosts.Local;
-        var members = map.Shards[shard].Members.Where(member => present.Contains(member.Name)).Select(member => new ReplicaCandidate(member.Name));
+        var members = map.Shards[shard].Members.Where(member => present.Contains(member.Name))
+            .Select(member => new ReplicaCandidate(member.Name));
         return ReplicaPlacement.Choose($"register shard {shard}", members, 1) is [var first] ? first.Name : hosts.Local;
     }
 

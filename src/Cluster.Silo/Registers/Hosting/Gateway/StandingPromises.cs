@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>Registers of this silo's replicas in which a promise stands, and since when this silo knows. Safe for use by many threads at once.</summary>
+/// <summary>
+/// Registers of this silo's replicas in which a promise stands, and since when this silo knows. Safe for use by many threads at once.
+/// </summary>
 internal sealed class StandingPromises(TimeProvider time)
 {
     private readonly ConcurrentDictionary<string, long> _since = new(StringComparer.Ordinal);

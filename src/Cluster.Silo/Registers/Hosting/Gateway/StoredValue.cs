@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>A value as replicas keep it: a byte that tells the layout, for some the time at which it ends, then the client's bytes.</summary>
+/// <summary>
+/// A value as replicas keep it: a byte that tells the layout, for some the time at which it ends, then the client's bytes.
+/// </summary>
 internal static class StoredValue
 {
     private const byte Plain = 0;
@@ -29,14 +31,16 @@ internal static class StoredValue
         null => null,
         [Plain, .. var value] => value,
         [Expiring, ..] when stored.Length > ExpiryBytes => HasEnded(stored, now) ? null : stored[(1 + ExpiryBytes)..],
-        _ => throw new FormatException($"A register holds a value of layout {(stored.Length == 0 ? "none" : stored[0])}, which this version does not know."),
+        _ => throw new FormatException(
+            $"A register holds a value of layout {(stored.Length == 0 ? "none" : stored[0])}, which this version does not know."),
     };
 
     /// <summary>How many of the client's bytes there are; 0 when the value is absent.</summary>
     public static int LengthOf(byte[]? stored) => stored is null ? 0 : stored.Length - (stored is [Expiring, ..] ? 1 + ExpiryBytes : 1);
 
     /// <summary>Whether a plain value's bytes are as asked, without a copy of them.</summary>
-    public static bool HasBytes(byte[]? stored, Func<ReadOnlySpan<byte>, bool> condition) => stored is [Plain, ..] && condition(stored.AsSpan(1));
+    public static bool HasBytes(byte[]? stored, Func<ReadOnlySpan<byte>, bool> condition) =>
+        stored is [Plain, ..] && condition(stored.AsSpan(1));
 
     /// <summary>Reads something from a plain value's bytes, without a copy of them; the default where there are none.</summary>
     public static T? Read<T>(byte[]? stored, Func<ReadOnlySpan<byte>, T> read) => stored is [Plain, ..] ? read(stored.AsSpan(1)) : default;

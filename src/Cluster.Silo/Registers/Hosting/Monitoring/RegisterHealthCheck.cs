@@ -5,8 +5,9 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// Healthy means that registers have as many replicas as there can be, and this silo's have caught up, so that another silo may go. Until then it is degraded, not unhealthy: it serves, and what it waits for may
-/// be a silo that is to start after it. It is unhealthy when it serves no registers until somebody does something about it.
+/// Healthy means that registers have as many replicas as there can be, and this silo's have caught up, so that another silo may go. Until
+/// then it is degraded, not unhealthy: it serves, and what it waits for may be a silo that is to start after it. It is unhealthy when it
+/// serves no registers until somebody does something about it.
 /// </summary>
 internal sealed class RegisterHealthCheck(
     RegisterConfigurations configurations,
@@ -19,7 +20,9 @@ internal sealed class RegisterHealthCheck(
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         if (configurations.Problem is { } problem)
-            return problem.IsLasting ? new HealthCheckResult(context.Registration.FailureStatus, problem.Reason) : HealthCheckResult.Degraded(problem.Reason);
+            return problem.IsLasting
+                ? new HealthCheckResult(context.Registration.FailureStatus, problem.Reason)
+                : HealthCheckResult.Degraded(problem.Reason);
         if (configurations.Latest is not { } map)
             return HealthCheckResult.Degraded("Nobody has told yet which registers this silo holds.");
         if (!storage.IsOpen)

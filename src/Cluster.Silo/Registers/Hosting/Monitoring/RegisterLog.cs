@@ -28,7 +28,8 @@ internal static partial class RegisterLog
     [LoggerMessage(8, LogLevel.Warning, "The record of register configurations cannot be read; trying again.")]
     private static partial void LogMapUnreadable(ILogger logger, Exception exception);
 
-    [LoggerMessage(9, LogLevel.Warning, "{Silo} stops with {Shards} register shards that nobody has taken over in time; they may lack a majority until it is back.")]
+    [LoggerMessage(9, LogLevel.Warning,
+        "{Silo} stops with {Shards} register shards that nobody has taken over in time; they may lack a majority until it is back.")]
     public static partial void LeavesBehind(this ILogger logger, string silo, int shards);
 
     [LoggerMessage(10, LogLevel.Debug, "A page of register shard {Shard} could not be fetched from {Silo}.")]
@@ -52,13 +53,16 @@ internal static partial class RegisterLog
     [LoggerMessage(16, LogLevel.Warning, "The partition drill ended before its time.")]
     public static partial void DrillFailed(this ILogger logger, Exception exception);
 
-    [LoggerMessage(17, LogLevel.Warning, "A client of an earlier version tried to change register {Name}, which belongs to the platform. Nothing was changed; the client is told that no majority answered.")]
+    [LoggerMessage(17, LogLevel.Warning,
+        "A client of an earlier version tried to change register {Name}, which belongs to the platform. Nothing was changed; "
+        + "the client is told that no majority answered.")]
     public static partial void NotForClients(this ILogger logger, string name);
 
     [LoggerMessage(18, LogLevel.Warning, "It is settled which silos hold registers, after their record was lost or disputed: {Silos}.")]
     public static partial void MapSettled(this ILogger logger, string silos);
 
-    [LoggerMessage(19, LogLevel.Warning, "{Silos} came with registers of another map than the cluster's. Registers are not served until it is settled which map holds.")]
+    [LoggerMessage(19, LogLevel.Warning,
+        "{Silos} came with registers of another map than the cluster's. Registers are not served until it is settled which map holds.")]
     public static partial void MapDisputed(this ILogger logger, string silos);
 
     [LoggerMessage(30, LogLevel.Warning, "The log's position cannot be compared with grain storage or noted there; trying again.")]

@@ -3,7 +3,10 @@ using Cluster.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>Counts what operations of each level cost, and how stale reads were, on the silo that clients are connected to. Safe for use by many threads at once.</summary>
+/// <summary>
+/// Counts what operations of each level cost, and how stale reads were, on the silo that clients are connected to. Safe for use by many
+/// threads at once.
+/// </summary>
 internal sealed class RegisterMeasures
 {
     private static readonly ConsistencyKind[] Levels = Enum.GetValues<ConsistencyKind>();
@@ -24,7 +27,8 @@ internal sealed class RegisterMeasures
 
     public RegisterStatistics Read(int owed) => new(
         [
-            .. Levels.SelectMany(level => new[] { _reads[(int)level].Read(level, isRead: true), _writes[(int)level].Read(level, isRead: false) })
+            .. Levels
+                .SelectMany(level => new[] { _reads[(int)level].Read(level, isRead: true), _writes[(int)level].Read(level, isRead: false) })
                 .Where(use => use.Failed > 0 || use.Latency.Count > 0),
         ],
         owed,

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// Where a drill has cut this silo's links to others, for messages about registers: they get lost, as on a network that is down. A cut ends by itself. Safe
-/// for use by many threads at once.
+/// Where a drill has cut this silo's links to others, for messages about registers: they get lost, as on a network that is down. A cut ends
+/// by itself. Safe for use by many threads at once.
 /// </summary>
 internal sealed class DrillCuts(IOptions<ClusterRegistersOptions> options, TimeProvider time, ILogger<DrillCuts> logger)
 {

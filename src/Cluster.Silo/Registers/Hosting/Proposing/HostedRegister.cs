@@ -35,11 +35,14 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
 
     public bool IsBehind => _proposer.LaterEpoch is not null;
 
-    /// <summary>Begins an operation; what is to be sent for it has to be taken afterwards, so that operations that begin together can go together.</summary>
+    /// <summary>
+    /// Begins an operation; what is to be sent for it has to be taken afterwards, so that operations that begin together can go together.
+    /// </summary>
     public void Begin(LocalOp op, TimeSpan now, Action<LocalOp> met)
     {
         UsedAt = now;
-        if (op.Op is { IsRead: true, Level: ConsistencyKind.BoundedStaleness, MaxVersions: null } && _lastRead is var (reply, asOf) && now - asOf <= op.Op.MaxAge)
+        if (op.Op is { IsRead: true, Level: ConsistencyKind.BoundedStaleness, MaxVersions: null } && _lastRead is var (reply, asOf)
+            && now - asOf <= op.Op.MaxAge)
         {
             op.End(reply with { Staleness = now - asOf, VersionsBehind = null });
             return;
@@ -100,7 +103,8 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
         _ops.Remove(op);
         if (op.IsHeldUp)
             met(op);
-        if (op.Op is { IsRead: true, Level: ConsistencyKind.BoundedStaleness, MaxVersions: null } && op.Ended is { Kind: RegisterReplyKind.Done } reply)
+        if (op.Op is { IsRead: true, Level: ConsistencyKind.BoundedStaleness, MaxVersions: null }
+            && op.Ended is { Kind: RegisterReplyKind.Done } reply)
             _lastRead = (reply, began);
     }
 

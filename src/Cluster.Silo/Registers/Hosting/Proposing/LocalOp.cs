@@ -31,10 +31,15 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
     /// <summary>Whether it waits for earlier operations on the register or for a configuration.</summary>
     public bool IsWaiting => Ended is null && Operation?.IsBegun != true;
 
-    /// <summary>A promise that stands in the way: the operation has had no effect and is to be begun again when the promise is over. Null when there is none.</summary>
+    /// <summary>
+    /// A promise that stands in the way: the operation has had no effect and is to be begun again when the promise is over. Null when there
+    /// is none.
+    /// </summary>
     public RegisterContent? Met { get; private set; }
 
-    /// <summary>The operation's change, when another proposer has overtaken it and it has to be found out what became of it; null otherwise.</summary>
+    /// <summary>
+    /// The operation's change, when another proposer has overtaken it and it has to be found out what became of it; null otherwise.
+    /// </summary>
     public ProposedChange? Overtaken { get; private set; }
 
     /// <summary>Whether it is not over, and nobody carries it out: <see cref="Met"/> or <see cref="Overtaken"/> says why.</summary>
@@ -64,7 +69,8 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
 
                 if (op.IsRead && StoredValue.HasEnded(content.Stored, time.GetUtcNow()))
                 {
-                    // That the value has ended becomes a deletion with a version of its own: from here on it is absent for everybody, whatever their clocks say.
+                    // That the value has ended becomes a deletion with a version of its own: from here on it is absent for everybody,
+                    // whatever their clocks say.
                     Operation = proposer.Update(current => current.Version == found.Version ? new RegisterChange(null) : null, Completed);
                     return;
                 }
@@ -147,7 +153,9 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
     }
 
     private RegisterChange? Decide(Versioned current) =>
-        DecisionRegisters.Find(Table(current), op.Promise!) is null ? new RegisterChange(StoredValue.Wrap(DecisionRegisters.With(Table(current), op.Promise!, op.IsKept), null)) : null;
+        DecisionRegisters.Find(Table(current), op.Promise!) is null
+            ? new RegisterChange(StoredValue.Wrap(DecisionRegisters.With(Table(current), op.Promise!, op.IsKept), null))
+            : null;
 
     private RegisterChange? Forget(Versioned current) =>
         DecisionRegisters.Without(Table(current), op.Promise!) is { } smaller ? new RegisterChange(StoredValue.Wrap(smaller, null)) : null;
@@ -157,7 +165,9 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
     private bool IsExpected(RegisterContent current)
     {
         var isAbsent = current.Stored is null || StoredValue.HasEnded(current.Stored, time.GetUtcNow());
-        return op.Expected == RegisterVersion.None ? isAbsent : current.Version.ToVersion() == op.Expected && (current.Stored is null || !isAbsent);
+        return op.Expected == RegisterVersion.None
+            ? isAbsent
+            : current.Version.ToVersion() == op.Expected && (current.Stored is null || !isAbsent);
     }
 
     private RegisterReply ToReply(RegisterOperation operation)
@@ -168,9 +178,12 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
         if (op.Kind == RegisterOpKind.Decide)
             return new RegisterReply(RegisterReplyKind.Done, result.Version.ToVersion(), Table(result), silo, TimeSpan.Zero);
         var content = RegisterContent.Of(result);
-        var isDone = op.IsRead || operation.Changed || IsAboutPromises || (op.Kind == RegisterOpKind.Promise && content.Pending?.Promise == op.Promise);
+        var isDone = op.IsRead || operation.Changed || IsAboutPromises
+            || (op.Kind == RegisterOpKind.Promise && content.Pending?.Promise == op.Promise);
         var value = operation.Changed ? null : StoredValue.Unwrap(content.Stored, time.GetUtcNow());
         var behind = operation.VersionsBehind;
-        return new RegisterReply(isDone ? RegisterReplyKind.Done : RegisterReplyKind.Mismatch, content.Version.ToVersion(), value, silo, behind == 0 ? TimeSpan.Zero : null, VersionsBehind: behind);
+        return new RegisterReply(
+            isDone ? RegisterReplyKind.Done : RegisterReplyKind.Mismatch, content.Version.ToVersion(), value, silo,
+            behind == 0 ? TimeSpan.Zero : null, VersionsBehind: behind);
     }
 }

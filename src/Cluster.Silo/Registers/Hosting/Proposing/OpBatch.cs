@@ -2,7 +2,9 @@ using Cluster.Messaging;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>Operations that are answered together: one wake-up when all have ended, where a continuation for each would be one each.</summary>
+/// <summary>
+/// Operations that are answered together: one wake-up when all have ended, where a continuation for each would be one each.
+/// </summary>
 internal sealed class OpBatch : IThreadPoolWorkItem
 {
     private readonly TaskCompletionSource _done = new();
@@ -17,7 +19,9 @@ internal sealed class OpBatch : IThreadPoolWorkItem
         if (task.IsCompleted)
             return;
         Expect();
-        _ = task.ContinueWith(static (_, batch) => ((OpBatch)batch!).Signal(), this, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        _ = task.ContinueWith(
+            static (_, batch) => ((OpBatch)batch!).Signal(), this, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default);
     }
 
     /// <summary>Waits for an operation, too.</summary>

@@ -4,7 +4,8 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// The operations that came through this silo of late, for those who ask what became of them: they ask until an operation's time is over, and it is kept for longer. Safe for use by many threads at once.
+/// The operations that came through this silo of late, for those who ask what became of them: they ask until an operation's time is over,
+/// and it is kept for longer. Safe for use by many threads at once.
 /// </summary>
 internal sealed class OpTable(TimeProvider time)
 {
@@ -40,7 +41,10 @@ internal sealed class OpTable(TimeProvider time)
         }
     }
 
-    /// <summary>Keeps only the version of each write that is done. Tasks and replies would outlive several garbage collections, and each would move them.</summary>
+    /// <summary>
+    /// Keeps only the version of each write that is done. Tasks and replies would outlive several garbage collections, and each would move
+    /// them.
+    /// </summary>
     public void Compact(RegisterOp[] ops, RegisterReply[] answers)
     {
         lock (_gate)
@@ -74,7 +78,8 @@ internal sealed class OpTable(TimeProvider time)
                 }
             }
 
-            // Only at the next turn are those dropped whose time is over now: after a pause of this silo there may be questions about them that nobody has read yet.
+            // Only at the next turn are those dropped whose time is over now: after a pause of this silo there may be questions about them
+            // that nobody has read yet.
             foreach (var generation in _old)
                 generation.IsOver = time.GetElapsedTime(generation.Began) > generation.Longest;
             if (_young.Count > 0)
@@ -86,7 +91,8 @@ internal sealed class OpTable(TimeProvider time)
         }
     }
 
-    private static RegisterReply Written(RegisterVersion version, string replica) => new(RegisterReplyKind.Done, version, null, replica, TimeSpan.Zero, VersionsBehind: 0);
+    private static RegisterReply Written(RegisterVersion version, string replica) =>
+        new(RegisterReplyKind.Done, version, null, replica, TimeSpan.Zero, VersionsBehind: 0);
 
     private sealed class Generation(long began, Dictionary<RegisterOpId, (RegisterVersion Version, string Replica)> writes)
     {

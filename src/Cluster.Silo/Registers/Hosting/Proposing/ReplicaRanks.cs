@@ -3,7 +3,8 @@ using Cluster.Registers.Calling;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// Whom this silo's reads ask first: its own replica, then the silos that answer, in the order in which their names follow its own. So a silo's reads share messages, and each silo serves as many.
+/// Whom this silo's reads ask first: its own replica, then the silos that answer, in the order in which their names follow its own. So a
+/// silo's reads share messages, and each silo serves as many.
 /// Only what a read costs rests on it. Safe for use by many threads at once.
 /// </summary>
 internal sealed class ReplicaRanks(ReplicaHosts hosts, TimeProvider time)
@@ -20,7 +21,9 @@ internal sealed class ReplicaRanks(ReplicaHosts hosts, TimeProvider time)
         if (hosts.IsUnreachable(silo))
             return Last;
         var names = hosts.Names;
-        return hosts.Find(silo) is null || _silent.IsPassedOver(silo) ? Last : 1 + ((names.IndexOf(silo) - names.IndexOf(hosts.Local) + names.Count) % names.Count);
+        return hosts.Find(silo) is null || _silent.IsPassedOver(silo)
+            ? Last
+            : 1 + ((names.IndexOf(silo) - names.IndexOf(hosts.Local) + names.Count) % names.Count);
     }
 
     /// <summary>A read waited for the silo longer than it should.</summary>

@@ -51,13 +51,15 @@ internal sealed class ReplicaRouter(ReplicaHosts hosts, ReplicaStorage storage, 
             outbox.Flush();
     }
 
-    private Outbox<OutgoingCall> OutboxTo((string Silo, bool Reads) key) => _outboxes.GetOrAdd(key, static (added, router) => router.NewOutbox(added.Silo), this);
+    private Outbox<OutgoingCall> OutboxTo((string Silo, bool Reads) key) =>
+        _outboxes.GetOrAdd(key, static (added, router) => router.NewOutbox(added.Silo), this);
 
-    private Outbox<OutgoingCall> NewOutbox(string silo) => new(Limits, Departure.AtOnce, calls => CarryAsync(silo, calls), (calls, failure) => logger.CallsLost(failure, calls.Length, silo))
-    {
-        SizeOf = call => call.Bytes,
-        CanWait = call => call.CanWait,
-    };
+    private Outbox<OutgoingCall> NewOutbox(string silo) =>
+        new(Limits, Departure.AtOnce, calls => CarryAsync(silo, calls), (calls, failure) => logger.CallsLost(failure, calls.Length, silo))
+        {
+            SizeOf = call => call.Bytes,
+            CanWait = call => call.CanWait,
+        };
 
     /// <summary>Sends requests to another silo in one message. What gets lost is asked again by the proposers.</summary>
     private async Task CarryAsync(string silo, OutgoingCall[] calls)
@@ -85,7 +87,8 @@ internal sealed class ReplicaRouter(ReplicaHosts hosts, ReplicaStorage storage, 
     {
         try
         {
-            var responses = await storage.Replicas.HandleAsync(calls.ConvertAll(call => call.ToReplica), (shard, failure) => logger.ReplicaFailed(failure, shard)).ConfigureAwait(false);
+            var responses = await storage.Replicas.HandleAsync(
+                calls.ConvertAll(call => call.ToReplica), (shard, failure) => logger.ReplicaFailed(failure, shard)).ConfigureAwait(false);
             Deliver(hosts.Local, calls, responses);
         }
         catch (Exception failure)

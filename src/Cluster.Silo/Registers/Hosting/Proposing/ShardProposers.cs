@@ -54,7 +54,8 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider
         }
     }
 
-    public void Receive(HostedRegister register, (string Replica, long Attempt, ReplicaResponse Response)? answer, List<OutgoingCall> further)
+    public void Receive(
+        HostedRegister register, (string Replica, long Attempt, ReplicaResponse Response)? answer, List<OutgoingCall> further)
     {
         lock (_gate)
         {

@@ -5,7 +5,8 @@ using Cluster.Storage;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// The newest map that this silo has acted on, in a file beside its log. It tells whose registers the log holds, and lets the silos go on when the cluster's record of the map is lost.
+/// The newest map that this silo has acted on, in a file beside its log. It tells whose registers the log holds, and lets the silos go on
+/// when the cluster's record of the map is lost.
 /// </summary>
 internal sealed class KeptMap
 {
@@ -27,7 +28,9 @@ internal sealed class KeptMap
         }
         catch (Exception damage) when (damage is JsonException or FormatException)
         {
-            throw new ClusterException($"{file} is damaged: {damage.Message} Delete it: the silo gets it anew from the cluster, whose registers it holds.", damage);
+            throw new ClusterException(
+                $"{file} is damaged: {damage.Message} Delete it: the silo gets it anew from the cluster, whose registers it holds.",
+                damage);
         }
     }
 

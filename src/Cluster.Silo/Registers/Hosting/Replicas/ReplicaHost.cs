@@ -21,9 +21,11 @@ internal sealed class ReplicaHost(GrainId id, Orleans.Runtime.Silo silo, ILogger
 
     public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops) => Task.Run(() => services.Dispatcher.ExecuteAsync(ops, isHome: true));
 
-    public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops) => Task.Run(() => services.Dispatcher.CollectAsync(ops, isHome: true));
+    public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops) =>
+        Task.Run(() => services.Dispatcher.CollectAsync(ops, isHome: true));
 
-    public Task<bool?> TraceAsync(int shard, string register, ProposedChange change) => Task.FromResult(services.Storage.Replicas.Trace(shard, register, change));
+    public Task<bool?> TraceAsync(int shard, string register, ProposedChange change) =>
+        Task.FromResult(services.Storage.Replicas.Trace(shard, register, change));
 
     public Task ConvergeAsync(string from, ConvergentItem[] items) =>
         Task.Run(() => services.Convergent.Receive(from, Array.FindAll(items, item => services.Storage.Replicas.HasRoom(item.Shard))));

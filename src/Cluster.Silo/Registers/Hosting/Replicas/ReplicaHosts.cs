@@ -62,7 +62,9 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
         if (!Present.TryGetValue(name, out var found) || IsUnreachable(name))
             return null;
         var host = _cuts.Over(name, found.Host);
-        return host == found.Host ? found.Route.AskAsync(LinkKind.ReplicaRequests, requests, Patience, host.HandleAsync) : host.HandleAsync(requests);
+        return host == found.Host
+            ? found.Route.AskAsync(LinkKind.ReplicaRequests, requests, Patience, host.HandleAsync)
+            : host.HandleAsync(requests);
     }
 
     private SortedList<string, FoundHost> Look()

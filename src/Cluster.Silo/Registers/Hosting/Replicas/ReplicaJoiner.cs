@@ -36,7 +36,8 @@ internal sealed class ReplicaJoiner(
     {
         lock (_joining)
         {
-            if (_joining.TryGetValue(target.Shard, out var known) && known.Epoch == target.Configuration.Epoch && !known.Joining.IsCompleted)
+            if (_joining.TryGetValue(target.Shard, out var known) && known.Epoch == target.Configuration.Epoch
+                && !known.Joining.IsCompleted)
                 return;
             _joining[target.Shard] = (target.Configuration.Epoch, Task.Run(() => JoinAsync(target)));
         }
@@ -53,7 +54,8 @@ internal sealed class ReplicaJoiner(
             {
                 if (time.GetElapsedTime(lastPage) > Patience || (await storage.Replicas.StandAsync(target.Shard)).Epoch > epoch)
                     return;
-                var fetched = await Task.WhenAll(transfer.Outstanding.ToArray().Select(page => FetchAsync(target.Shard, page.Source, page.Request)));
+                var fetched = await Task.WhenAll(
+                    transfer.Outstanding.ToArray().Select(page => FetchAsync(target.Shard, page.Source, page.Request)));
                 var added = fetched.Count(page => page.Response is { } response && transfer.TryAdd(page.Source, page.Request, response));
                 if (added > 0)
                     lastPage = time.GetTimestamp();
@@ -83,7 +85,8 @@ internal sealed class ReplicaJoiner(
         await Task.Delay(hasWaited ? StalledPause : Pause, time);
     }
 
-    private async Task<(string Source, FetchRequest Request, FetchResponse? Response)> FetchAsync(int shard, string source, FetchRequest request)
+    private async Task<(string Source, FetchRequest Request, FetchResponse? Response)> FetchAsync(
+        int shard, string source, FetchRequest request)
     {
         try
         {

@@ -47,23 +47,30 @@ internal sealed class ReplicaServices(
 
     public LinkOffer? Offer => siloLinks.Offer;
 
-    /// <summary>Registers the link handlers for the messages of <see cref="ReplicaHost"/> and <see cref="RegisterGateway"/>. Only the gateway knows who may change the platform's own registers.</summary>
+    /// <summary>
+    /// Registers the link handlers for the messages of <see cref="ReplicaHost"/> and <see cref="RegisterGateway"/>. Only the gateway knows
+    /// who may change the platform's own registers.
+    /// </summary>
     public void Participate(ISiloLifecycle lifecycle)
     {
         siloLinks.Handle<byte[], byte[]>(LinkKind.ReplicaRequests, (link, requests) => link.IsFromProgram ? null : HandleAsync(requests));
         siloLinks.Handle<RegisterOp[], RegisterBatchReply>(
-            LinkKind.RegisterOperations, (_, ops) => Offer is null || Array.Exists(ops, RegisterGateway.IsRefused) ? null : dispatcher.ExecuteAsync(ops, isHome: false));
-        siloLinks.Handle<RegisterOpKey[], RegisterBatchReply>(LinkKind.RegisterOutcomes, (_, ops) => dispatcher.CollectAsync(ops, isHome: false));
+            LinkKind.RegisterOperations,
+            (_, ops) => Offer is null || Array.Exists(ops, RegisterGateway.IsRefused) ? null : dispatcher.ExecuteAsync(ops, isHome: false));
+        siloLinks.Handle<RegisterOpKey[], RegisterBatchReply>(
+            LinkKind.RegisterOutcomes, (_, ops) => dispatcher.CollectAsync(ops, isHome: false));
     }
 
     public async Task<byte[]> HandleAsync(byte[] message)
     {
         var requests = ReplicaMessages.DecodeRequests(message);
-        return ReplicaMessages.Encode(requests, await storage.Replicas.HandleAsync(requests, (shard, failure) => logger.ReplicaFailed(failure, shard)));
+        return ReplicaMessages.Encode(
+            requests, await storage.Replicas.HandleAsync(requests, (shard, failure) => logger.ReplicaFailed(failure, shard)));
     }
 
     /// <summary>
-    /// Begins to catch up with configurations of the map that this silo has taken. Others wait until it has: a replica that joins refuses what it served before, and must not do so for another map's sake.
+    /// Begins to catch up with configurations of the map that this silo has taken. Others wait until it has: a replica that joins refuses
+    /// what it served before, and must not do so for another map's sake.
     /// </summary>
     public void Join(ShardConfiguration[] targets)
     {

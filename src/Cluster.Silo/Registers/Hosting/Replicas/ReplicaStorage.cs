@@ -11,7 +11,8 @@ namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>Opens the silo's log as the silo starts, shortens it while the silo runs, and closes it as the last thing.</summary>
 internal sealed partial class ReplicaStorage(
-    ILocalSiloDetails silo, IOptions<ClusterRegistersOptions> options, IConfiguration configuration, TimeProvider time, ILogger<ReplicaStorage> logger)
+    ILocalSiloDetails silo, IOptions<ClusterRegistersOptions> options, IConfiguration configuration, TimeProvider time,
+    ILogger<ReplicaStorage> logger)
     : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     private const int SegmentsBeforeSnapshot = 3;
@@ -25,7 +26,8 @@ internal sealed partial class ReplicaStorage(
 
     public bool IsOpen => _replicas is not null;
 
-    public DurableReplicas Replicas => _replicas ?? throw new InvalidOperationException("The log of registers is open only while the silo runs.");
+    public DurableReplicas Replicas =>
+        _replicas ?? throw new InvalidOperationException("The log of registers is open only while the silo runs.");
 
     /// <summary>The map that the silo has kept beside its log.</summary>
     public KeptMap Map => _map ?? throw new InvalidOperationException("The log of registers is open only while the silo runs.");

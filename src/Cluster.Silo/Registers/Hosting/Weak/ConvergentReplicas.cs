@@ -11,7 +11,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// This silo's replicas of convergent registers of all shards: tells the others of changes, hands over what they missed, and compares with them.
+/// This silo's replicas of convergent registers of all shards: tells the others of changes, hands over what they missed, and compares with
+/// them.
 /// </summary>
 internal sealed class ConvergentReplicas : SiloLoop
 {
@@ -23,7 +24,10 @@ internal sealed class ConvergentReplicas : SiloLoop
     /// <summary>How long weak writes wait for others to go to the disk and the other replicas with.</summary>
     private static readonly TimeSpan LeavePace = TimeSpan.FromMilliseconds(25);
 
-    /// <summary>So much longer for each register that went the last time: what weak writes cost all silos stays a part of a processor, however fast they are made.</summary>
+    /// <summary>
+    /// So much longer for each register that went the last time: what weak writes cost all silos stays a part of a processor, however fast
+    /// they are made.
+    /// </summary>
     private static readonly TimeSpan LeavePacePerRegister = TimeSpan.FromMicroseconds(75);
 
     private static readonly TimeSpan LongestLeavePace = TimeSpan.FromMilliseconds(100);
@@ -44,15 +48,18 @@ internal sealed class ConvergentReplicas : SiloLoop
     private string[][]? _members;
 
     public ConvergentReplicas(
-        ReplicaHosts hosts, ReplicaStorage storage, RegisterConfigurations configurations, RegisterMetrics metrics, RegisterMeasures measures, TimeProvider time, ILogger<ConvergentReplicas> logger, IFatalErrorHandler fatal)
+        ReplicaHosts hosts, ReplicaStorage storage, RegisterConfigurations configurations, RegisterMetrics metrics,
+        RegisterMeasures measures, TimeProvider time, ILogger<ConvergentReplicas> logger, IFatalErrorHandler fatal)
         : base(fatal)
     {
-        (_hosts, _storage, _configurations, _metrics, _measures, _logger, Time) = (hosts, storage, configurations, metrics, measures, logger, time);
+        (_hosts, _storage, _configurations, _metrics, _measures, _logger, Time) =
+            (hosts, storage, configurations, metrics, measures, logger, time);
         _clock = new Lazy<HybridClock>(() => new HybridClock(time, Actor, MaxAhead));
         Promises = new StandingPromises(time);
         _pause = new LoopPause(LeavePace, time);
         metrics.ObservePromises(() => Promises.Count);
-        _memoryClock = new Lazy<HybridClock>(() => new HybridClock(time, (long)_storage.Replicas.IncarnationOf(RegisterShards.Durable), MaxAhead));
+        _memoryClock = new Lazy<HybridClock>(
+            () => new HybridClock(time, (long)_storage.Replicas.IncarnationOf(RegisterShards.Durable), MaxAhead));
         metrics.ObserveOwed(() => Owed);
         configurations.Changed += Configure;
         configurations.IsVacant = () => IsVacant;
@@ -61,8 +68,8 @@ internal sealed class ConvergentReplicas : SiloLoop
     public TimeProvider Time { get; }
 
     /// <summary>
-    /// Told of each strong value as this silo's replica gets it, decided or only accepted, as it is stored, and of all that it had when the silo started. Must return at once. Not for listeners that come when the silo runs: they
-    /// would not be told of what it had.
+    /// Told of each strong value as this silo's replica gets it, decided or only accepted, as it is stored, and of all that it had when the
+    /// silo started. Must return at once. Not for listeners that come when the silo runs: they would not be told of what it had.
     /// </summary>
     public event Action<string, byte[]?>? Learned;
 
@@ -70,7 +77,8 @@ internal sealed class ConvergentReplicas : SiloLoop
     public StandingPromises Promises { get; }
 
     /// <summary>
-    /// Stamps this silo's weaker writes. Those in memory have a clock of their own, with a name that is new at each start: what it has given out is forgotten with them.
+    /// Stamps this silo's weaker writes. Those in memory have a clock of their own, with a name that is new at each start: what it has
+    /// given out is forgotten with them.
     /// </summary>
     public HybridClock ClockOf(int shard) => RegisterShards.IsInMemory(shard) ? _memoryClock.Value : _clock.Value;
 
@@ -206,7 +214,11 @@ internal sealed class ConvergentReplicas : SiloLoop
     }
 
     private Outbox<ConvergentItem> NewOutbox(string silo) =>
-        new(Limits, Departure.OnPool, items => _hosts.Find(silo)?.ConvergeAsync(_hosts.Local, items) ?? Task.CompletedTask, (items, failure) => _logger.CallsLost(failure, items.Length, silo))
+        new(
+            Limits,
+            Departure.OnPool,
+            items => _hosts.Find(silo)?.ConvergeAsync(_hosts.Local, items) ?? Task.CompletedTask,
+            (items, failure) => _logger.CallsLost(failure, items.Length, silo))
         {
             SizeOf = item => item.Message.Length,
         };
@@ -220,7 +232,9 @@ internal sealed class ConvergentReplicas : SiloLoop
             return;
         var (draw, present) = (Random.Shared.Next(), _hosts.Names.Where(name => name != _hosts.Local).ToHashSet(StringComparer.Ordinal));
         for (var shard = 0; shard < _shards.Length; shard++)
-            _shards[shard]?.Tick(Members(shard).Where(present.Contains).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } others ? others[draw % others.Count] : null);
+            _shards[shard]?.Tick(Members(shard).Where(present.Contains).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } others
+                ? others[draw % others.Count]
+                : null);
     }
 
     /// <summary>Of a map that is disputed no silo has a replica that weaker operations could use.</summary>

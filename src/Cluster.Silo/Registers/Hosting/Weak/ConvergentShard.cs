@@ -10,8 +10,8 @@ using Cluster.Silo.Storage.Log;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// This silo's replica of the convergent registers of one shard, and of the values of all its strong registers as weaker readers see them. Safe for use by many
-/// threads at once.
+/// This silo's replica of the convergent registers of one shard, and of the values of all its strong registers as weaker readers see them.
+/// Safe for use by many threads at once.
 /// </summary>
 internal sealed class ConvergentShard : IThreadPoolWorkItem
 {
@@ -82,7 +82,8 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     /// <summary>All registers as weaker readers see them.</summary>
     private WeakStore Store => _strong.Weak;
 
-    public static string ValueKey(int shard, string register) => (RegisterShards.IsInMemory(shard) ? InMemoryPrefix : ValuePrefix) + register;
+    public static string ValueKey(int shard, string register) =>
+        (RegisterShards.IsInMemory(shard) ? InMemoryPrefix : ValuePrefix) + register;
 
     /// <summary>Takes over the members that the owner knows now.</summary>
     public void Configure()
@@ -120,7 +121,9 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>What a register holds here, and how long ago this replica was known to agree with so many others that together they are a majority.</summary>
+    /// <summary>
+    /// What a register holds here, and how long ago this replica was known to agree with so many others that together they are a majority.
+    /// </summary>
     public (ConvergentState State, TimeSpan? Staleness) Read(string key)
     {
         lock (_gate)
@@ -142,7 +145,8 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     /// <param name="change">Gives the delta.</param>
     /// <param name="isUrgent">Whether somebody waits for it to be durable; if not, it may wait a little for others to go with.</param>
     /// <returns>The result, and a task that ends when the change is durable here.</returns>
-    public (TResult Result, Task Durable) Write<TResult>(string key, Func<ConvergentState, (ConvergentState Delta, TResult Result)> change, bool isUrgent = true)
+    public (TResult Result, Task Durable) Write<TResult>(
+        string key, Func<ConvergentState, (ConvergentState Delta, TResult Result)> change, bool isUrgent = true)
     {
         lock (_gate)
         {
@@ -195,7 +199,8 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         {
             if ((message is TreeMessage or LeavesMessage && AwaitsTransfer) || !(_strong.HearsFormerMembers || _others.Contains(from)))
                 return;
-            if (message is StatesMessage<ConvergentState> || (message is TreeMessage { Digest: { Level: 0 } digest } && digest.Nodes.GetValueOrDefault(0) == Store.Tree.Root))
+            if (message is StatesMessage<ConvergentState>
+                || (message is TreeMessage { Digest: { Level: 0 } digest } && digest.Nodes.GetValueOrDefault(0) == Store.Tree.Root))
             {
                 _comparedAt[from] = _owner.Time.GetTimestamp();
                 Agree();
@@ -211,7 +216,8 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
                 _owner.Converged(_shard, state);
             }
 
-            // A confirmation leads to nothing. What waits for others to go with goes on waiting while another silo is answered: two that both write would hurry each other.
+            // A confirmation leads to nothing. What waits for others to go with goes on waiting while another silo is answered: two that
+            // both write would hurry each other.
             if (message is not ReceivedMessage && _replica.HasSomethingToTake)
                 Leave(isUrgent: true, takesNews: false);
         }
@@ -228,7 +234,9 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>How long ago this replica was known to agree with so many others that together they are a majority; null when that never was.</summary>
+    /// <summary>
+    /// How long ago this replica was known to agree with so many others that together they are a majority; null when that never was.
+    /// </summary>
     private TimeSpan? Staleness => _others.Length == 0 ? TimeSpan.Zero : _agreedAt is { } at ? _owner.Time.GetElapsedTime(at) : null;
 
     private bool AwaitsTransfer =>
@@ -261,7 +269,8 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
             [
                 .. Store.Registers
                     .Where(register => register.Value.Value is not { } value || value.Version.At != default)
-                    .Select(register => new LogRecord(DurableReplicas.ConvergentStream, ConvergentCodec.EncodeRecord(_shard, register.Key, register.Value))),
+                    .Select(register => new LogRecord(
+                        DurableReplicas.ConvergentStream, ConvergentCodec.EncodeRecord(_shard, register.Key, register.Value))),
             ];
         }
     }
@@ -275,8 +284,8 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     }
 
     /// <summary>
-    /// What was merged goes to the log, and what speaks of it leaves when it is durable. While that is under way the next gathers: many changes of one register are
-    /// one record and one message then.
+    /// What was merged goes to the log, and what speaks of it leaves when it is durable. While that is under way the next gathers: many
+    /// changes of one register are one record and one message then.
     /// </summary>
     /// <param name="isUrgent">Whether it leaves now, and not with others that come soon.</param>
     /// <param name="takesNews">Whether what this replica has to tell of its own leaves with it.</param>
@@ -321,7 +330,8 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
             }
 
             left.SetResult();
-            foreach (var to in messages.Where(message => message.To.Length > 0).GroupBy(message => message.To, message => message.Message, StringComparer.Ordinal))
+            foreach (var to in messages.Where(message => message.To.Length > 0)
+                .GroupBy(message => message.To, message => message.Message, StringComparer.Ordinal))
                 _owner.Send(to.Key, to.Select(message => new Messages.ConvergentItem(_shard, ConvergentCodec.Encode(message))));
         }
     }

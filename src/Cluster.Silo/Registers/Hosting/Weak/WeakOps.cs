@@ -34,7 +34,8 @@ internal sealed class WeakOps(
         : op.Kind switch
         {
             RegisterOpKind.Read => op.Level is ConsistencyKind.Eventual or ConsistencyKind.Weak,
-            RegisterOpKind.Write => op.Level == ConsistencyKind.Weak || op is { Level: ConsistencyKind.Eventual, Durability: RegisterDurability.Replicated },
+            RegisterOpKind.Write =>
+                op.Level == ConsistencyKind.Weak || op is { Level: ConsistencyKind.Eventual, Durability: RegisterDurability.Replicated },
             _ => false,
         };
 
@@ -219,7 +220,8 @@ internal sealed class WeakOps(
         return answers;
     }
 
-    private async Task<(string Silo, bool IsAnswered, TAnswer? Answer)> TryAskAsync<TAnswer>(string silo, Func<Messages.IReplicaHost, Task<TAnswer>> ask)
+    private async Task<(string Silo, bool IsAnswered, TAnswer? Answer)> TryAskAsync<TAnswer>(
+        string silo, Func<Messages.IReplicaHost, Task<TAnswer>> ask)
     {
         try
         {
@@ -257,7 +259,9 @@ internal sealed class WeakOps(
 
         // A strong value beside which a promise stands, or stood: the value before it, with the version that a compare-and-set would find.
         var content = RegisterContent.Of(new Versioned(seen.Over, default, stored));
-        var reply = new RegisterReply(RegisterReplyKind.Done, content.Version.ToVersion(), StoredValue.Unwrap(content.Stored, time.GetUtcNow()), hosts.Local, staleness);
+        var reply = new RegisterReply(
+            RegisterReplyKind.Done, content.Version.ToVersion(), StoredValue.Unwrap(content.Stored, time.GetUtcNow()), hosts.Local,
+            staleness);
         return content.Version == seen.Over ? reply : reply with { Seen = version };
     }
 }

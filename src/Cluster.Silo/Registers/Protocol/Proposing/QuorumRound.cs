@@ -94,7 +94,8 @@ internal abstract class QuorumRound(RegisterProposer proposer)
     {
         var holders = holds is null
             ? null
-            : _answers.Where(answer => answer.Response.Answer == ReplicaAnswer.Done && holds(answer.Response.State)).Select(answer => answer.Replica).ToHashSet(StringComparer.Ordinal);
+            : _answers.Where(answer => answer.Response.Answer == ReplicaAnswer.Done && holds(answer.Response.State))
+                .Select(answer => answer.Replica).ToHashSet(StringComparer.Ordinal);
         Holders = holders?.Count ?? 0;
         Attempt = proposer.NextAttempt(this);
         _answers.Clear();

@@ -5,8 +5,9 @@ namespace Cluster.Silo.Registers.Protocol;
 /// read returns before it returns: the write-back of ABD for a decided value, and for a proposal its own acceptance, under its own ballot.
 /// </summary>
 /// <remarks>
-/// A read that may lag behind by some versions takes the decided value and leaves a proposal for so many versions more alone: one round trip, always. Nothing
-/// that completed can lie behind that proposal, since whoever accepted a successor of it would have shown it as decided.
+/// A read that may lag behind by some versions takes the decided value and leaves a proposal for so many versions more alone: one round
+/// trip, always. Nothing that completed can lie behind that proposal, since whoever accepted a successor of it would have shown it as
+/// decided.
 /// </remarks>
 internal sealed class ReadRound(RegisterProposer proposer, RegisterOperation operation, long maxVersionsBehind) : QuorumRound(proposer)
 {
@@ -52,7 +53,8 @@ internal sealed class ReadRound(RegisterProposer proposer, RegisterOperation ope
             _found = merged.Current;
             if (_found.Version.Step > 0)
             {
-                // Only a chosen value is ever current with a step: a quorum has accepted it, and every later quorum shows it. Nothing to write back.
+                // Only a chosen value is ever current with a step: a quorum has accepted it, and every later quorum shows it. Nothing to
+                // write back.
                 Complete(_found);
                 return;
             }

@@ -22,7 +22,10 @@ internal sealed class RegisterOperation(Func<Versioned, RegisterChange?>? change
     /// <summary>Whether the register was changed.</summary>
     public bool Changed { get; private set; }
 
-    /// <summary>With <see cref="RegisterOutcome.Unknown"/>: the change of which nobody knows whether it was chosen. Replicas may remember, see <see cref="RecentChanges"/>.</summary>
+    /// <summary>
+    /// With <see cref="RegisterOutcome.Unknown"/>: the change of which nobody knows whether it was chosen. Replicas may remember, see
+    /// <see cref="RecentChanges"/>.
+    /// </summary>
     public ProposedChange? Overtaken { get; private set; }
 
     /// <summary>What the round under way makes of the operation, should it succeed.</summary>

@@ -38,8 +38,8 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
     public bool IsYielding => _update?.IsYielding == true;
 
     /// <summary>
-    /// Which replicas reads ask: a quorum of those with the lowest ranks, and the others only when these are slow (<see cref="Widen"/>). Any quorum will do, and each one more that is asked
-    /// costs as much again. Null to ask all at once.
+    /// Which replicas reads ask: a quorum of those with the lowest ranks, and the others only when these are slow (<see cref="Widen"/>).
+    /// Any quorum will do, and each one more that is asked costs as much again. Null to ask all at once.
     /// </summary>
     public Func<string, int>? Rank { get; init; }
 
@@ -101,7 +101,8 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
     public void Configure(ReplicaConfiguration configuration)
     {
         if (!configuration.IsActive)
-            throw new ArgumentException($"Configuration {configuration.Epoch} is not active: its replicas have not caught up.", nameof(configuration));
+            throw new ArgumentException(
+                $"Configuration {configuration.Epoch} is not active: its replicas have not caught up.", nameof(configuration));
         if (configuration.Epoch <= Configuration.Epoch)
             return;
 

@@ -42,7 +42,9 @@ internal sealed partial class UpdateRound
         OnPrepared(merged);
     }
 
-    /// <summary>Nothing else was chosen on our base, nor anything newer completed: what we proposed is as good under the new ballot.</summary>
+    /// <summary>
+    /// Nothing else was chosen on our base, nor anything newer completed: what we proposed is as good under the new ballot.
+    /// </summary>
     private void ProposeAgain()
     {
         _mine = _mine! with { Ballot = _ballot, Guarded = false };

@@ -93,7 +93,8 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
             case Phase.Proposing:
                 OnOwnChosen();
                 break;
-            case Phase.Confirming when Agreed.Any(answer => answer.State.Current.Version != _known.Version || answer.State.Open is not null):
+            case Phase.Confirming
+                when Agreed.Any(answer => answer.State.Current.Version != _known.Version || answer.State.Open is not null):
                 Prepare();
                 break;
             default:
@@ -102,7 +103,8 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
         }
     }
 
-    protected override ProposeRequest WithBase(ProposeRequest request) => request with { BaseValue = _phase == Phase.Proposing ? _mineBase : _known };
+    protected override ProposeRequest WithBase(ProposeRequest request) =>
+        request with { BaseValue = _phase == Phase.Proposing ? _mineBase : _known };
 
     private void Prepare()
     {

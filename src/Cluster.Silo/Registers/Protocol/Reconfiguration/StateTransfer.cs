@@ -13,7 +13,8 @@ internal sealed class StateTransfer
     {
         Configuration = configuration;
         Tally = new SourceTally(configuration.Sources);
-        _sources = configuration.Sources.ToDictionary(member => member.Name, member => new Source(member.Incarnation), StringComparer.Ordinal);
+        _sources = configuration.Sources.ToDictionary(
+            member => member.Name, member => new Source(member.Incarnation), StringComparer.Ordinal);
     }
 
     public ReplicaConfiguration Configuration { get; }

@@ -16,7 +16,10 @@ internal sealed class BatchReader(ILogFile file, ulong identity)
 
     public bool AtEnd => Offset == _length;
 
-    /// <summary>Where the file's last byte that is no zero ends, if it stands behind <see cref="Offset"/>; otherwise <see cref="Offset"/>. A log writes zeros ahead of its batches.</summary>
+    /// <summary>
+    /// Where the file's last byte that is no zero ends, if it stands behind <see cref="Offset"/>; otherwise <see cref="Offset"/>. A log
+    /// writes zeros ahead of its batches.
+    /// </summary>
     public long EndOfContent()
     {
         var buffer = new byte[Math.Min(ScanBytes, _length - Offset)];

@@ -44,7 +44,8 @@ internal readonly record struct LogHeader(LogHeader.FileKind Kind, ulong Identit
             return false;
         }
 
-        header = new LogHeader(kind, BinaryPrimitives.ReadUInt64LittleEndian(source[8..]), BinaryPrimitives.ReadInt64LittleEndian(source[16..]));
+        header = new LogHeader(
+            kind, BinaryPrimitives.ReadUInt64LittleEndian(source[8..]), BinaryPrimitives.ReadInt64LittleEndian(source[16..]));
         return true;
     }
 }

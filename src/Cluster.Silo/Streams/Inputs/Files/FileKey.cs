@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Cluster.Silo.Streams.Inputs.Files;
 
 /// <summary>
-/// Which file it is, whatever it is called. A rename keeps the key, and a new file never has that of a deleted one: the number of an inode is given again, so the time of the
-/// file's birth belongs to it. On other systems than Linux the time alone has to do.
+/// Which file it is, whatever it is called. A rename keeps the key, and a new file never has that of a deleted one: the number of an inode
+/// is given again, so the time of the file's birth belongs to it. On other systems than Linux the time alone has to do.
 /// </summary>
 internal readonly record struct FileKey(ulong Inode, long Born)
 {

@@ -4,8 +4,8 @@ using Cluster.Streams;
 namespace Cluster.Silo.Streams.Inputs.Files;
 
 /// <summary>
-/// Reads the files of a part: one file, under whatever names it gets, and those that begin with the same record. The position has all that tells them apart, and goes with a file when it is
-/// renamed, or copied and then truncated or deleted.
+/// Reads the files of a part: one file, under whatever names it gets, and those that begin with the same record. The position has all that
+/// tells them apart, and goes with a file when it is renamed, or copied and then truncated or deleted.
 /// </summary>
 internal sealed class FilesReader<T> : IStreamReader<T>
 {

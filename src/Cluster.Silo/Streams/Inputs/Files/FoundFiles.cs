@@ -30,8 +30,9 @@ internal sealed record FoundFile(string Path, FileKey Key, long Length, DateTime
 }
 
 /// <summary>
-/// Finds the files of a source, and tells by its first record which part of the source a file is. The first record stays when a log is renamed, copied or compressed, and the one that is
-/// begun under its name has another. Files that begin alike are one part, in which <see cref="FilesReader{T}"/> tells them apart.
+/// Finds the files of a source, and tells by its first record which part of the source a file is. The first record stays when a log is
+/// renamed, copied or compressed, and the one that is begun under its name has another. Files that begin alike are one part, in which
+/// <see cref="FilesReader{T}"/> tells them apart.
 /// </summary>
 internal sealed class FoundFiles(
     string path, string? encoding, Func<ReadOnlySpan<byte>, int, bool> isTitle, TimeProvider time, ILogger logger, FileGuard? guard)
@@ -57,7 +58,9 @@ internal sealed class FoundFiles(
     /// <summary>What files are in that have no byte-order mark; null when it is to be told from the bytes.</summary>
     public Encoding? Encoding { get; } = encoding is null
         ? null
-        : TextEncodings.Find(encoding) ?? throw new InputException($"This silo does not know the encoding '{encoding}'. Use a name of .NET's or Python's, as windows-1252.");
+        : TextEncodings.Find(encoding)
+            ?? throw new InputException(
+                $"This silo does not know the encoding '{encoding}'. Use a name of .NET's or Python's, as windows-1252.");
 
     /// <inheritdoc cref="LineFormat{T}.IsTable"/>
     public bool IsTable { get; init; }
@@ -210,7 +213,8 @@ internal sealed class FoundFiles(
     {
         if (!Path.IsPathFullyQualified(path))
         {
-            throw new InputException($"The input '{path}' is not an absolute path. Silos have working directories of their own, so give the whole path.");
+            throw new InputException(
+                $"The input '{path}' is not an absolute path. Silos have working directories of their own, so give the whole path.");
         }
 
         for (var attempt = 1; ; attempt++)
@@ -251,7 +255,9 @@ internal sealed class FoundFiles(
 
         if (!Directory.Exists(folder))
         {
-            throw new InputException($"The folder {folder} of the input {path} does not exist on this silo. Create it, or mount it under the same path on all silos.");
+            throw new InputException(
+                $"The folder {folder} of the input {path} does not exist on this silo. "
+                + $"Create it, or mount it under the same path on all silos.");
         }
 
         try

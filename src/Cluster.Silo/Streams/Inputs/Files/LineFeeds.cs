@@ -2,7 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
 
-/// <summary>Finds lines in text that is not decoded yet. In UTF-16 and UTF-32 a line feed stands at the place of a character, not across two.</summary>
+/// <summary>
+/// Finds lines in text that is not decoded yet. In UTF-16 and UTF-32 a line feed stands at the place of a character, not across two.
+/// </summary>
 internal static class LineFeeds
 {
     /// <summary>The length of the first line with its line feed; 0 when it has none.</summary>

@@ -9,12 +9,15 @@ using Microsoft.Win32.SafeHandles;
 namespace Cluster.Silo.Streams.Inputs.Files;
 
 /// <summary>
-/// An open file, as the bytes of its text: those of a compressed one come out decompressed. Programs may write to it, rename it and delete it meanwhile, whatever sharing they ask for.
-/// For one thread at a time.
+/// An open file, as the bytes of its text: those of a compressed one come out decompressed. Programs may write to it, rename it and delete
+/// it meanwhile, whatever sharing they ask for. For one thread at a time.
 /// </summary>
 internal sealed partial class TextFile : IDisposable
 {
-    /// <summary>A file that nobody has written to for so long is taken for complete: a last line without a line feed counts, and damage is no matter of waiting.</summary>
+    /// <summary>
+    /// A file that nobody has written to for so long is taken for complete: a last line without a line feed counts, and damage is no matter
+    /// of waiting.
+    /// </summary>
     public static readonly TimeSpan RestsAfter = TimeSpan.FromMinutes(1);
 
     private const int ChunkBytes = 64 * 1024;
@@ -25,7 +28,8 @@ internal sealed partial class TextFile : IDisposable
     private Stream? _text;
     private long _textAt;
 
-    private TextFile(string path, SafeFileHandle file, FileKey key, TextFormat format) => (Path, _file, Key, Format) = (path, file, key, format);
+    private TextFile(string path, SafeFileHandle file, FileKey key, TextFormat format) =>
+        (Path, _file, Key, Format) = (path, file, key, format);
 
     public string Path { get; }
 
@@ -68,10 +72,13 @@ internal sealed partial class TextFile : IDisposable
             var (encoding, markBytes) = TextDetection.EncodingOf(head, declared);
             if (!TextEncodings.KeepsLines(encoding))
             {
-                throw new InputException($"The input file {path} is in {encoding.WebName}, in which lines cannot be told apart as a file grows. Write it in UTF-8.");
+                throw new InputException(
+                    $"The input file {path} is in {encoding.WebName}, in which lines cannot be told apart as a file grows. "
+                    + $"Write it in UTF-8.");
             }
 
-            var key = FileKey.Of(file) ?? throw new InputException($"The input file {path} cannot be told from others: its file system gives no status.");
+            var key = FileKey.Of(file)
+                ?? throw new InputException($"The input file {path} cannot be told from others: its file system gives no status.");
             return new TextFile(path, file, key, format.With(encoding, markBytes));
         }
         catch

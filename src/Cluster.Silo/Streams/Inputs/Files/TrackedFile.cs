@@ -179,7 +179,9 @@ internal sealed class TrackedFile<T>(
 
     public void Dispose() => Close();
 
-    /// <summary>Reads the next whole records. The bytes before them are read once more: they tell whether the file is still the same.</summary>
+    /// <summary>
+    /// Reads the next whole records. The bytes before them are read once more: they tell whether the file is still the same.
+    /// </summary>
     private FileState Fill(TextFile file)
     {
         var before = _before.At;

@@ -38,7 +38,9 @@ internal sealed record PostgresTable(string Quoted, IReadOnlyList<PostgresColumn
     /// <exception cref="ClusterException">There is none of that name.</exception>
     public static string ConnectionString(IConfiguration configuration, string database) => database.Contains('=', StringComparison.Ordinal)
         ? database
-        : configuration.GetConnectionString(database) ?? throw new ClusterException($"The silos have no connection string named '{database}'. Set ConnectionStrings:{database} on each of them.");
+        : configuration.GetConnectionString(database)
+            ?? throw new ClusterException(
+                $"The silos have no connection string named '{database}'. Set ConnectionStrings:{database} on each of them.");
 
     /// <summary>Looks a table up; null when there is none.</summary>
     public static async Task<PostgresTable?> FindAsync(NpgsqlConnection connection, string table, CancellationToken cancellationToken)
@@ -67,6 +69,7 @@ internal sealed record PostgresTable(string Quoted, IReadOnlyList<PostgresColumn
         return columns.Find(column => column.Name == name) ?? (columns is [var only] ? only : throw new ClusterException(
             columns.Count == 0
                 ? $"The table {Quoted} has no column for {name}. It has {string.Join(", ", Columns.Select(column => column.Name))}."
-                : $"The table {Quoted} has several columns for {name}: {string.Join(", ", columns.Select(column => column.Name))}. Spell the name as one of them."));
+                : $"The table {Quoted} has several columns for {name}: {string.Join(", ", columns.Select(column => column.Name))}. "
+                    + $"Spell the name as one of them."));
     }
 }

@@ -5,7 +5,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Streams.Inputs.Pushed;
 
-/// <summary>The pushed events that a silo has, and the log on its disk in which they are. Nobody may change <see cref="Kept"/> but through it.</summary>
+/// <summary>
+/// The pushed events that a silo has, and the log on its disk in which they are. Nobody may change <see cref="Kept"/> but through it.
+/// </summary>
 internal sealed class EventJournal : IAsyncDisposable
 {
     private const byte Event = 1;
@@ -44,7 +46,8 @@ internal sealed class EventJournal : IAsyncDisposable
         _ = _log.AppendLaterAsync(Forgotten, Encode(log, through, []));
         if (_log.SegmentCount >= SegmentsBeforeSnapshot && _shortening.IsCompleted)
         {
-            _shortening = _log.SaveSnapshotAsync(() => [.. Kept.All.Select(pushed => new LogRecord(Event, Encode(pushed.Log, pushed.Number, pushed.Content)))]);
+            _shortening = _log.SaveSnapshotAsync(
+                () => [.. Kept.All.Select(pushed => new LogRecord(Event, Encode(pushed.Log, pushed.Number, pushed.Content)))]);
         }
     }
 

@@ -6,7 +6,8 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Streams.Inputs.Pushed;
 
 /// <summary>
-/// Takes in events that are pushed to this silo, and acknowledges them when they are on its disk and on that of another silo. Where no other silo runs, its own has to do.
+/// Takes in events that are pushed to this silo, and acknowledges them when they are on its disk and on that of another silo. Where no
+/// other silo runs, its own has to do.
 /// </summary>
 internal sealed class EventKeeper : SiloLoop
 {
@@ -26,7 +27,8 @@ internal sealed class EventKeeper : SiloLoop
     private string? _partner;
 
     public EventKeeper(
-        EventHosts hosts, ILocalSiloDetails silo, IOptions<ClusterRegistersOptions> options, IConfiguration configuration, IFatalErrorHandler fatal, TimeProvider time, ILogger<EventKeeper> logger)
+        EventHosts hosts, ILocalSiloDetails silo, IOptions<ClusterRegistersOptions> options, IConfiguration configuration,
+        IFatalErrorHandler fatal, TimeProvider time, ILogger<EventKeeper> logger)
         : base(fatal)
     {
         (_hosts, _time, _logger) = (hosts, time, logger);
@@ -58,7 +60,9 @@ internal sealed class EventKeeper : SiloLoop
         {
             if (Journal.Kept.Bytes > MostBytes)
             {
-                throw new ClusterException($"More than {MostBytes >> 20} MiB of pushed events wait on this silo to be read by streams. Start the streams that read them, and push again.");
+                throw new ClusterException(
+                    $"More than {MostBytes >> 20} MiB of pushed events wait on this silo to be read by streams. "
+                    + $"Start the streams that read them, and push again.");
             }
 
             taken = [.. contents.Select(content => _intake.Take(name, content, () =>
@@ -193,7 +197,9 @@ internal sealed class EventKeeper : SiloLoop
         }
 
         // The one that has the events before, as long as it answers.
-        _partner = _partner is not null && others.ContainsKey(_partner) ? _partner : others.Keys.ElementAt(Random.Shared.Next(others.Count));
+        _partner = _partner is not null && others.ContainsKey(_partner)
+            ? _partner
+            : others.Keys.ElementAt(Random.Shared.Next(others.Count));
         try
         {
             await others[_partner].StoreAsync(events);

@@ -13,7 +13,9 @@ internal interface IEventHost : IGrainService
     [Alias("Store"), ResponseTimeout("00:00:05")]
     Task StoreAsync([Immutable] IReadOnlyList<PushedEvent> events);
 
-    /// <summary>The events that follow a place in a log, as far as this silo has them without a gap. Waits a while for the first one.</summary>
+    /// <summary>
+    /// The events that follow a place in a log, as far as this silo has them without a gap. Waits a while for the first one.
+    /// </summary>
     [Alias("Read"), ResponseTimeout("00:00:05")]
     Task<IReadOnlyList<PushedEvent>> ReadAsync(string log, long after, int limit, TimeSpan wait);
 
@@ -27,7 +29,8 @@ internal interface IEventHost : IGrainService
 }
 
 /// <summary>Reaches the event hosts of all silos.</summary>
-internal sealed class EventHosts(IServiceProvider services, SiloWatch silos, ILocalSiloDetails local) : GrainServiceClient<IEventHost>(services)
+internal sealed class EventHosts(IServiceProvider services, SiloWatch silos, ILocalSiloDetails local)
+    : GrainServiceClient<IEventHost>(services)
 {
     /// <summary>This incarnation of this silo.</summary>
     public string Local { get; } = local.SiloAddress.ToParsableString();

@@ -3,9 +3,11 @@ using System.Runtime.InteropServices;
 namespace Cluster.Silo.Streams.Inputs.Pushed;
 
 /// <summary>
-/// The events that a silo has taken in and not acknowledged. It acknowledges one that is on its own disk and on that of another silo, whichever that is. For one thread at a time.
+/// The events that a silo has taken in and not acknowledged. It acknowledges one that is on its own disk and on that of another silo,
+/// whichever that is. For one thread at a time.
 /// <para>
-/// A silo that gets an event also gets those before it that nobody has confirmed. So where a silo lacks events between others, they are on two disks elsewhere, and a reader waits for these.
+/// A silo that gets an event also gets those before it that nobody has confirmed. So where a silo lacks events between others, they are on
+/// two disks elsewhere, and a reader waits for these.
 /// </para>
 /// </summary>
 /// <param name="silo">This incarnation of the silo.</param>
@@ -25,7 +27,9 @@ internal sealed class Intake(string silo)
         return taken;
     }
 
-    /// <summary>The first events that no other silo has confirmed, in order: at least one if there is any, and not many more bytes than asked for.</summary>
+    /// <summary>
+    /// The first events that no other silo has confirmed, in order: at least one if there is any, and not many more bytes than asked for.
+    /// </summary>
     public IReadOnlyList<TakenEvent> Unconfirmed(int bytes)
     {
         var events = new List<TakenEvent>();

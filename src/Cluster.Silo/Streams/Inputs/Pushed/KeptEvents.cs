@@ -1,6 +1,8 @@
 namespace Cluster.Silo.Streams.Inputs.Pushed;
 
-/// <summary>The pushed events that a silo has, its own and those of others, until they have been read for good. For one thread at a time.</summary>
+/// <summary>
+/// The pushed events that a silo has, its own and those of others, until they have been read for good. For one thread at a time.
+/// </summary>
 internal sealed class KeptEvents
 {
     /// <summary>The memory of an event beside its content.</summary>
@@ -15,7 +17,8 @@ internal sealed class KeptEvents
     /// <summary>The logs in which there are events.</summary>
     public IEnumerable<string> Logs => _logs.Where(log => log.Value.Events.Count > 0).Select(log => log.Key);
 
-    public IEnumerable<PushedEvent> All => _logs.SelectMany(log => log.Value.Events.Select(kept => new PushedEvent(log.Key, kept.Key, kept.Value)));
+    public IEnumerable<PushedEvent> All =>
+        _logs.SelectMany(log => log.Value.Events.Select(kept => new PushedEvent(log.Key, kept.Key, kept.Value)));
 
     /// <summary>False if the event is there already, or was forgotten.</summary>
     public bool Add(PushedEvent pushed)
@@ -40,7 +43,8 @@ internal sealed class KeptEvents
         var events = new List<PushedEvent>();
         if (_logs.TryGetValue(log, out var kept))
         {
-            for (var bytes = 0; events.Count < limit && bytes < MostReadBytes && kept.Events.TryGetValue(after + 1, out var content); bytes += content.Length)
+            for (var bytes = 0; events.Count < limit && bytes < MostReadBytes
+                && kept.Events.TryGetValue(after + 1, out var content); bytes += content.Length)
             {
                 events.Add(new PushedEvent(log, ++after, content));
             }

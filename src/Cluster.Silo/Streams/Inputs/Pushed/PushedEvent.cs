@@ -2,7 +2,8 @@ namespace Cluster.Silo.Streams.Inputs.Pushed;
 
 /// <summary>An event that somebody pushed to the cluster.</summary>
 /// <param name="Log">
-/// The log that it stands in: <c>name/silo</c>, where the silo is the incarnation that took the event in. Since it begins a new log each time that it starts, a place never stands for two events.
+/// The log that it stands in: <c>name/silo</c>, where the silo is the incarnation that took the event in. Since it begins a new log each
+/// time that it starts, a place never stands for two events.
 /// </param>
 /// <param name="Number">Its place there, from 1 on.</param>
 /// <param name="Content">JSON.</param>

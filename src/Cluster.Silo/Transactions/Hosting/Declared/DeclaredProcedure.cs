@@ -19,7 +19,8 @@ internal sealed class DeclaredProcedure : DeclaredTransaction
         (_code, _serializer) = (code, serializer);
         Items = [.. code.States.Select(ItemOf).Distinct()];
         if (Items.Count is 0 or > ClusterTransactions.MaxDeclaredStates)
-            throw new InvalidOperationException($"A declared transaction names 1 to {ClusterTransactions.MaxDeclaredStates} states; this one names {Items.Count}.");
+            throw new InvalidOperationException(
+                $"A declared transaction names 1 to {ClusterTransactions.MaxDeclaredStates} states; this one names {Items.Count}.");
     }
 
     public override IReadOnlyCollection<DeclaredItem> Items { get; }
@@ -55,6 +56,7 @@ internal sealed class DeclaredProcedure : DeclaredTransaction
         public T Read<T>(DeclaredState<T> named) =>
             state.Read(ItemOf(named)) is { } bytes ? TypedValue.Read<T>(serializer, bytes) : TransactionalState<T>.Initial();
 
-        public void Write<T>(DeclaredState<T> named, T value) => state.Write(ItemOf(named), TransactionalState<T>.Check(TypedValue.Write(serializer, value), named.Name));
+        public void Write<T>(DeclaredState<T> named, T value) =>
+            state.Write(ItemOf(named), TransactionalState<T>.Check(TypedValue.Write(serializer, value), named.Name));
     }
 }

@@ -3,7 +3,9 @@ using Orleans.Concurrency;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>Orders declared transactions, and is the participant that keeps their results: so the two are in one silo, and die together.</summary>
+/// <summary>
+/// Orders declared transactions, and is the participant that keeps their results: so the two are in one silo, and die together.
+/// </summary>
 [Reentrant]
 [GrainType("declaredsequencer")]
 internal sealed class DeclaredSequencer : Grain, IDeclaredSequencer, IStateBorrower

@@ -4,7 +4,10 @@ namespace Cluster.Silo.Transactions.Hosting;
 [Alias("Cluster.Transactions.IStateBorrower")]
 internal interface IStateBorrower : IGrainWithIntegerKey
 {
-    /// <summary>Asks for all borrowed states back, for a transaction that started at that time. The participant asks again while the transaction waits.</summary>
+    /// <summary>
+    /// Asks for all borrowed states back, for a transaction that started at that time. The participant asks again while the transaction
+    /// waits.
+    /// </summary>
     [Alias("Recall"), ResponseTimeout("00:00:01")]
     Task RecallAsync(long startedAt);
 }

@@ -5,12 +5,16 @@ namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>Tells whether states may be borrowed. A silo of version 0.1.0 could not activate a grain whose state is lent.</summary>
 internal sealed class LendingSilos(
-    IClusterMembershipService membership, IClusterManifestProvider manifests, GrainInterfaceTypeResolver interfaces, IOptions<ClusterTransactionsOptions> options)
+    IClusterMembershipService membership,
+    IClusterManifestProvider manifests,
+    GrainInterfaceTypeResolver interfaces,
+    IOptions<ClusterTransactionsOptions> options)
 {
     private readonly GrainInterfaceType _borrower = interfaces.GetGrainInterfaceType(typeof(IStateBorrower));
 
     /// <summary>A silo that is joining has no manifest yet, and counts as an old one.</summary>
     public bool MayBorrow => options.Value.BorrowStates && membership.CurrentSnapshot.Members.Values
         .Where(member => member.Status is SiloStatus.Joining or SiloStatus.Active)
-        .All(member => manifests.Current.Silos.TryGetValue(member.SiloAddress, out var manifest) && manifest.Interfaces.ContainsKey(_borrower));
+        .All(member =>
+            manifests.Current.Silos.TryGetValue(member.SiloAddress, out var manifest) && manifest.Interfaces.ContainsKey(_borrower));
 }

@@ -9,7 +9,9 @@ using Cluster.Transactions.Watching;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>A sequencer with what surrounds it: brings it requests, answers and the passing of time. Safe for use by many threads at once.</summary>
+/// <summary>
+/// A sequencer with what surrounds it: brings it requests, answers and the passing of time. Safe for use by many threads at once.
+/// </summary>
 internal sealed class SequencerHost : IDisposable
 {
     private const int MostKept = 100_000;
@@ -59,13 +61,16 @@ internal sealed class SequencerHost : IDisposable
         {
             try
             {
-                requests.Add(new DeclaredRequest(submission.Session, call.Number, new DeclaredProcedure(_services.Serializer.Deserialize<DeclaredCode>(call.Code)!, _services.Serializer)));
+                requests.Add(new DeclaredRequest(submission.Session, call.Number, new DeclaredProcedure(
+                    _services.Serializer.Deserialize<DeclaredCode>(call.Code)!, _services.Serializer)));
             }
 #pragma warning disable CA1031 // Its caller is told; the others are not to suffer.
             catch (Exception failure)
 #pragma warning restore CA1031
             {
-                var why = DeclaredProcedure.Text($"The silo {_services.Silo} can't read this declared transaction: {failure.Message} Silos run the declared transactions of assemblies that they have loaded.");
+                var why = DeclaredProcedure.Text(
+                    $"The silo {_services.Silo} can't read this declared transaction: "
+                    + $"{failure.Message} Silos run the declared transactions of assemblies that they have loaded.");
                 _services.Answer(route, [new DeclaredAnswer(submission.Session, call.Number, DeclaredResultKind.Impossible, why)]);
             }
         }
@@ -75,7 +80,8 @@ internal sealed class SequencerHost : IDisposable
             foreach (var request in requests)
                 _callers[request.Key] = route;
             _sequencer.MayBorrow = _services.Lenders.MayBorrow;
-            _sequencer.Submit(requests, submission.Session, new DeclaredAcknowledgement(submission.Through, [.. submission.Open]), _services.Now);
+            _sequencer.Submit(
+                requests, submission.Session, new DeclaredAcknowledgement(submission.Through, [.. submission.Open]), _services.Now);
         });
     }
 
@@ -109,7 +115,10 @@ internal sealed class SequencerHost : IDisposable
             _routes[answer.Participant] = route;
         if (answer.Silo is { } silo)
             _silos[answer.Participant] = silo;
-        DeclaredItem? item = answer.Operation is { } operation && _asked.Remove((answer.Transaction, answer.Participant, operation), out var asked) ? asked : null;
+        DeclaredItem? item = answer.Operation is { } operation
+            && _asked.Remove((answer.Transaction, answer.Participant, operation), out var asked)
+            ? asked
+            : null;
         if (answer.Refusal is null)
             replies.Add(answer.ToReply());
         else if (item is { } refused)

@@ -20,7 +20,8 @@ internal sealed class SequencerServices
     private volatile SequencerHost[] _sequencers = [];
 
     public SequencerServices(
-        ILocalSiloDetails silo, PeerSender peers, Lazy<TransactionRunner> runner, Serializer serializer, TimeProvider time, TransactionJournal journal,
+        ILocalSiloDetails silo, PeerSender peers, Lazy<TransactionRunner> runner, Serializer serializer, TimeProvider time,
+        TransactionJournal journal,
         LendingSilos lenders, IOptions<ClusterTransactionsOptions> options)
     {
         Lenders = lenders;
@@ -45,7 +46,9 @@ internal sealed class SequencerServices
     /// <summary>Told of batches, for people to see; null when nobody is to.</summary>
     public IBatchWatch? Watch { get; }
 
-    /// <summary>The time of day as the silo knew it when it started, and what has passed since: it never goes back while the silo lives.</summary>
+    /// <summary>
+    /// The time of day as the silo knew it when it started, and what has passed since: it never goes back while the silo lives.
+    /// </summary>
     public TimeSpan Now => TimeSpan.FromTicks(_startedAt.UtcTicks) + Time.GetElapsedTime(_began);
 
     public void Add(SequencerHost sequencer)
@@ -70,7 +73,10 @@ internal sealed class SequencerServices
             Peers.ObserverAt(route).AnswerAsync(answers).Ignore();
     }
 
-    /// <returns>The answers that are to none of the sequencers. What a participant of this silo has asked about a sequencer's transaction is the participant's to hear.</returns>
+    /// <returns>
+    /// The answers that are to none of the sequencers. What a participant of this silo has asked about a sequencer's transaction is the
+    /// participant's to hear.
+    /// </returns>
     private IReadOnlyList<ParticipantAnswer> Hear(IReadOnlyList<ParticipantAnswer> answers)
     {
         var left = answers;
@@ -91,5 +97,6 @@ internal sealed class SequencerServices
         return left;
     }
 
-    private static bool IsTo(SequencerHost sequencer, ParticipantAnswer answer) => answer.Asker is null && answer.Transaction.Coordinator == sequencer.Id;
+    private static bool IsTo(SequencerHost sequencer, ParticipantAnswer answer) =>
+        answer.Asker is null && answer.Transaction.Coordinator == sequencer.Id;
 }

@@ -3,8 +3,8 @@ using Cluster.Silo.Transactions.Durability;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// The borrowed items in one attempt at a batch. The home keeps their values, so the batch needs no message to their participants. Only a batch that has locked
-/// an item at its participant can borrow or return it.
+/// The borrowed items in one attempt at a batch. The home keeps their values, so the batch needs no message to their participants. Only a
+/// batch that has locked an item at its participant can borrow or return it.
 /// </summary>
 /// <param name="policy">Chooses what to borrow.</param>
 /// <param name="skipped">The items that the attempt does not lock, because it expects them at the home.</param>

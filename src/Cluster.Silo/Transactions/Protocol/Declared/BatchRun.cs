@@ -3,8 +3,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// One batch until it is committed: attempt after attempt with the same age. An attempt locks and reads all items of the batch, then the callers' results, runs the transactions in memory, and asks for the commit
-/// of what is left in the end.
+/// One batch until it is committed: attempt after attempt with the same age. An attempt locks and reads all items of the batch, then the
+/// callers' results, runs the transactions in memory, and asks for the commit of what is left in the end.
 /// </summary>
 /// <param name="batch">The batch.</param>
 /// <param name="id">The transaction, before its first attempt.</param>
@@ -52,7 +52,9 @@ internal sealed class BatchRun(DeclaredBatch batch, TransactionId id, BorrowingP
     public void Begin(CoordinatorSettings settings, CoordinatorRules? rules, TimeSpan now)
     {
         // Under wound-wait a transaction may only wait for older ones. So a return is made older than those that wait for it.
-        var startedAt = Batch.IsReturn && Batch.Rules.ReturnsInheritAge && borrowing.OldestWaiter(now) is { } waiter ? Math.Min(Id.StartedAt, waiter - 1) : Id.StartedAt;
+        var startedAt = Batch.IsReturn && Batch.Rules.ReturnsInheritAge && borrowing.OldestWaiter(now) is { } waiter
+            ? Math.Min(Id.StartedAt, waiter - 1)
+            : Id.StartedAt;
         Id = Id with { StartedAt = startedAt, Attempt = Id.Attempt + 1 };
         _loans = new BatchLoans(borrowing, _locksAll ? [] : Batch.Items.Where(borrowing.Borrowed.Contains).ToHashSet(), Batch.Rules);
         _isAtHome = false;

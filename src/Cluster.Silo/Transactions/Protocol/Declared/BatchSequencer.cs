@@ -3,11 +3,11 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// Puts declared transactions into an order and commits them in batches, each batch as one transaction: it locks and reads all items at once,
-/// runs the transactions one after the other in memory, and writes what is left in the end. What came while a batch was under way makes the next. Transactions that wait for what others hold
-/// for long make batches of their own, which the rest goes past. It keeps nothing:
-/// when it dies its callers ask again, here or elsewhere, and what was committed is known by the results that were written with it.
-/// It borrows the items that most batches use (<see cref="BatchLoans"/>). Not safe for concurrent calls.
+/// Puts declared transactions into an order and commits them in batches, each batch as one transaction: it locks and reads all items at
+/// once, runs the transactions one after the other in memory, and writes what is left in the end. What came while a batch was under way
+/// makes the next. Transactions that wait for what others hold for long make batches of their own, which the rest goes past. It keeps
+/// nothing: when it dies its callers ask again, here or elsewhere, and what was committed is known by the results that were written with
+/// it. It borrows the items that most batches use (<see cref="BatchLoans"/>). Not safe for concurrent calls.
 /// </summary>
 /// <param name="id">Belongs to this object, for ever.</param>
 /// <param name="home">The participant that keeps the callers' results; the same for every sequencer that a caller may turn to.</param>
@@ -16,7 +16,8 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// <param name="coordinatorRules">The rules of its coordinators, as they are or broken.</param>
 /// <param name="watch">Told of batches, for people to see.</param>
 internal sealed class BatchSequencer(
-    long id, string home, BatchSequencerSettings settings, DeclaredRules? rules = null, CoordinatorRules? coordinatorRules = null, IBatchWatch? watch = null)
+    long id, string home, BatchSequencerSettings settings, DeclaredRules? rules = null, CoordinatorRules? coordinatorRules = null,
+    IBatchWatch? watch = null)
 {
     /// <summary>What is forgotten here is told again, or known by the results.</summary>
     private const int MostAcknowledged = 10_000;
@@ -85,13 +86,16 @@ internal sealed class BatchSequencer(
         if (run.Batch.IsReturn)
             _borrowing.Refuse(item);
         else
-            _answers.AddRange(refused.Select(request => new DeclaredResult(request.Session, request.Number, DeclaredResultKind.Impossible, why)));
+            _answers.AddRange(
+                refused.Select(request => new DeclaredResult(request.Session, request.Number, DeclaredResultKind.Impossible, why)));
         _known.ExceptWith(refused.Select(request => request.Key));
         Without(run, refused, now);
         Continue(now);
     }
 
-    /// <summary>Returns all borrowed items, whichever sequencer borrowed them: a transaction that started at that time waits for one.</summary>
+    /// <summary>
+    /// Returns all borrowed items, whichever sequencer borrowed them: a transaction that started at that time waits for one.
+    /// </summary>
     public void Recall(long startedAt, TimeSpan now)
     {
         _borrowing.Recall(startedAt, now);
@@ -195,14 +199,16 @@ internal sealed class BatchSequencer(
     {
         if (_borrowing.TakeDue(now) is not { Length: > 0 } due)
             return;
-        var returns = due.Except(_runs.Where(run => run.Batch.IsReturn).SelectMany(run => run.Batch.Items)).Select(DeclaredRequest.Returning).ToList();
+        var returns = due.Except(_runs.Where(run => run.Batch.IsReturn).SelectMany(run => run.Batch.Items))
+            .Select(DeclaredRequest.Returning).ToList();
         if (returns.Count > 0)
             _runs.Add(RunOf(returns, now));
     }
 
     private DeclaredBatch BatchOf(IReadOnlyList<DeclaredRequest> requests) => new(home, requests, settings, _rules);
 
-    private BatchRun RunOf(IReadOnlyList<DeclaredRequest> requests, TimeSpan now) => new(BatchOf(requests), new TransactionId(now.Ticks, id, ++_batches, 0), _borrowing);
+    private BatchRun RunOf(IReadOnlyList<DeclaredRequest> requests, TimeSpan now) =>
+        new(BatchOf(requests), new TransactionId(now.Ticks, id, ++_batches, 0), _borrowing);
 
     /// <summary>The same transactions in the same order, as often as it takes: the batch grows older, and so gets its locks.</summary>
     private void Try(BatchRun run, TimeSpan now)
@@ -225,7 +231,8 @@ internal sealed class BatchSequencer(
     }
 
     private bool IsOpen(DeclaredRequest request) =>
-        request.Transaction is null || !_acknowledged.TryGetValue(request.Session, out var acknowledged) || acknowledged.IsOpen(request.Number);
+        request.Transaction is null || !_acknowledged.TryGetValue(request.Session, out var acknowledged)
+            || acknowledged.IsOpen(request.Number);
 
     /// <summary>A batch waits for long: what does not need the same participants goes on without what does.</summary>
     private void LetOthersPass(BatchRun run, TimeSpan now)
@@ -233,7 +240,8 @@ internal sealed class BatchSequencer(
         if (run.IsAside && !run.Batch.IsReturn)
             return;
         var awaited = run.Awaited;
-        var slow = run.Batch.Requests.Where(request => request.Transaction?.Items.Any(item => awaited.Contains(item.Participant)) == true).ToList();
+        var slow = run.Batch.Requests.Where(request => request.Transaction?.Items.Any(item => awaited.Contains(item.Participant)) == true)
+            .ToList();
 
         // No caller gives a return up. So it is split again and again, and a participant that never answers keeps only its own items lent.
         if (run.IsAside && slow.Count == run.Batch.Requests.Count)
@@ -292,7 +300,8 @@ internal sealed class BatchSequencer(
                 break;
             case OutcomeEffect outcome:
                 watch?.Ended(
-                    run.Id, run.Batch.IsReturn ? 0 : run.Batch.Requests.Count, run.Batch.Items.Select(item => item.Participant).ToHashSet(StringComparer.Ordinal), run.BeganAt, outcome);
+                    run.Id, run.Batch.IsReturn ? 0 : run.Batch.Requests.Count,
+                    run.Batch.Items.Select(item => item.Participant).ToHashSet(StringComparer.Ordinal), run.BeganAt, outcome);
                 End(run, outcome.Outcome, now);
                 break;
             default:

@@ -9,7 +9,8 @@ internal sealed record BatchSequencerSettings
     public int MaxBatch { get; init; } = 1000;
 
     /// <summary>
-    /// How long the next batch waits for those to come again that were answered with the one before, at most: two that alternate cost nearly twice as much as one with all. As soon as as many are there it begins.
+    /// How long the next batch waits for those to come again that were answered with the one before, at most: two that alternate cost
+    /// nearly twice as much as one with all. As soon as as many are there it begins.
     /// </summary>
     public TimeSpan GatherFor { get; init; } = TimeSpan.FromMilliseconds(3);
 
@@ -22,7 +23,9 @@ internal sealed record BatchSequencerSettings
     /// <summary>How long the results of a caller that is silent are kept. Longer than any deadline.</summary>
     public TimeSpan RememberFor { get; init; } = TimeSpan.FromHours(2);
 
-    /// <summary>How many bytes of results of one caller are kept at most, but for the last: what comes after waits until some are acknowledged.</summary>
+    /// <summary>
+    /// How many bytes of results of one caller are kept at most, but for the last: what comes after waits until some are acknowledged.
+    /// </summary>
     public int MaxResultBytes { get; init; } = 256 << 10;
 
     public BorrowingSettings Borrowing { get; init; } = new();

@@ -19,7 +19,10 @@ internal sealed record BorrowingSettings
     public int MaxItemBytes { get; init; } = 512;
 }
 
-/// <summary>Chooses the items that a sequencer borrows and returns. No outcome rests on it: the home's record says what is borrowed. Not safe for concurrent calls.</summary>
+/// <summary>
+/// Chooses the items that a sequencer borrows and returns. No outcome rests on it: the home's record says what is borrowed. Not safe for
+/// concurrent calls.
+/// </summary>
 internal sealed class BorrowingPolicy(BorrowingSettings settings)
 {
     private readonly Dictionary<DeclaredItem, int> _uses = [];
@@ -33,7 +36,9 @@ internal sealed class BorrowingPolicy(BorrowingSettings settings)
     /// <summary>While it is false, nothing is borrowed and everything is returned.</summary>
     public bool IsAllowed { get; set; }
 
-    /// <summary>What the latest batch left borrowed. That batch may have been aborted, and another sequencer may have written since.</summary>
+    /// <summary>
+    /// What the latest batch left borrowed. That batch may have been aborted, and another sequencer may have written since.
+    /// </summary>
     public ICollection<DeclaredItem> Borrowed { get; set; } = [];
 
     /// <summary>Whether nothing is left to return.</summary>
@@ -46,7 +51,8 @@ internal sealed class BorrowingPolicy(BorrowingSettings settings)
             _uses[item] = _uses.GetValueOrDefault(item) + 1;
     }
 
-    public bool Fits(DeclaredItem item, byte[]? value) => item.Participant.Length + item.Item.Length + (value?.Length ?? 0) <= settings.MaxItemBytes;
+    public bool Fits(DeclaredItem item, byte[]? value) =>
+        item.Participant.Length + item.Item.Length + (value?.Length ?? 0) <= settings.MaxItemBytes;
 
     public bool Wants(DeclaredItem item, TimeSpan now) => MayBorrow(now) && _uses.GetValueOrDefault(item) >= settings.Uses;
 
@@ -68,7 +74,9 @@ internal sealed class BorrowingPolicy(BorrowingSettings settings)
     public DeclaredItem[] TakeDue(TimeSpan now)
     {
         var (returnsAll, isPeriodOver) = (!MayBorrow(now), now >= _periodEndsAt);
-        DeclaredItem[] due = Borrowed.Count > 0 && (returnsAll || isPeriodOver) ? [.. Borrowed.Where(item => (returnsAll || !_uses.ContainsKey(item)) && !_refused.Contains(item))] : [];
+        DeclaredItem[] due = Borrowed.Count > 0 && (returnsAll || isPeriodOver)
+            ? [.. Borrowed.Where(item => (returnsAll || !_uses.ContainsKey(item)) && !_refused.Contains(item))]
+            : [];
         if (isPeriodOver)
         {
             _uses.Clear();

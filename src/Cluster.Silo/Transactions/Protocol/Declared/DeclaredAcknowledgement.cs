@@ -2,7 +2,10 @@ using System.Collections.Immutable;
 
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>Which answers a caller does not wait for: those of its requests up to <paramref name="Through"/>, but for <paramref name="Open"/>. It stays true.</summary>
+/// <summary>
+/// Which answers a caller does not wait for: those of its requests up to <paramref name="Through"/>, but for <paramref name="Open"/>. It
+/// stays true.
+/// </summary>
 /// <param name="Through">The last request that it has numbered.</param>
 /// <param name="Open">Those whose answers it still waits for.</param>
 internal sealed record DeclaredAcknowledgement(long Through, ImmutableSortedSet<long> Open)

@@ -3,12 +3,15 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>Declared transactions in the order in which they are carried out: as one function from what the items hold to what they are to hold.</summary>
+/// <summary>
+/// Declared transactions in the order in which they are carried out: as one function from what the items hold to what they are to hold.
+/// </summary>
 /// <param name="home">The participant that keeps the callers' results.</param>
 /// <param name="requests">The order.</param>
 /// <param name="settings">What is kept, and how long.</param>
 /// <param name="rules">The rules, as they are or broken.</param>
-internal sealed class DeclaredBatch(string home, IReadOnlyList<DeclaredRequest> requests, BatchSequencerSettings settings, DeclaredRules? rules = null)
+internal sealed class DeclaredBatch(
+    string home, IReadOnlyList<DeclaredRequest> requests, BatchSequencerSettings settings, DeclaredRules? rules = null)
 {
     private readonly DeclaredRules _rules = rules ?? DeclaredRules.Standard;
 
@@ -32,7 +35,10 @@ internal sealed class DeclaredBatch(string home, IReadOnlyList<DeclaredRequest> 
     /// <param name="values">What the items and the home hold.</param>
     /// <param name="acknowledged">What the callers do not ask for any more.</param>
     /// <param name="now">The time, by which silent sessions are dropped.</param>
-    /// <returns>What to write, and the results of all requests that somebody still waits for, but for those whose callers have too many unacknowledged.</returns>
+    /// <returns>
+    /// What to write, and the results of all requests that somebody still waits for, but for those whose callers have too many
+    /// unacknowledged.
+    /// </returns>
     public (Dictionary<DeclaredItem, byte[]?> Writes, IReadOnlyList<DeclaredResult> Results) Run(
         IReadOnlyDictionary<DeclaredItem, byte[]?> values, IReadOnlyDictionary<long, DeclaredAcknowledgement> acknowledged, TimeSpan now)
     {
@@ -40,10 +46,14 @@ internal sealed class DeclaredBatch(string home, IReadOnlyList<DeclaredRequest> 
         var writes = new Dictionary<DeclaredItem, byte[]?>();
         var answers = new List<DeclaredResult>();
         var known = DeclaredResults.Decode(values[Home]);
-        var (last, sessions, kept) = (known.LastSession, known.Sessions.ToBuilder(), new Dictionary<long, ImmutableSortedDictionary<long, DeclaredResult>.Builder>());
+        var (last, sessions, kept) = (
+            known.LastSession, known.Sessions.ToBuilder(), new Dictionary<long, ImmutableSortedDictionary<long, DeclaredResult>.Builder>());
         foreach (var session in requests.Select(request => request.Session).Distinct().Where(sessions.ContainsKey).ToArray())
         {
-            sessions[session] = sessions[session].Acknowledge(acknowledged.GetValueOrDefault(session) ?? DeclaredAcknowledgement.None) with { HeardAt = now };
+            sessions[session] = sessions[session].Acknowledge(acknowledged.GetValueOrDefault(session) ?? DeclaredAcknowledgement.None) with
+            {
+                HeardAt = now,
+            };
             kept.Add(session, sessions[session].Results.ToBuilder());
         }
 
@@ -87,7 +97,8 @@ internal sealed class DeclaredBatch(string home, IReadOnlyList<DeclaredRequest> 
 
         foreach (var (session, results) in kept)
             sessions[session] = sessions[session] with { Results = results.ToImmutable() };
-        sessions.RemoveRange(sessions.Where(session => now - session.Value.HeardAt > settings.RememberFor).Select(session => session.Key).ToArray());
+        sessions.RemoveRange(
+            sessions.Where(session => now - session.Value.HeardAt > settings.RememberFor).Select(session => session.Key).ToArray());
         writes[Home] = new DeclaredResults(last, sessions.ToImmutable()).Encode();
         return (writes, answers);
     }

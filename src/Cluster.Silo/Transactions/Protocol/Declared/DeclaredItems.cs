@@ -20,6 +20,7 @@ internal sealed class DeclaredItems(IReadOnlyDictionary<DeclaredItem, byte[]?> b
     private void Check(DeclaredItem item)
     {
         if (!declared.Contains(item))
-            throw new InvalidOperationException($"The transaction touches {item.Participant}/{item.Item}, which it has not declared: name it in Items.");
+            throw new InvalidOperationException(
+                $"The transaction touches {item.Participant}/{item.Item}, which it has not declared: name it in Items.");
     }
 }

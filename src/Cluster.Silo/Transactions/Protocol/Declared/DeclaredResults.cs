@@ -4,8 +4,8 @@ using System.Text;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// The callers' sessions with the results that they still may ask for, kept in an item that is written together with what the transactions wrote: so each is carried out once. A session that
-/// was silent for long is dropped, and never known again: its number is not given twice.
+/// The callers' sessions with the results that they still may ask for, kept in an item that is written together with what the transactions
+/// wrote: so each is carried out once. A session that was silent for long is dropped, and never known again: its number is not given twice.
 /// </summary>
 /// <param name="LastSession">The newest session.</param>
 /// <param name="Sessions">Those that are known.</param>

@@ -1,6 +1,8 @@
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>The rules of declared transactions, apart from what obeys them so that the simulation can break each in turn and see that it is noticed.</summary>
+/// <summary>
+/// The rules of declared transactions, apart from what obeys them so that the simulation can break each in turn and see that it is noticed.
+/// </summary>
 internal abstract class DeclaredRules
 {
     /// <summary>The rules as they are.</summary>

@@ -7,9 +7,11 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// <param name="Acknowledged">What it does not ask for any more. A late copy of such a request is known by its number alone.</param>
 /// <param name="Results">What was carried out and it may still ask for.</param>
 /// <param name="HeardAt">When it last had something carried out, by the sequencer's clock.</param>
-internal sealed record DeclaredSession(DeclaredAcknowledgement Acknowledged, ImmutableSortedDictionary<long, DeclaredResult> Results, TimeSpan HeardAt)
+internal sealed record DeclaredSession(
+    DeclaredAcknowledgement Acknowledged, ImmutableSortedDictionary<long, DeclaredResult> Results, TimeSpan HeardAt)
 {
-    public static DeclaredSession Open(TimeSpan now) => new(DeclaredAcknowledgement.None, ImmutableSortedDictionary<long, DeclaredResult>.Empty, now);
+    public static DeclaredSession Open(TimeSpan now) =>
+        new(DeclaredAcknowledgement.None, ImmutableSortedDictionary<long, DeclaredResult>.Empty, now);
 
     /// <summary>How many bytes the results have.</summary>
     public int Size => Results.Values.Sum(result => result.Value?.Length ?? 0);
@@ -18,7 +20,11 @@ internal sealed record DeclaredSession(DeclaredAcknowledgement Acknowledged, Imm
     public DeclaredSession Acknowledge(DeclaredAcknowledgement acknowledgement)
     {
         var known = Acknowledged.With(acknowledgement);
-        return this with { Acknowledged = known, Results = Results.RemoveRange(Results.Keys.Where(number => !known.IsOpen(number)).ToArray()) };
+        return this with
+        {
+            Acknowledged = known,
+            Results = Results.RemoveRange(Results.Keys.Where(number => !known.IsOpen(number)).ToArray()),
+        };
     }
 
     public static DeclaredSession Read(BinaryReader reader, long id)
@@ -31,7 +37,8 @@ internal sealed record DeclaredSession(DeclaredAcknowledgement Acknowledged, Imm
         var results = ImmutableSortedDictionary.CreateBuilder<long, DeclaredResult>();
         for (var count = reader.Read7BitEncodedInt(); count > 0; count--)
         {
-            var (number, kind, length) = (reader.Read7BitEncodedInt64(), (DeclaredResultKind)reader.ReadByte(), reader.Read7BitEncodedInt() - 1);
+            var (number, kind, length) =
+                (reader.Read7BitEncodedInt64(), (DeclaredResultKind)reader.ReadByte(), reader.Read7BitEncodedInt() - 1);
             results.Add(number, new DeclaredResult(id, number, kind, length < 0 ? null : reader.ReadBytes(length)));
         }
 

@@ -7,8 +7,8 @@ internal abstract class DeclaredTransaction
     public abstract IReadOnlyCollection<DeclaredItem> Items { get; }
 
     /// <summary>
-    /// Reads and writes the declared items and returns what the caller is told. It may run several times, of which one counts, so it must have no other effect.
-    /// Whatever it wrote before it throws is undone.
+    /// Reads and writes the declared items and returns what the caller is told. It may run several times, of which one counts, so it must
+    /// have no other effect. Whatever it wrote before it throws is undone.
     /// </summary>
     public abstract byte[]? Run(DeclaredItems state);
 

@@ -1,6 +1,8 @@
 namespace Cluster.Data.Pipelines;
 
-/// <summary>Turns values of a type into bytes and back. A value's end follows from its bytes, so values can be written one after the other.</summary>
+/// <summary>
+/// Turns values of a type into bytes and back. A value's end follows from its bytes, so values can be written one after the other.
+/// </summary>
 internal abstract class Codec<T>
 {
     /// <summary>True when a value is a number of at most eight bytes whose order is that of the values.</summary>

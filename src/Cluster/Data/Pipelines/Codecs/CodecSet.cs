@@ -3,8 +3,9 @@ using System.Reflection;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// The codecs of a job, made from the types when they are first asked for. Those of keys give equal values equal bytes, which sort as the values do; those of rows
-/// keep each value as it is. For one thread at a time. No type is remembered beyond the set, so that a job's assembly can be unloaded.
+/// The codecs of a job, made from the types when they are first asked for. Those of keys give equal values equal bytes, which sort as the
+/// values do; those of rows keep each value as it is. For one thread at a time. No type is remembered beyond the set, so that a job's
+/// assembly can be unloaded.
 /// </summary>
 internal sealed class CodecSet(bool forKeys)
 {
@@ -71,7 +72,9 @@ internal sealed class CodecSet(bool forKeys)
             return forKeys
                 ? new WordCodec<DateTimeOffset>(8, value => (ulong)value.UtcTicks, word => new DateTimeOffset((long)word, TimeSpan.Zero))
                 : new ConvertedCodec<DateTimeOffset, (long Ticks, short Minutes)>(
-                    Get<(long, short)>(), value => (value.Ticks, (short)value.TotalOffsetMinutes), parts => new DateTimeOffset(parts.Ticks, TimeSpan.FromMinutes(parts.Minutes)));
+                    Get<(long, short)>(),
+                    value => (value.Ticks, (short)value.TotalOffsetMinutes),
+                    parts => new DateTimeOffset(parts.Ticks, TimeSpan.FromMinutes(parts.Minutes)));
         }
 
         if (type == typeof(DateOnly))
@@ -131,10 +134,14 @@ internal sealed class CodecSet(bool forKeys)
         return definition switch
         {
             _ when definition == typeof(List<>) => Values(type, nameof(OfList), arguments),
-            _ when definition == typeof(IEnumerable<>) || definition == typeof(IReadOnlyCollection<>) || definition == typeof(IReadOnlyList<>)
-                || definition == typeof(ICollection<>) || definition == typeof(IList<>) => Values(type, nameof(OfSequence), [type, .. arguments]),
-            _ when definition == typeof(HashSet<>) || definition == typeof(ISet<>) || definition == typeof(IReadOnlySet<>) => Values(type, nameof(OfSet), [type, .. arguments]),
-            _ when definition == typeof(Dictionary<,>) || definition == typeof(IDictionary<,>) || definition == typeof(IReadOnlyDictionary<,>) =>
+            _ when definition == typeof(IEnumerable<>) || definition == typeof(IReadOnlyCollection<>)
+                || definition == typeof(IReadOnlyList<>)
+                || definition == typeof(ICollection<>) || definition == typeof(IList<>) =>
+                    Values(type, nameof(OfSequence), [type, .. arguments]),
+            _ when definition == typeof(HashSet<>) || definition == typeof(ISet<>) || definition == typeof(IReadOnlySet<>) =>
+                Values(type, nameof(OfSet), [type, .. arguments]),
+            _ when definition == typeof(Dictionary<,>) || definition == typeof(IDictionary<,>)
+                || definition == typeof(IReadOnlyDictionary<,>) =>
                 Values(type, nameof(OfDictionary), [type, .. arguments]),
             _ => null,
         };
@@ -142,7 +149,8 @@ internal sealed class CodecSet(bool forKeys)
 
     /// <summary>Two collections with the same items are not equal in .NET, so none can be a key.</summary>
     private object Values(Type type, string method, params Type[] arguments) => forKeys
-        ? throw new CannotTravelException(type, "a collection cannot be a key, since two of them are never equal. Use a record, a tuple, or text.")
+        ? throw new CannotTravelException(
+            type, "a collection cannot be a key, since two of them are never equal. Use a record, a tuple, or text.")
         : Make(method, arguments);
 
     private object Make(string method, params Type[] arguments) =>
@@ -163,7 +171,8 @@ internal sealed class CodecSet(bool forKeys)
         where TSequence : class, IEnumerable<T> => new(Get<T>(), items => (TSequence)(object)items);
 
     private LookupCodec<TSet, T, T> OfSet<TSet, T>()
-        where TSet : class, IEnumerable<T> => new(Get<T>(), set => (set as HashSet<T>)?.Comparer, (items, comparer) => (TSet)(object)new HashSet<T>(items, comparer));
+        where TSet : class, IEnumerable<T> =>
+            new(Get<T>(), set => (set as HashSet<T>)?.Comparer, (items, comparer) => (TSet)(object)new HashSet<T>(items, comparer));
 
     private LookupCodec<TDictionary, KeyValuePair<TKey, TValue>, TKey> OfDictionary<TDictionary, TKey, TValue>()
         where TDictionary : class, IEnumerable<KeyValuePair<TKey, TValue>>

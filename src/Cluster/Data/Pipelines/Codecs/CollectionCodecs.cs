@@ -40,11 +40,15 @@ internal sealed class SequenceCodec<TSequence, T>(Codec<T> items, Func<T[], TSeq
 
 /// <summary>Sets and dictionaries. They look values up as the original does, so its comparer travels along.</summary>
 internal sealed class LookupCodec<TLookup, T, TKey>(
-    Codec<T> items, Func<TLookup, IEqualityComparer<TKey>?> comparerOf, Func<List<T>, IEqualityComparer<TKey>?, TLookup> make) : Codec<TLookup?>
+    Codec<T> items, Func<TLookup, IEqualityComparer<TKey>?> comparerOf, Func<List<T>, IEqualityComparer<TKey>?, TLookup> make)
+        : Codec<TLookup?>
     where TLookup : class, IEnumerable<T>
 {
     private static readonly (byte Code, StringComparer Comparer)[] Comparers =
-        [(1, StringComparer.Ordinal), (2, StringComparer.OrdinalIgnoreCase), (3, StringComparer.InvariantCulture), (4, StringComparer.InvariantCultureIgnoreCase)];
+        [
+            (1, StringComparer.Ordinal), (2, StringComparer.OrdinalIgnoreCase), (3, StringComparer.InvariantCulture),
+            (4, StringComparer.InvariantCultureIgnoreCase),
+        ];
 
     public override void Write(RowWriter to, TLookup? value)
     {
@@ -91,6 +95,7 @@ internal sealed class LookupCodec<TLookup, T, TKey>(
         var known = Comparers.FirstOrDefault(known => known.Comparer.Equals(comparer));
         return known.Code > 0
             ? known.Code
-            : throw new CannotTravelException(typeof(TLookup), $"its comparer {comparer.GetType().Name} cannot be sent. Use none, or one of StringComparer's.");
+            : throw new CannotTravelException(
+                typeof(TLookup), $"its comparer {comparer.GetType().Name} cannot be sent. Use none, or one of StringComparer's.");
     }
 }

@@ -3,8 +3,8 @@ using System.Numerics;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// Decimals within a key: equal ones have equal bytes (1.0 and 1.00), and the bytes sort as the numbers do. A fixed-point number with all the 28
-/// decimal places that there can be.
+/// Decimals within a key: equal ones have equal bytes (1.0 and 1.00), and the bytes sort as the numbers do. A fixed-point number with all
+/// the 28 decimal places that there can be.
 /// </summary>
 internal sealed class DecimalKeyCodec : Codec<decimal>
 {
@@ -21,7 +21,8 @@ internal sealed class DecimalKeyCodec : Codec<decimal>
         to.Write(bytes);
     }
 
-    public override decimal Read(RowReader from) => Decimals.Of(new BigInteger(from.Read(Bytes), isUnsigned: true, isBigEndian: true) - Offset, Places, keepPlaces: false);
+    public override decimal Read(RowReader from) =>
+        Decimals.Of(new BigInteger(from.Read(Bytes), isUnsigned: true, isBigEndian: true) - Offset, Places, keepPlaces: false);
 }
 
 /// <summary>Decimals as whole numbers and back.</summary>
@@ -41,7 +42,9 @@ internal static class Decimals
         return bits[3] < 0 ? -mantissa : mantissa;
     }
 
-    /// <summary>The decimal next to <paramref name="mantissa"/> / 10^<paramref name="places"/>; of two as near, the one with an even last digit.</summary>
+    /// <summary>
+    /// The decimal next to <paramref name="mantissa"/> / 10^<paramref name="places"/>; of two as near, the one with an even last digit.
+    /// </summary>
     /// <exception cref="OverflowException">No decimal is as great.</exception>
     public static decimal Of(BigInteger mantissa, int places, bool keepPlaces)
     {

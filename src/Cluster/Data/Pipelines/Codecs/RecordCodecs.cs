@@ -8,7 +8,8 @@ internal static class RecordCodecs
 {
     public static object Create(CodecSet codecs, Type type, bool forKeys)
     {
-        if (type.IsInterface || type.IsAbstract || type.IsPointer || type.IsByRefLike || typeof(Delegate).IsAssignableFrom(type) || type == typeof(object))
+        if (type.IsInterface || type.IsAbstract || type.IsPointer || type.IsByRefLike || typeof(Delegate).IsAssignableFrom(type)
+            || type == typeof(object))
         {
             throw new CannotTravelException(type, "only values can be sent, not services, streams or functions.");
         }
@@ -23,7 +24,9 @@ internal static class RecordCodecs
         return Activator.CreateInstance(
             typeof(RecordCodec<>).MakeGenericType(type),
             Writing(codecs, type, shape.Members).Compile(),
-            shape.Making(from, (member, _) => Expression.Call(Constant(codecs, RecordShape.TypeOf(member)), nameof(Codec<>.Read), null, from)).Compile())!;
+            shape.Making(
+                from, (member, _) => Expression.Call(Constant(codecs, RecordShape.TypeOf(member)), nameof(Codec<>.Read), null, from))
+                .Compile())!;
     }
 
     private static LambdaExpression Writing(CodecSet codecs, Type type, IReadOnlyList<MemberInfo> members)
@@ -32,10 +35,15 @@ internal static class RecordCodecs
         var value = Expression.Parameter(type);
         var writes = members.Select(member => (Expression)Expression.Call(
             Constant(codecs, RecordShape.TypeOf(member)), nameof(Codec<>.Write), null, to, Expression.MakeMemberAccess(value, member)));
-        return Expression.Lambda(typeof(Action<,>).MakeGenericType(typeof(RowWriter), type), Expression.Block(typeof(void), [.. writes, Expression.Empty()]), to, value);
+        return Expression.Lambda(
+            typeof(Action<,>).MakeGenericType(typeof(RowWriter), type),
+            Expression.Block(typeof(void), [.. writes, Expression.Empty()]),
+            to,
+            value);
     }
 
-    private static ConstantExpression Constant(CodecSet codecs, Type type) => Expression.Constant(codecs.Get(type), typeof(Codec<>).MakeGenericType(type));
+    private static ConstantExpression Constant(CodecSet codecs, Type type) =>
+        Expression.Constant(codecs.Get(type), typeof(Codec<>).MakeGenericType(type));
 }
 
 /// <summary>The members of a record, one after the other; those of a class behind a byte that tells it from null.</summary>

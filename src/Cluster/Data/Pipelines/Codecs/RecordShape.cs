@@ -5,8 +5,8 @@ using System.Runtime.CompilerServices;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// How a record, struct, tuple, anonymous type or plain class is made of its properties. A type is taken only when all it holds can be read and set again: a service with
-/// fields of its own is refused, not hollowed out.
+/// How a record, struct, tuple, anonymous type or plain class is made of its properties. A type is taken only when all it holds can be read
+/// and set again: a service with fields of its own is refused, not hollowed out.
 /// </summary>
 internal sealed class RecordShape
 {
@@ -34,13 +34,17 @@ internal sealed class RecordShape
     /// <exception cref="CannotTravelException">The type holds more than its properties.</exception>
     public static RecordShape Of(Type type) => new(type);
 
-    /// <summary>A function from <paramref name="source"/> to a value of the type, whose members <paramref name="read"/> gets, in their order.</summary>
+    /// <summary>
+    /// A function from <paramref name="source"/> to a value of the type, whose members <paramref name="read"/> gets, in their order.
+    /// </summary>
     public LambdaExpression Making(ParameterExpression source, Func<MemberInfo, int, Expression> read)
     {
         var made = _constructor is null ? Expression.New(_type) : Expression.New(_constructor, _arguments.Select(read));
         return Expression.Lambda(
             typeof(Func<,>).MakeGenericType(source.Type, _type),
-            _rest.Count == 0 ? made : Expression.MemberInit(made, _rest.Select((member, i) => Expression.Bind(member, read(member, _arguments.Count + i)))),
+            _rest.Count == 0
+                ? made
+                : Expression.MemberInit(made, _rest.Select((member, i) => Expression.Bind(member, read(member, _arguments.Count + i)))),
             source);
     }
 
@@ -60,14 +64,17 @@ internal sealed class RecordShape
                 MemberInfo? member = field.IsPublic ? field : PropertyOf(at, field);
                 members.Add(member ?? throw new CannotTravelException(
                     type,
-                    $"only values can be sent: primitives, text, dates, Guid, enums, records, and arrays, lists, sets and dictionaries of these. It has a field {field.Name} of its own."));
+                    $"only values can be sent: primitives, text, dates, Guid, enums, records, and arrays, lists, sets and dictionaries of "
+                        + $"these. It has a field {field.Name} of its own."));
             }
         }
 
         return members;
     }
 
-    /// <summary>The property that the compiler made a field for: <c>&lt;Name&gt;k__BackingField</c>, in anonymous types <c>&lt;Name&gt;i__Field</c>.</summary>
+    /// <summary>
+    /// The property that the compiler made a field for: <c>&lt;Name&gt;k__BackingField</c>, in anonymous types <c>&lt;Name&gt;i__Field</c>.
+    /// </summary>
     private static PropertyInfo? PropertyOf(Type type, FieldInfo field)
     {
         var end = field.Name.IndexOf('>', StringComparison.Ordinal);
@@ -81,7 +88,8 @@ internal sealed class RecordShape
         {
             var matches = constructor.GetParameters()
                 .Select(parameter => members.Find(member =>
-                    TypeOf(member) == parameter.ParameterType && string.Equals(member.Name, parameter.Name, StringComparison.OrdinalIgnoreCase)))
+                    TypeOf(member) == parameter.ParameterType
+                        && string.Equals(member.Name, parameter.Name, StringComparison.OrdinalIgnoreCase)))
                 .ToList();
             if (matches.TrueForAll(match => match is not null))
             {
@@ -91,14 +99,17 @@ internal sealed class RecordShape
 
             if (type.IsGenericType && typeof(ITuple).IsAssignableFrom(type) && matches.Count == members.Count)
             {
-                // The parameters of tuples are called item1 and rest in some, and otherwise in others; they come in the order of the members.
+                // The parameters of tuples are called item1 and rest in some, and otherwise in others; they come in the order of the
+                // members.
                 arguments = members;
                 return constructor;
             }
         }
 
         arguments = [];
-        return type.IsValueType ? null : throw new CannotTravelException(type, "it has no constructor whose parameters are its properties. Make it a record.");
+        return type.IsValueType
+            ? null
+            : throw new CannotTravelException(type, "it has no constructor whose parameters are its properties. Make it a record.");
     }
 
     public static Type TypeOf(MemberInfo member) => member is PropertyInfo property ? property.PropertyType : ((FieldInfo)member).FieldType;

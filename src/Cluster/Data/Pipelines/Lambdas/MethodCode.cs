@@ -7,8 +7,8 @@ using System.Runtime.CompilerServices;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// Reads a method's instructions. The compiler keeps all variables that functions of one block capture in one object, whichever of them uses which: what a single
-/// function needs is only seen in its code.
+/// Reads a method's instructions. The compiler keeps all variables that functions of one block capture in one object, whichever of them
+/// uses which: what a single function needs is only seen in its code.
 /// </summary>
 internal static class MethodCode
 {
@@ -20,7 +20,9 @@ internal static class MethodCode
     public static bool IsClosure(Type type) =>
         type.Name.StartsWith("<>c", StringComparison.Ordinal) && type.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false);
 
-    /// <summary>The fields that a method reads or writes, and those of the methods that the compiler made for it; null when its code cannot be read.</summary>
+    /// <summary>
+    /// The fields that a method reads or writes, and those of the methods that the compiler made for it; null when its code cannot be read.
+    /// </summary>
     public static HashSet<(Module Module, int Token)>? FieldsUsed(MethodBase method)
     {
         var fields = new HashSet<(Module, int)>();
@@ -45,7 +47,8 @@ internal static class MethodCode
                     fields.Add(Definition(at.Module.ResolveField((int)token, TypeArguments(at), MethodArguments(at))!));
                 }
                 else if (code.OperandType is OperandType.InlineMethod or OperandType.InlineTok
-                    && at.Module.ResolveMember((int)token, TypeArguments(at), MethodArguments(at)) is MethodBase { DeclaringType: { } type } called
+                    && at.Module.ResolveMember(
+                        (int)token, TypeArguments(at), MethodArguments(at)) is MethodBase { DeclaringType: { } type } called
                     && called.Module == method.Module && (called.Name.StartsWith('<') || type.Name.StartsWith('<')))
                 {
                     // A function within the function, or an iterator, whose code lies in a method beside the one that is called.
@@ -80,19 +83,21 @@ internal static class MethodCode
     private const BindingFlags Everything =
         BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static | BindingFlags.DeclaredOnly;
 
-    private static Type[]? TypeArguments(MethodBase method) => method.DeclaringType is { IsGenericType: true } type ? type.GetGenericArguments() : null;
+    private static Type[]? TypeArguments(MethodBase method) =>
+        method.DeclaringType is { IsGenericType: true } type ? type.GetGenericArguments() : null;
 
     private static Type[]? MethodArguments(MethodBase method) => method.IsGenericMethod ? method.GetGenericArguments() : null;
 
     /// <summary>A method's instructions with the members, texts and numbers that they name; none when its code cannot be read.</summary>
-    public static IEnumerable<(OpCode Code, object? Operand)> Resolved(MethodBase method) => (Instructions(method) ?? []).Select(step => (step.Code, step.Code.OperandType switch
-    {
-        OperandType.InlineField or OperandType.InlineMethod or OperandType.InlineTok or OperandType.InlineType =>
-            method.Module.ResolveMember((int)step.Operand, TypeArguments(method), MethodArguments(method)),
-        OperandType.InlineString => method.Module.ResolveString((int)step.Operand),
-        OperandType.InlineNone or OperandType.InlineSig => null,
-        _ => (object?)step.Operand,
-    }));
+    public static IEnumerable<(OpCode Code, object? Operand)> Resolved(MethodBase method) =>
+        (Instructions(method) ?? []).Select(step => (step.Code, step.Code.OperandType switch
+        {
+            OperandType.InlineField or OperandType.InlineMethod or OperandType.InlineTok or OperandType.InlineType =>
+                method.Module.ResolveMember((int)step.Operand, TypeArguments(method), MethodArguments(method)),
+            OperandType.InlineString => method.Module.ResolveString((int)step.Operand),
+            OperandType.InlineNone or OperandType.InlineSig => null,
+            _ => (object?)step.Operand,
+        }));
 
     private static List<(OpCode Code, long Operand)>? Instructions(MethodBase method)
     {

@@ -8,19 +8,25 @@ using System.Text;
 
 namespace Cluster.Data.Pipelines;
 
-/// <summary>A function's instructions as text that stays the same from build to build while the function does. Streams store its hashes, so the text must not change.</summary>
+/// <summary>
+/// A function's instructions as text that stays the same from build to build while the function does. Streams store its hashes, so the text
+/// must not change.
+/// </summary>
 internal static class MethodListing
 {
     private static readonly ConditionalWeakTable<MethodBase, object> Numbers = [];
 
     /// <summary>A hash of the method's own instructions.</summary>
     public static int NumberOf(MethodBase method) =>
-        (int)Numbers.GetValue(method, method => BinaryPrimitives.ReadInt32LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(Own(method)))));
+        (int)Numbers.GetValue(
+            method, method => BinaryPrimitives.ReadInt32LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(Own(method)))));
 
     /// <summary>The instructions of a method and of those that it calls in its assembly.</summary>
     public static string Of(MethodBase method) => string.Join('\n', Reached(method, called => called.Module == method.Module).Select(Own));
 
-    /// <summary>The user's methods that a method calls, directly or not, as far as a condition holds for them; the method itself first.</summary>
+    /// <summary>
+    /// The user's methods that a method calls, directly or not, as far as a condition holds for them; the method itself first.
+    /// </summary>
     public static IReadOnlyList<MethodBase> Reached(MethodBase method, Func<MethodBase, bool> follows)
     {
         List<MethodBase> reached = [method];
@@ -28,7 +34,8 @@ internal static class MethodListing
         for (var i = 0; i < reached.Count; i++)
         {
             reached.AddRange(MethodCode.Resolved(reached[i]).Select(step => step.Operand).OfType<MethodBase>()
-                .Where(called => !PlanWriter.IsPlatform(called.Module.Assembly) && follows(called) && seen.Add((called.Module, called.MetadataToken))));
+                .Where(called =>
+                    !PlanWriter.IsPlatform(called.Module.Assembly) && follows(called) && seen.Add((called.Module, called.MetadataToken))));
         }
 
         return reached;
@@ -36,12 +43,15 @@ internal static class MethodListing
 
     private static string Own(MethodBase method) => PlanWriter.IsPlatform(method.Module.Assembly)
         ? method.Name
-        : string.Join(';', MethodCode.Resolved(method).Where(step => step.Code != OpCodes.Nop).Select(step => $"{step.Code.Name} {TextOf(step.Operand)}"));
+        : string.Join(
+            ';',
+            MethodCode.Resolved(method).Where(step => step.Code != OpCodes.Nop).Select(step => $"{step.Code.Name} {TextOf(step.Operand)}"));
 
     private static string? TextOf(object? operand) => operand switch
     {
         // The compiler numbers lambdas, closures and anonymous types in the order of the source.
-        MemberInfo { Name: var name } when name.Contains('<', StringComparison.Ordinal) && !name.EndsWith("Field", StringComparison.Ordinal) => "<>",
+        MemberInfo { Name: var name }
+            when name.Contains('<', StringComparison.Ordinal) && !name.EndsWith("Field", StringComparison.Ordinal) => "<>",
         MemberInfo member => member.Name,
         _ => Convert.ToString(operand, CultureInfo.InvariantCulture),
     };

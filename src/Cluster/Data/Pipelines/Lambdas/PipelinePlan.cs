@@ -35,7 +35,8 @@ internal sealed record PlanAssembly(string Name, Guid Build);
 
 /// <summary>A node with those below it.</summary>
 internal sealed record PlanNode(
-    string Operator, IReadOnlyList<PlanType> Types, IReadOnlyList<PlanFunction> Functions, string? Settings, IReadOnlyList<PlanNode> Inputs);
+    string Operator, IReadOnlyList<PlanType> Types, IReadOnlyList<PlanFunction> Functions, string? Settings,
+    IReadOnlyList<PlanNode> Inputs);
 
 /// <summary>A type: one that is known everywhere by its name, or one of an assembly of the plan by its number.</summary>
 internal sealed record PlanType(string? Name, int? Assembly, int Number, IReadOnlyList<PlanType>? Arguments);

@@ -1,6 +1,8 @@
 namespace Cluster.Data.Pipelines;
 
-/// <summary>What may stand in a plan by its name: the operators, and the types of .NET that values are made of. Nothing else can be named.</summary>
+/// <summary>
+/// What may stand in a plan by its name: the operators, and the types of .NET that values are made of. Nothing else can be named.
+/// </summary>
 /// <param name="Operators">The operators by their names.</param>
 /// <param name="Types">The types by their names.</param>
 internal sealed record PlanNames(IReadOnlyDictionary<string, Type> Operators, IReadOnlyDictionary<string, Type> Types)
@@ -28,13 +30,60 @@ internal sealed record PlanNames(IReadOnlyDictionary<string, Type> Operators, IR
 
     private static readonly Dictionary<string, Type> TypesOfDatasets = new[]
     {
-        typeof(bool), typeof(byte), typeof(sbyte), typeof(short), typeof(ushort), typeof(char), typeof(int), typeof(uint), typeof(long), typeof(ulong),
-        typeof(float), typeof(double), typeof(decimal), typeof(string), typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly), typeof(TimeSpan),
-        typeof(Guid), typeof(DayOfWeek), typeof(Nullable<>), typeof(KeyValuePair<,>), typeof(List<>), typeof(HashSet<>), typeof(Dictionary<,>), typeof(IEnumerable<>),
-        typeof(IReadOnlyCollection<>), typeof(IReadOnlyList<>), typeof(ICollection<>), typeof(IList<>), typeof(ISet<>), typeof(IReadOnlySet<>), typeof(IDictionary<,>),
-        typeof(IReadOnlyDictionary<,>), typeof(ValueTuple<>), typeof(ValueTuple<,>), typeof(ValueTuple<,,>), typeof(ValueTuple<,,,>), typeof(ValueTuple<,,,,>),
-        typeof(ValueTuple<,,,,,>), typeof(ValueTuple<,,,,,,>), typeof(ValueTuple<,,,,,,,>), typeof(Tuple<>), typeof(Tuple<,>), typeof(Tuple<,,>), typeof(Tuple<,,,>),
-        typeof(Tuple<,,,,>), typeof(Tuple<,,,,,>), typeof(Tuple<,,,,,,>), typeof(Func<,>), typeof(Func<,,>), typeof(Group<,>), typeof(Utf8Selector),
+        typeof(bool),
+        typeof(byte),
+        typeof(sbyte),
+        typeof(short),
+        typeof(ushort),
+        typeof(char),
+        typeof(int),
+        typeof(uint),
+        typeof(long),
+        typeof(ulong),
+        typeof(float),
+        typeof(double),
+        typeof(decimal),
+        typeof(string),
+        typeof(DateTime),
+        typeof(DateTimeOffset),
+        typeof(DateOnly),
+        typeof(TimeOnly),
+        typeof(TimeSpan),
+        typeof(Guid),
+        typeof(DayOfWeek),
+        typeof(Nullable<>),
+        typeof(KeyValuePair<,>),
+        typeof(List<>),
+        typeof(HashSet<>),
+        typeof(Dictionary<,>),
+        typeof(IEnumerable<>),
+        typeof(IReadOnlyCollection<>),
+        typeof(IReadOnlyList<>),
+        typeof(ICollection<>),
+        typeof(IList<>),
+        typeof(ISet<>),
+        typeof(IReadOnlySet<>),
+        typeof(IDictionary<,>),
+        typeof(IReadOnlyDictionary<,>),
+        typeof(ValueTuple<>),
+        typeof(ValueTuple<,>),
+        typeof(ValueTuple<,,>),
+        typeof(ValueTuple<,,,>),
+        typeof(ValueTuple<,,,,>),
+        typeof(ValueTuple<,,,,,>),
+        typeof(ValueTuple<,,,,,,>),
+        typeof(ValueTuple<,,,,,,,>),
+        typeof(Tuple<>),
+        typeof(Tuple<,>),
+        typeof(Tuple<,,>),
+        typeof(Tuple<,,,>),
+        typeof(Tuple<,,,,>),
+        typeof(Tuple<,,,,,>),
+        typeof(Tuple<,,,,,,>),
+        typeof(Func<,>),
+        typeof(Func<,,>),
+        typeof(Group<,>),
+        typeof(Utf8Selector),
     }.ToDictionary(type => type.FullName!, StringComparer.Ordinal);
 
     /// <summary>What the pipelines of datasets are made of.</summary>

@@ -5,12 +5,14 @@ using System.Text.Json;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// Makes a pipeline from its plan. Its types and functions are those of the assemblies given, and those of .NET that <see cref="PlanNames"/> lists; there is no way
-/// to name others.
+/// Makes a pipeline from its plan. Its types and functions are those of the assemblies given, and those of .NET that
+/// <see cref="PlanNames"/> lists; there is no way to name others.
 /// </summary>
 /// <param name="assemblies">The user's assemblies, in the order of the plan.</param>
 /// <param name="names">What may be named.</param>
-/// <param name="joinsEqual">Whether operators that are the same, with the same inputs, become one: what they yield is worked out once for all that follow.</param>
+/// <param name="joinsEqual">
+/// Whether operators that are the same, with the same inputs, become one: what they yield is worked out once for all that follow.
+/// </param>
 internal sealed class PlanReader(IReadOnlyList<Assembly> assemblies, PlanNames? names = null, bool joinsEqual = false)
 {
     private readonly Dictionary<string, Node> _known = new(StringComparer.Ordinal);
@@ -43,7 +45,9 @@ internal sealed class PlanReader(IReadOnlyList<Assembly> assemblies, PlanNames? 
             return ReadType(type.Arguments![0]).MakeArrayType();
         }
 
-        var definition = type.Assembly is { } assembly ? assemblies[assembly].ManifestModule.ResolveType(type.Number) : _names.Types[type.Name!];
+        var definition = type.Assembly is { } assembly
+            ? assemblies[assembly].ManifestModule.ResolveType(type.Number)
+            : _names.Types[type.Name!];
         return type.Arguments is { Count: > 0 } arguments ? definition.MakeGenericType([.. arguments.Select(ReadType)]) : definition;
     }
 
@@ -67,7 +71,9 @@ internal sealed class PlanReader(IReadOnlyList<Assembly> assemblies, PlanNames? 
         foreach (var variable in closure.Variables)
         {
             var field = type.GetField(variable.Name, BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)!;
-            field.SetValue(target, variable.Value is { } value ? Values.Read(_rows, field.FieldType, value) : variable.Closure is { } outer ? ReadClosure(outer) : null);
+            field.SetValue(target, variable.Value is { } value ? Values.Read(_rows, field.FieldType, value)
+                : variable.Closure is { } outer ? ReadClosure(outer)
+                : null);
         }
 
         return target;

@@ -18,7 +18,8 @@ internal sealed class PlanWriter(PlanNames? names = null)
     public PipelinePlan Write(Node root)
     {
         var node = WriteNode(root);
-        return new PipelinePlan([.. _assemblies.Select(assembly => new PlanAssembly(assembly.GetName().Name!, assembly.ManifestModule.ModuleVersionId))], node);
+        return new PipelinePlan(
+            [.. _assemblies.Select(assembly => new PlanAssembly(assembly.GetName().Name!, assembly.ManifestModule.ModuleVersionId))], node);
     }
 
     private PlanNode WriteNode(Node node)
@@ -48,7 +49,9 @@ internal sealed class PlanWriter(PlanNames? names = null)
         }
 
         return IsPlatform(type.Assembly)
-            ? throw new ArgumentException($"The type {TypeNames.Of(type)} cannot be sent to the silos. Use primitives, text, dates, Guid, enums, or records of your own.")
+            ? throw new ArgumentException(
+                $"The type {TypeNames.Of(type)} cannot be sent to the silos. "
+                + $"Use primitives, text, dates, Guid, enums, or records of your own.")
             : new PlanType(null, IndexOf(type.Assembly), definition.MetadataToken, arguments);
     }
 
@@ -58,12 +61,14 @@ internal sealed class PlanWriter(PlanNames? names = null)
         if (method.DeclaringType is not { } declaring || IsPlatform(declaring.Assembly))
         {
             throw new ArgumentException(
-                $"{NameOf(method)} cannot be sent to the silos, since it is no method of your own. Write it as a lambda: x => {NameOf(method)}(x).");
+                $"{NameOf(method)} cannot be sent to the silos, since it is no method of your own. Write it as a lambda: "
+                + $"x => {NameOf(method)}(x).");
         }
 
         if (function.Target is { } target && !MethodCode.IsClosure(target.GetType()))
         {
-            throw new ArgumentException($"A function in {TypeNames.Of(target.GetType())} uses 'this', which cannot be sent to the silos. {Remedy}");
+            throw new ArgumentException(
+                $"A function in {TypeNames.Of(target.GetType())} uses 'this', which cannot be sent to the silos. {Remedy}");
         }
 
         // The assembly comes before those of its types: it is the one that brings the others along.
@@ -83,14 +88,16 @@ internal sealed class PlanWriter(PlanNames? names = null)
         foreach (var field in closure.GetType().GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic))
         {
             // The compiler also keeps functions there that it has made once.
-            if (field.Name.StartsWith("<>9", StringComparison.Ordinal) || (used is not null && !used.Contains(MethodCode.Definition(field))))
+            if (field.Name.StartsWith("<>9", StringComparison.Ordinal)
+                || (used is not null && !used.Contains(MethodCode.Definition(field))))
             {
                 continue;
             }
 
             if (field.Name.EndsWith("__this", StringComparison.Ordinal))
             {
-                throw new ArgumentException($"A function in {TypeNames.Of(field.FieldType)} uses 'this', which cannot be sent to the silos. {Remedy}");
+                throw new ArgumentException(
+                    $"A function in {TypeNames.Of(field.FieldType)} uses 'this', which cannot be sent to the silos. {Remedy}");
             }
 
             var value = field.GetValue(closure);
@@ -112,11 +119,14 @@ internal sealed class PlanWriter(PlanNames? names = null)
         {
             var part = e.Type == variable.FieldType ? "" : $"{TypeNames.Of(e.Type)}: ";
             throw new ArgumentException(
-                $"The variable '{variable.Name}' ({TypeNames.Of(variable.FieldType)}), which a function of the pipeline uses, cannot be sent to the silos: {part}{e.Reason} {Remedy}", e);
+                $"The variable '{variable.Name}' ({TypeNames.Of(variable.FieldType)}), which a function of the pipeline uses, cannot be "
+                    + $"sent to the silos: {part}{e.Reason} {Remedy}",
+                e);
         }
     }
 
-    private static string NameOf(MethodInfo method) => method.DeclaringType is { } type ? $"{TypeNames.Of(type)}.{method.Name}" : method.Name;
+    private static string NameOf(MethodInfo method) =>
+        method.DeclaringType is { } type ? $"{TypeNames.Of(type)}.{method.Name}" : method.Name;
 
     private int IndexOf(Assembly assembly)
     {
@@ -145,7 +155,8 @@ internal static class Values
     public static object? Read(CodecSet codecs, Type type, byte[] value) =>
         Generic(nameof(ReadAs), type).Invoke(null, BindingFlags.DoNotWrapExceptions, null, [codecs, value], null);
 
-    private static MethodInfo Generic(string name, Type type) => typeof(Values).GetMethod(name, BindingFlags.Static | BindingFlags.NonPublic)!.MakeGenericMethod(type);
+    private static MethodInfo Generic(string name, Type type) =>
+        typeof(Values).GetMethod(name, BindingFlags.Static | BindingFlags.NonPublic)!.MakeGenericMethod(type);
 
     private static byte[] WriteAs<T>(CodecSet codecs, object? value)
     {

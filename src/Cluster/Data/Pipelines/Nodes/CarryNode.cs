@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// Carries items as they are to the next stage, in their order. With a number in the settings it is <see cref="Dataset{T}.Take"/>: no more than that many of the first
-/// items leave each task, and one task picks the first of all.
+/// Carries items as they are to the next stage, in their order. With a number in the settings it is <see cref="Dataset{T}.Take"/>: no more
+/// than that many of the first items leave each task, and one task picks the first of all.
 /// </summary>
 internal sealed class CarryNode<T>(NodeParts parts) : GatheringNode<T>(parts)
 {
@@ -12,7 +12,9 @@ internal sealed class CarryNode<T>(NodeParts parts) : GatheringNode<T>(parts)
 
     private long Limit => Parts.Settings is { } limit ? long.Parse(limit, CultureInfo.InvariantCulture) : long.MaxValue;
 
-    /// <summary>Without the item: a function may make another one of it when a task is repeated, and that must come to the same place.</summary>
+    /// <summary>
+    /// Without the item: a function may make another one of it when a task is repeated, and that must come to the same place.
+    /// </summary>
     public override int PlaceLength(ReadOnlySpan<byte> key) => Flow.LengthOfPosition(key);
 
     public override void Feed(Flow flow, MapOutput output) => flow.Connect(Input<T>(), new Carrying(flow, output, Limit));

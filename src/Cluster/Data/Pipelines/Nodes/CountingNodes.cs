@@ -85,7 +85,8 @@ internal sealed class DistinctNode<T>(NodeParts parts) : GatheringNode<T>(parts)
 /// <summary>Makes each item a key.</summary>
 internal static class Keying
 {
-    public static Receiver<T> For<T>(Flow flow, MapOutput output) => typeof(T) == typeof(string) ? (Receiver<T>)(object)new OfText(flow, output) : new OfItems<T>(flow, output);
+    public static Receiver<T> For<T>(Flow flow, MapOutput output) =>
+        typeof(T) == typeof(string) ? (Receiver<T>)(object)new OfText(flow, output) : new OfItems<T>(flow, output);
 
     private class OfItems<T>(Flow flow, MapOutput output) : Feeding<T>(output)
     {

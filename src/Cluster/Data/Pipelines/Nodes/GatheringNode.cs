@@ -1,8 +1,8 @@
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// A node whose items come from pairs of a key and a value, which the silos shuffle, fold and sort by the key's bytes. Each silo has some of the partitions, and makes
-/// of them what the next shuffle needs.
+/// A node whose items come from pairs of a key and a value, which the silos shuffle, fold and sort by the key's bytes. Each silo has some
+/// of the partitions, and makes of them what the next shuffle needs.
 /// </summary>
 internal interface IGatheringNode
 {
@@ -22,7 +22,10 @@ internal interface IGatheringNode
     int PlaceLength(ReadOnlySpan<byte> key);
 }
 
-/// <summary>Makes items of a partition's folded pairs, which come in the order of their keys. Calls <see cref="Flow.Begin"/> before it hands on what is made of a key.</summary>
+/// <summary>
+/// Makes items of a partition's folded pairs, which come in the order of their keys. Calls <see cref="Flow.Begin"/> before it hands on what
+/// is made of a key.
+/// </summary>
 internal abstract class Draining
 {
     public abstract void Take(ReadOnlySpan<byte> key, long value);

@@ -3,15 +3,18 @@ using System.Buffers.Binary;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// <see cref="GroupedDataset{TKey, T}.Select"/>. The user's function is called for each item as a group of its own, which shows the aggregates that it asks for
-/// and the item's share in them; and for each whole group, with the folded aggregates. A pair's key is the group's key, the aggregate's, the length of the group's, and the kind.
+/// <see cref="GroupedDataset{TKey, T}.Select"/>. The user's function is called for each item as a group of its own, which shows the
+/// aggregates that it asks for and the item's share in them; and for each whole group, with the folded aggregates. A pair's key is the
+/// group's key, the aggregate's, the length of the group's, and the kind.
 /// </summary>
 internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNode<TResult>(parts)
 {
     public override bool Sums => false;
 
     public override void Feed(Flow flow, MapOutput output) =>
-        flow.Connect(Input<T>(), new Grouping(flow.Keys, output, (Func<T, TKey>)Parts.Functions[0], (Func<Group<TKey, T>, TResult>)Parts.Functions[1]));
+        flow.Connect(
+            Input<T>(),
+            new Grouping(flow.Keys, output, (Func<T, TKey>)Parts.Functions[0], (Func<Group<TKey, T>, TResult>)Parts.Functions[1]));
 
     public override long Fold(ReadOnlySpan<byte> key, long left, long right) => (AggregateKind)key[^1] switch
     {
@@ -22,9 +25,11 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
 
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^ItemAggregates<T>.TailBytes..]);
 
-    public override Draining Drain(Flow flow, Receiver<TResult> next) => new Grouped(flow, (Func<Group<TKey, T>, TResult>)Parts.Functions[1], next);
+    public override Draining Drain(Flow flow, Receiver<TResult> next) =>
+        new Grouped(flow, (Func<Group<TKey, T>, TResult>)Parts.Functions[1], next);
 
-    private sealed class Grouping(CodecSet keys, MapOutput output, Func<T, TKey> keySelector, Func<Group<TKey, T>, TResult> resultSelector) : Feeding<T>(output)
+    private sealed class Grouping(CodecSet keys, MapOutput output, Func<T, TKey> keySelector, Func<Group<TKey, T>, TResult> resultSelector)
+        : Feeding<T>(output)
     {
         private readonly Codec<TKey> _keys = keys.Get<TKey>();
         private readonly ItemAggregates<T> _aggregates = new(keys, output);
@@ -41,7 +46,8 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
             }
             catch (Exception) when (!_aggregates.HasFailed)
             {
-                // What the function makes of a single item's aggregates may fail where that of the whole group's does not, as a division by Count() - 1 does.
+                // What the function makes of a single item's aggregates may fail where that of the whole group's does not, as a division by
+                // Count() - 1 does.
             }
 
             _aggregates.End();

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// <see cref="Dataset{T}.Join"/>: the pairs' keys are what is joined by, the side, the item's position, and the item. So of each key the items of the left side come
-/// first; they are kept until those of the right side have passed.
+/// <see cref="Dataset{T}.Join"/>: the pairs' keys are what is joined by, the side, the item's position, and the item. So of each key the
+/// items of the left side come first; they are kept until those of the right side have passed.
 /// </summary>
 internal sealed class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode<T>(parts)
 {

@@ -3,7 +3,8 @@ namespace Cluster.Data.Pipelines;
 /// <summary><see cref="Dataset{T}.Select"/>.</summary>
 internal sealed class SelectNode<TSource, T>(NodeParts parts) : Node<T>(parts)
 {
-    public override void Connect(Flow flow, Receiver<T> next) => flow.Connect(Input<TSource>(), new Selecting((Func<TSource, T>)Parts.Functions[0], next));
+    public override void Connect(Flow flow, Receiver<T> next) =>
+        flow.Connect(Input<TSource>(), new Selecting((Func<TSource, T>)Parts.Functions[0], next));
 
     private sealed class Selecting(Func<TSource, T> selector, Receiver<T> next) : Receiver<TSource>
     {
@@ -48,7 +49,8 @@ internal sealed class SelectManyNode<TSource, T>(NodeParts parts) : Node<T>(part
 /// <summary><see cref="DatasetExtensions.SelectMany"/>.</summary>
 internal sealed class SelectUtf8Node(NodeParts parts) : Node<string>(parts)
 {
-    public override void Connect(Flow flow, Receiver<string> next) => flow.Connect(Input<string>(), new Selecting((Utf8Selector)Parts.Functions[0], next));
+    public override void Connect(Flow flow, Receiver<string> next) =>
+        flow.Connect(Input<string>(), new Selecting((Utf8Selector)Parts.Functions[0], next));
 
     private sealed class Selecting(Utf8Selector selector, Receiver<string> next) : Receiver<string>, IUtf8Receiver
     {
@@ -71,7 +73,8 @@ internal sealed class SelectUtf8Node(NodeParts parts) : Node<string>(parts)
 /// <summary><see cref="Dataset{T}.Where"/>.</summary>
 internal sealed class WhereNode<T>(NodeParts parts) : Node<T>(parts)
 {
-    public override void Connect(Flow flow, Receiver<T> next) => flow.Connect(Input<T>(), new Filtering((Func<T, bool>)Parts.Functions[0], next));
+    public override void Connect(Flow flow, Receiver<T> next) =>
+        flow.Connect(Input<T>(), new Filtering((Func<T, bool>)Parts.Functions[0], next));
 
     private sealed class Filtering(Func<T, bool> predicate, Receiver<T> next) : Receiver<T>
     {

@@ -16,7 +16,9 @@ internal abstract class Node(NodeParts parts)
     /// <summary>True for operators that need all items of their inputs, not one at a time.</summary>
     public virtual bool IsGathering => false;
 
-    /// <summary>True when the node and all below it work on one item at a time, so that each part of the input can be mapped by itself.</summary>
+    /// <summary>
+    /// True when the node and all below it work on one item at a time, so that each part of the input can be mapped by itself.
+    /// </summary>
     public bool IsMapped => !IsGathering && Parts.Inputs.All(input => input.IsMapped);
 
     /// <summary>The same operator over other inputs.</summary>
@@ -81,7 +83,8 @@ internal abstract class Flow
     public abstract void Read<T>(SourceNode<T> source, Receiver<T> next);
 
     /// <summary>
-    /// Says what the next items are made of: a part of the input, or what a shuffle brought together. It sorts as the items do, and no other task of the stage has the same.
+    /// Says what the next items are made of: a part of the input, or what a shuffle brought together. It sorts as the items do, and no
+    /// other task of the stage has the same.
     /// </summary>
     public void Begin(ReadOnlySpan<byte> part)
     {
@@ -91,8 +94,8 @@ internal abstract class Flow
     }
 
     /// <summary>
-    /// Writes a position that comes after all before, so that items can be brought back into their order. It does not depend on how the work was shared, so an attempt
-    /// that is made again writes the same.
+    /// Writes a position that comes after all before, so that items can be brought back into their order. It does not depend on how the
+    /// work was shared, so an attempt that is made again writes the same.
     /// </summary>
     public void WritePosition(RowWriter to)
     {

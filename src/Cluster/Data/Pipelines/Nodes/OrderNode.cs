@@ -12,8 +12,8 @@ internal sealed record OrderSettings(bool Descending, int? Limit)
 }
 
 /// <summary>
-/// <see cref="Dataset{T}.OrderBy"/>: the pairs' keys are what is sorted by, the item's position, and the item. When only some of the first are wanted, no more
-/// leave each part of the input.
+/// <see cref="Dataset{T}.OrderBy"/>: the pairs' keys are what is sorted by, the item's position, and the item. When only some of the first
+/// are wanted, no more leave each part of the input.
 /// </summary>
 internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
 {
@@ -22,13 +22,16 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
     /// <summary>Some of the first leave each task, and one task picks the first of all.</summary>
     public override bool IsWhole => _settings.Limit is not null;
 
-    /// <summary>Without the item: a function may make another one of it when a task is repeated, and that must come to the same place.</summary>
+    /// <summary>
+    /// Without the item: a function may make another one of it when a task is repeated, and that must come to the same place.
+    /// </summary>
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]);
 
     protected virtual Func<T, TKey> Selector => (Func<T, TKey>)Parts.Functions[0];
 
     public override Node<T> First(int count) =>
-        (Node<T>)Activator.CreateInstance(GetType(), Parts with { Settings = (_settings with { Limit = Math.Min(count, _settings.Limit ?? count) }).Write() })!;
+        (Node<T>)Activator.CreateInstance(
+            GetType(), Parts with { Settings = (_settings with { Limit = Math.Min(count, _settings.Limit ?? count) }).Write() })!;
 
     public override void Feed(Flow flow, MapOutput output) => flow.Connect(Input<T>(), new Sorting(flow, output, Selector, _settings));
 
@@ -36,7 +39,8 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
 
     private sealed class Sorting(Flow flow, MapOutput output, Func<T, TKey> selector, OrderSettings settings) : Feeding<T>(output)
     {
-        private static readonly Comparer<byte[]> LastFirst = Comparer<byte[]>.Create((left, right) => right.AsSpan().SequenceCompareTo(left));
+        private static readonly Comparer<byte[]> LastFirst = Comparer<byte[]>.Create(
+            (left, right) => right.AsSpan().SequenceCompareTo(left));
         private readonly MapOutput _output = output;
         private readonly Codec<TKey> _keys = flow.Keys.Get<TKey>();
         private readonly Codec<T> _rows = flow.Rows.Get<T>();
@@ -52,7 +56,8 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
             }
 
             flow.WritePosition(Key);
-            if (_first is not null && _first.Count == settings.Limit && (_first.Count == 0 || Key.Written.SequenceCompareTo(_first.Peek()) > 0))
+            if (_first is not null && _first.Count == settings.Limit
+                && (_first.Count == 0 || Key.Written.SequenceCompareTo(_first.Peek()) > 0))
             {
                 return;
             }
@@ -107,7 +112,9 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
     }
 }
 
-/// <summary>Sorts keys by how often they occur, the most frequent first; those that occur as often stay in the order of their keys.</summary>
+/// <summary>
+/// Sorts keys by how often they occur, the most frequent first; those that occur as often stay in the order of their keys.
+/// </summary>
 internal sealed class CountOrderNode<TKey>(NodeParts parts) : OrderNode<KeyValuePair<TKey, long>, long>(parts)
 {
     protected override Func<KeyValuePair<TKey, long>, long> Selector => pair => pair.Value;

@@ -8,7 +8,10 @@ internal interface IBarrierGrain : IGrainWithStringKey
     [Alias("Join"), Idempotent]
     Task<BarrierNews> JoinAsync(Guid participant, string client, int participants);
 
-    /// <summary>The participant has reached the end of the phase. Answers when all have, or after a while. Says nothing once the attempt was withdrawn.</summary>
+    /// <summary>
+    /// The participant has reached the end of the phase. Answers when all have, or after a while. Says nothing once the attempt was
+    /// withdrawn.
+    /// </summary>
     [Alias("Signal"), ResponseTimeout("00:00:03")]
     Task<BarrierNews> SignalAsync(Guid participant, long phase, long attempt);
 

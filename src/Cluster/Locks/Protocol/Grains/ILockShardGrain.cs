@@ -14,7 +14,9 @@ internal interface ILockShardGrain : IGrainWithIntegerKey
     [Alias("Exchange"), ResponseTimeout("00:00:01")]
     Task<LockBatchReply> ExchangeAsync(LockBatch batch);
 
-    /// <summary>Describes the locks in use whose names begin with <paramref name="prefix"/>, in order of names, at most <paramref name="limit"/>.</summary>
+    /// <summary>
+    /// Describes the locks in use whose names begin with <paramref name="prefix"/>, in order of names, at most <paramref name="limit"/>.
+    /// </summary>
     [Alias("List"), ReadOnly, Idempotent]
     Task<LockStatus[]> ListAsync(string prefix, int limit);
 
@@ -31,13 +33,15 @@ internal interface ILockShardGrain : IGrainWithIntegerKey
     Task<LockBreakRecord?> BreakAsync(LockKey key, string by, string reason);
 
     /// <summary>
-    /// Who holds a lock exclusively. For a few seconds from now on the client at the route <paramref name="watcher"/> is told when that changes; it may not be, when the
-    /// message gets lost or the shard moves.
+    /// Who holds a lock exclusively. For a few seconds from now on the client at the route <paramref name="watcher"/> is told when that
+    /// changes; it may not be, when the message gets lost or the shard moves.
     /// </summary>
     [Alias("WatchHolder"), Idempotent]
     Task<HolderNews> WatchHolderAsync(LockKey key, string watcher);
 
-    /// <summary>The locks that somebody waits for; with <paramref name="ofOwners"/> only those that somebody waits for who said whose claim it is.</summary>
+    /// <summary>
+    /// The locks that somebody waits for; with <paramref name="ofOwners"/> only those that somebody waits for who said whose claim it is.
+    /// </summary>
     [Alias("Waits"), ReadOnly, Idempotent, ResponseTimeout("00:00:05")]
     Task<ShardWaits> WaitsAsync(bool ofOwners);
 

@@ -9,7 +9,9 @@ internal interface IClaimListener
     /// <summary>The claim holds; or it already held and now does so exclusively, with a new token.</summary>
     void Granted(Claim claim);
 
-    /// <summary>The claim will not be granted and is over; or, when it holds, its upgrade will not be granted and it holds as before.</summary>
+    /// <summary>
+    /// The claim will not be granted and is over; or, when it holds, its upgrade will not be granted and it holds as before.
+    /// </summary>
     void Refused(Claim claim, LockReason reason, string? detail);
 
     /// <summary>The claim held and no longer does. It is over.</summary>

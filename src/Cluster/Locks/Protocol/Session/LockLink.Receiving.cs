@@ -148,7 +148,8 @@ internal sealed partial class LockLink
     }
 
     /// <summary>
-    /// The message by which a shard acknowledges an upgrade grants it too, or the upgrade has to wait. Shards know no upgrade that does not wait, so the client gives it up.
+    /// The message by which a shard acknowledges an upgrade grants it too, or the upgrade has to wait. Shards know no upgrade that does not
+    /// wait, so the client gives it up.
     /// </summary>
     private void RefuseUpgradesAtOnce(long opsThrough, TimeSpan now)
     {

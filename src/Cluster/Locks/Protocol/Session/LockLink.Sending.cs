@@ -37,7 +37,9 @@ internal sealed partial class LockLink
     /// <summary>There is something to send that could wait, but would go along with something else.</summary>
     public bool HasLazyWords => !_unanswered && Earlier(_lazyDue, _acknowledgeDue) != TimeSpan.MaxValue;
 
-    /// <summary>When, by the client's clock, <see cref="Tick"/> or <see cref="Take"/> is to be called next, if nothing happens before.</summary>
+    /// <summary>
+    /// When, by the client's clock, <see cref="Tick"/> or <see cref="Take"/> is to be called next, if nothing happens before.
+    /// </summary>
     public TimeSpan NextDeadline => Earlier(SendDue, TickDue);
 
     /// <summary>When, by the client's clock, <see cref="Tick"/> is to be called next, if nothing happens before.</summary>
@@ -51,8 +53,8 @@ internal sealed partial class LockLink
     }
 
     /// <summary>
-    /// The message to send now, or null when none is due; with <paramref name="inCompany"/> also one that could wait, because something else is
-    /// sent the same way just now.
+    /// The message to send now, or null when none is due; with <paramref name="inCompany"/> also one that could wait, because something
+    /// else is sent the same way just now.
     /// </summary>
     public LockRequest? Take(TimeSpan now, bool inCompany = false)
     {
@@ -83,7 +85,9 @@ internal sealed partial class LockLink
             };
     }
 
-    /// <summary>The message last taken has surely not arrived: sends again <paramref name="after"/> a while, not only when it would count as lost.</summary>
+    /// <summary>
+    /// The message last taken has surely not arrived: sends again <paramref name="after"/> a while, not only when it would count as lost.
+    /// </summary>
     public void NotDelivered(TimeSpan after, TimeSpan now)
     {
         if (_unanswered)

@@ -68,8 +68,8 @@ internal sealed partial class LockLink
     }
 
     /// <summary>
-    /// Lets go of a claim that holds, or gives up one that waits. From now on the claim is over here, whatever the shard has yet to say of it.
-    /// With <paramref name="lazily"/> the shard may hear of it a little later, together with something else.
+    /// Lets go of a claim that holds, or gives up one that waits. From now on the claim is over here, whatever the shard has yet to say of
+    /// it. With <paramref name="lazily"/> the shard may hear of it a little later, together with something else.
     /// </summary>
     public void Release(Claim claim, bool lazily, TimeSpan now)
     {
@@ -80,7 +80,9 @@ internal sealed partial class LockLink
             Say(new LockOp { Kind = LockOpKind.Release, Claim = claim.Id }, now, urgent: !lazily);
     }
 
-    /// <summary>Asks that a held, upgradeable claim become exclusive. With <paramref name="atOnce"/> it is refused when readers keep it from that.</summary>
+    /// <summary>
+    /// Asks that a held, upgradeable claim become exclusive. With <paramref name="atOnce"/> it is refused when readers keep it from that.
+    /// </summary>
     public void Upgrade(Claim claim, bool atOnce, TimeSpan now)
     {
         if (claim.State != ClaimState.Held || claim.Mode != LockMode.Upgradeable || claim.Upgrading)

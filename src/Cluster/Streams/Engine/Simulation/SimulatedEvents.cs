@@ -40,9 +40,12 @@ internal sealed class SimulatedEvents : IConnections
 
     /// <summary>Whether a record has all events.</summary>
     public bool AreRead(StreamRecord record) =>
-        _lengths.All(part => part.Value == 0 || record.Parts.GetValueOrDefault(part.Key)?.Position == part.Value.ToString(CultureInfo.InvariantCulture));
+        _lengths.All(part =>
+            part.Value == 0 || record.Parts.GetValueOrDefault(part.Key)?.Position == part.Value.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>The results of an output: the newest of each place, in the order of time and keys, and then those without a place.</summary>
+    /// <summary>
+    /// The results of an output: the newest of each place, in the order of time and keys, and then those without a place.
+    /// </summary>
     public IReadOnlyList<T> ResultsOf<T>(int output) => _sinks.TryGetValue(output, out var sink) ? ((KeepingSink<T>)sink).Results : [];
 
     public IStreamSource<T> Open<T>(StreamSource<T> source) => (IStreamSource<T>)_sources[((SimulatedSource<T>)source).Number];

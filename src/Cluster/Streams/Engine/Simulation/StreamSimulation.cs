@@ -13,7 +13,8 @@ namespace Cluster.Streams.Testing;
 /// <param name="draw">Draws a number below another.</param>
 /// <param name="rules">The rules.</param>
 /// <param name="isFenced">Whether a driver cannot store a record over that of another.</param>
-internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, Func<int, int> draw, StreamRules rules, bool isFenced = true)
+internal sealed class StreamSimulation(
+    StreamCode code, SimulatedEvents events, Func<int, int> draw, StreamRules rules, bool isFenced = true)
 {
     private const int MostSteps = 150_000;
     private const int MostRuns = 100;
@@ -85,10 +86,13 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
         }
     }
 
-    /// <summary>The rows of a view at the last committed epoch, as JSON lines, with that epoch's record. Null while a silo cannot give its rows.</summary>
+    /// <summary>
+    /// The rows of a view at the last committed epoch, as JSON lines, with that epoch's record. Null while a silo cannot give its rows.
+    /// </summary>
     public (StreamRecord Record, byte[] Rows)? ReadView(int view)
     {
-        var parts = Record.Silos.Select(name => _silos.Find(silo => silo.Name == name)?.Member.ReadView(view, Record.Run, Record.Epoch)).ToList();
+        var parts = Record.Silos.Select(name => _silos.Find(silo => silo.Name == name)?.Member.ReadView(view, Record.Run, Record.Epoch))
+            .ToList();
         return parts.Contains(null) ? null : (Record, [.. parts.SelectMany(rows => rows!.Lines)]);
     }
 
@@ -124,7 +128,8 @@ internal sealed class StreamSimulation(StreamCode code, SimulatedEvents events, 
 
         if (++_steps > MostSteps || Record.Run > MostRuns)
         {
-            throw new InvalidOperationException($"The stream does not get on: after {_steps} steps it is in run {Record.Run} and epoch {Record.Epoch}.");
+            throw new InvalidOperationException(
+                $"The stream does not get on: after {_steps} steps it is in run {Record.Run} and epoch {Record.Epoch}.");
         }
 
         var silo = _silos[_draw(_silos.Count)];

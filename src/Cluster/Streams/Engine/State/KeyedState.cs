@@ -4,8 +4,8 @@ using Cluster.Streams.Pipelines;
 namespace Cluster.Streams.Protocol;
 
 /// <summary>
-/// The folded pairs of one operator, for the keys that a silo owns. It can undo the open epoch and the last sealed one. That is enough, because the driver ends an epoch only after
-/// it has committed the one before.
+/// The folded pairs of one operator, for the keys that a silo owns. It can undo the open epoch and the last sealed one. That is enough,
+/// because the driver ends an epoch only after it has committed the one before.
 /// </summary>
 /// <param name="epoch">The committed epoch that the state begins with.</param>
 internal abstract class KeyedState(long epoch)
@@ -30,7 +30,10 @@ internal abstract class KeyedState(long epoch)
 
     /// <summary>Removes the windows that end at the watermark or before.</summary>
     /// <param name="watermark">The watermark.</param>
-    /// <param name="results">Receives their pairs in the order of time and keys, and those of the running groups that have changed. Null when no operator follows.</param>
+    /// <param name="results">
+    /// Receives their pairs in the order of time and keys, and those of the running groups that have changed. Null when no operator
+    /// follows.
+    /// </param>
     /// <param name="earlier">Receives the pairs that those running groups had before the epoch. Null when nothing follows changes.</param>
     public abstract void Close(long watermark, PairBlockWriter? results, PairBlockWriter? earlier);
 

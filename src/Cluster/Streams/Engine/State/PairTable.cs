@@ -6,8 +6,8 @@ using Cluster.Data.Pipelines;
 namespace Cluster.Streams.Protocol;
 
 /// <summary>
-/// A hash table from byte keys to numbers, without an object for each entry. Entries keep the index that they were added with, so undo logs can refer to them.
-/// For one thread at a time.
+/// A hash table from byte keys to numbers, without an object for each entry. Entries keep the index that they were added with, so undo logs
+/// can refer to them. For one thread at a time.
 /// </summary>
 internal sealed class PairTable
 {
@@ -54,7 +54,9 @@ internal sealed class PairTable
         return Add(key, digest);
     }
 
-    /// <summary>Brings the entries of a batch into the cache. The processor waits for these loads together, where look-ups would wait one by one.</summary>
+    /// <summary>
+    /// Brings the entries of a batch into the cache. The processor waits for these loads together, where look-ups would wait one by one.
+    /// </summary>
     public void Prefetch(PairBatch batch)
     {
         Span<ulong> digests = stackalloc ulong[batch.Count];
@@ -105,7 +107,8 @@ internal sealed class PairTable
     private static ulong DigestOf(ReadOnlySpan<byte> key) => key.Length switch
     {
         > sizeof(ulong) => KeyGroups.Hash(key),
-        >= sizeof(uint) => ((ulong)BinaryPrimitives.ReadUInt32BigEndian(key) << 32) | BinaryPrimitives.ReadUInt32BigEndian(key[^sizeof(uint)..]),
+        >= sizeof(uint) =>
+            ((ulong)BinaryPrimitives.ReadUInt32BigEndian(key) << 32) | BinaryPrimitives.ReadUInt32BigEndian(key[^sizeof(uint)..]),
         0 => 0,
         _ => (ulong)((key[0] << 16) | (key[key.Length / 2] << 8) | key[^1]),
     };

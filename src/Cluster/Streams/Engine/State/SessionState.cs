@@ -2,7 +2,9 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Streams.Protocol;
 
-/// <summary>The state of session windows, which grow and merge: for each key its sessions, and for each of these the folded pairs.</summary>
+/// <summary>
+/// The state of session windows, which grow and merge: for each key its sessions, and for each of these the folded pairs.
+/// </summary>
 internal sealed class SessionState : KeyedState
 {
     private readonly IGatheringNode _node;
@@ -10,7 +12,8 @@ internal sealed class SessionState : KeyedState
     private readonly Dictionary<byte[], KeyedPanes> _keys = new(KeyComparer.Instance);
     private readonly Dictionary<byte[], KeyedPanes>.AlternateLookup<ReadOnlySpan<byte>> _lookup;
 
-    // The keys by the ends of their windows. A window may have been undone or have grown since: whoever closes windows looks at the key itself.
+    // The keys by the ends of their windows. A window may have been undone or have grown since: whoever closes windows looks at the key
+    // itself.
     private readonly SortedDictionary<long, List<byte[]>> _ends = [];
     private Dictionary<byte[], KeyedPanes?> _sealed = [];
     private Dictionary<byte[], KeyedPanes?> _old = new(KeyComparer.Instance);
@@ -96,7 +99,8 @@ internal sealed class SessionState : KeyedState
         {
             foreach (var (name, old) in _old)
             {
-                // A key that is gone is written without windows, and with its group: only who has the group takes it out. One that came and went within the epoch was never written.
+                // A key that is gone is written without windows, and with its group: only who has the group takes it out. One that came and
+                // went within the epoch was never written.
                 if ((_keys.GetValueOrDefault(name) ?? (old is null ? null : new KeyedPanes(old.Group))) is { } panes)
                 {
                     Write(to, name, panes);

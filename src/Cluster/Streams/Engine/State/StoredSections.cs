@@ -2,7 +2,10 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Streams.Protocol;
 
-/// <summary>The documents of a stream: sections of bytes, each under the slot of its operator or sink. Slots outlive upgrades, so a new build reads the old one's documents.</summary>
+/// <summary>
+/// The documents of a stream: sections of bytes, each under the slot of its operator or sink. Slots outlive upgrades, so a new build reads
+/// the old one's documents.
+/// </summary>
 internal static class StoredSections
 {
     public static byte[] Write(IEnumerable<(int Slot, byte[] Bytes)> sections)

@@ -9,7 +9,8 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
 {
     private readonly PairTable _pairs = new();
 
-    // A running group with aggregates has several pairs, which are chained: the group has its last pair's index plus one, and each pair that of the one before.
+    // A running group with aggregates has several pairs, which are chained: the group has its last pair's index plus one, and each pair
+    // that of the one before.
     private readonly PairTable? _groups = window.IsForever && !node.Sums ? new() : null;
     private readonly List<int> _earlier = [];
     private UndoLog _open = new();
@@ -136,8 +137,11 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
     }
 
     /// <summary>Where much has changed, a walk through the table is faster than the jumps of the undo log.</summary>
-    private int[] Changed() => (_open.Old.Count > Count / 8 ? Enumerable.Range(0, _open.Count).Where(index => _pairs.StampOf(index) == _stamp) : _open.Old.Select(old => old.Index))
-        .Concat(Enumerable.Range(_open.Count, Count - _open.Count)).ToArray();
+    private int[] Changed() =>
+        (_open.Old.Count > Count / 8
+            ? Enumerable.Range(0, _open.Count).Where(index => _pairs.StampOf(index) == _stamp)
+            : _open.Old.Select(old => old.Index))
+            .Concat(Enumerable.Range(_open.Count, Count - _open.Count)).ToArray();
 
     /// <summary>True at the first call for an entry in an epoch.</summary>
     private bool Mark(PairTable table, int index)

@@ -41,7 +41,8 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
         }
     }
 
-    public override void Load(byte[] stored, Func<int, bool> isOwn, long watermark) => InBatches(stored, isOwn, watermark, (window, batch) => window.Load(batch));
+    public override void Load(byte[] stored, Func<int, bool> isOwn, long watermark) =>
+        InBatches(stored, isOwn, watermark, (window, batch) => window.Load(batch));
 
     /// <summary>Returns all pairs as of an epoch that the state can go back to, or as they are now.</summary>
     public byte[] Snapshot(long? epoch)
