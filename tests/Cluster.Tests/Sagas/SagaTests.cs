@@ -116,6 +116,18 @@ public sealed partial class SagaTests(SagaCluster cluster) : IClassFixture<SagaC
     }
 
     [Fact]
+    public async Task Step_ThatChangesAValueInPlaceAndRefuses_LeavesTheRegisterAsItWas()
+    {
+        var (id, _) = New();
+        var basket = BasketSaga.Basket(cluster.Client, id);
+        await basket.WriteAsync(new Guarded<List<string>> { Value = ["apple"] }, cancellationToken: Token);
+        var status = await (await Sagas.StartAsync("basket", id, new Play { Script = id }, Token)).WaitAsync(Token);
+
+        Assert.Equal((SagaState.Compensated, "add: The basket is full."), (status.State, status.Failure));
+        Assert.Equal(["apple"], (await basket.ReadAsync(cancellationToken: Token)).Value!.Value);
+    }
+
+    [Fact]
     public async Task Step_ThatTakesTooLong_IsTriedAgainAndThenUndone()
     {
         var (id, script) = New();

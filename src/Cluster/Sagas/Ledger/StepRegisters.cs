@@ -63,7 +63,22 @@ public static class StepRegisters
 
             SagaStepRefusedException? refusal = null;
             if (verdict == LedgerVerdict.Proceed)
-                (guarded, refusal) = Change(found.Value, guarded, step, change, now);
+            {
+                try
+                {
+                    guarded.Value = change(guarded.Value);
+                }
+                catch (SagaStepRefusedException refused) when (step.Operation == SagaOperation.Run)
+                {
+                    // The function may have changed the value in place before it refused, so the value is read again. If the register has
+                    // changed meanwhile, the compare-and-set fails. Closing the step keeps a late attempt from taking effect.
+                    refusal = refused;
+                    var unchanged = await register.ReadAsync(cancellationToken: cancellationToken).ConfigureAwait(true);
+                    guarded.Value = found.Exists && unchanged.Value is { } stored ? stored.Value : default;
+                    guarded.Ledger.Enter(step.Key, SagaOperation.Compensate, now);
+                }
+            }
+
             var written = await register.CompareAndSetAsync(
                 found.Exists ? found.Version : RegisterVersion.None, guarded, cancellationToken: cancellationToken).ConfigureAwait(true);
             if (written.Succeeded)
@@ -73,24 +88,6 @@ public static class StepRegisters
             }
 
             found = written.Current;
-        }
-    }
-
-    /// <summary>
-    /// The changed value; or, when a step refuses, the value as it was with the step closed, so that no attempt of it takes effect later.
-    /// </summary>
-    private static (Guarded<T> Guarded, SagaStepRefusedException? Refusal) Change<T>(
-        Guarded<T>? found, Guarded<T> entered, SagaStep step, Func<T?, T> change, DateTimeOffset now)
-    {
-        try
-        {
-            entered.Value = change(entered.Value);
-            return (entered, null);
-        }
-        catch (SagaStepRefusedException refusal) when (step.Operation == SagaOperation.Run)
-        {
-            entered.Ledger.Enter(step.Key, SagaOperation.Compensate, now);
-            return (new Guarded<T> { Value = found is null ? default : found.Value, Ledger = entered.Ledger }, refusal);
         }
     }
 }
