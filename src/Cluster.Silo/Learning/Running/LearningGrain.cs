@@ -6,7 +6,7 @@ namespace Cluster.Learning.Running;
 [GrainType("learning")]
 internal sealed class LearningGrain(LearningServices services) : Grain, ILearningGrain, IDisposable
 {
-    /// <summary>Callers ask every second; one that is silent for this long has ended or lost interest.</summary>
+    /// <summary>Callers ask twice a second; one that is silent for this long has ended or lost interest.</summary>
     private static readonly TimeSpan Abandoned = TimeSpan.FromSeconds(30);
 
     /// <summary>For how long a repeated call, which may be on its way, still finds the answer instead of starting the task again.</summary>
