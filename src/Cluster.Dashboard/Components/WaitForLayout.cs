@@ -76,7 +76,8 @@ internal sealed class WaitForLayout
             var (x1, y1, x2, y2) = (fromX, fromY + (NodeHeight * .8), toX + NodeWidth, toY + (NodeHeight * .8));
             var bend = (x1 - x2) / 2;
             return (
-                Invariant(
+                string.Create(
+                    System.Globalization.CultureInfo.InvariantCulture,
                     $"M{x1:0.#} {y1:0.#} C{x1 - bend:0.#} {y1 + spread + 14:0.#} {x2 + bend:0.#} {y2 + spread + 14:0.#} "
                     + $"{x2 + 3:0.#} {y2:0.#}"),
                 (x1 + x2) / 2,
@@ -85,7 +86,8 @@ internal sealed class WaitForLayout
 
         var side = fromX + NodeWidth;
         return (
-            Invariant(
+            string.Create(
+                System.Globalization.CultureInfo.InvariantCulture,
                 $"M{side:0.#} {fromY + (NodeHeight / 2.0):0.#} C{side + 60 + spread:0.#} {fromY:0.#} {side + 60 + spread:0.#} {toY:0.#} "
                 + $"{side + 3:0.#} {toY + (NodeHeight / 2.0):0.#}"),
             side + 48 + spread,

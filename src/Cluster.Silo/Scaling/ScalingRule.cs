@@ -96,7 +96,8 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
 
         if (at - _calmSince < Patience)
         {
-            return Advise(Text(
+            return Advise(string.Create(
+                CultureInfo.InvariantCulture,
                 $"{_active - 1} silos would do since {(at - _calmSince).TotalMinutes:0} min; "
                 + $"after {Patience.TotalMinutes:0} min one may go."));
         }

@@ -46,7 +46,8 @@ internal static class LevelAdvisor
         else if (!isPromised && target.Confidence >= 1)
             problems.Add("it promises no staleness, and nothing observed makes it one");
         else if (fresh < target.Confidence)
-            problems.Add(Invariant(
+            problems.Add(string.Create(
+                CultureInfo.InvariantCulture,
                 $"{fresh:P2} of weaker writes had spread after {target.MaxStaleness.TotalMilliseconds:0.###} ms, and "
                 + $"{target.Confidence:P2} are wanted"));
         Judge("reads", target.ReadLatency, readLatency, reads, target, problems);
@@ -65,11 +66,13 @@ internal static class LevelAdvisor
         if (latency is null)
             problems.Add(Invariant($"only {Count(use)} {what} were seen, and {Enough} are needed to judge"));
         else if (latency == TimeSpan.MaxValue)
-            problems.Add(Invariant(
+            problems.Add(string.Create(
+                CultureInfo.InvariantCulture,
                 $"{use!.Failed} of {Count(use)} {what} failed, and {target.LatencyConfidence:P1} are to end within "
                 + $"{wanted.Value.TotalMilliseconds:0.###} ms"));
         else if (latency > wanted)
-            problems.Add(Invariant(
+            problems.Add(string.Create(
+                CultureInfo.InvariantCulture,
                 $"{target.LatencyConfidence:P1} of {what} took up to {latency.Value.TotalMilliseconds:0.###} ms, and "
                 + $"{wanted.Value.TotalMilliseconds:0.###} ms are wanted"));
     }
