@@ -15,10 +15,9 @@ public sealed class LayoutTests
     ];
 
     [Fact]
-    public void Folders_HoldAtMost25SourceFiles() => Assert.Empty(
-        Files.Where(file => Path.GetExtension(file) is ".cs" or ".razor")
-            .CountBy(file => Relative(Path.GetDirectoryName(file)!))
-            .Where(folder => folder.Value > MaxFiles));
+    public void Folders_HoldAtMost25SourceFiles() => Assert.DoesNotContain(
+        Files.Where(file => Path.GetExtension(file) is ".cs" or ".razor").CountBy(file => Relative(Path.GetDirectoryName(file)!)),
+        folder => folder.Value > MaxFiles);
 
     // The programs of the releases are kept exactly as they were written.
     [Fact]

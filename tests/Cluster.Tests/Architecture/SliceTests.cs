@@ -9,7 +9,7 @@ public sealed class SliceTests
 {
     private static readonly string[] Slices = ["Data", "Locks", "Registers", "Transactions", "Sagas", "Learning", "Sql", "Streams"];
 
-    private static readonly string[] Foundation = ["Health", "Membership", "Messaging", "Placement", "Security", "Storage"];
+    private static readonly string[] Foundation = ["Health", "Membership", "Messaging", "Placement", "Storage"];
 
     // What batch jobs, SQL, streams and training share.
     private static readonly string[] DataHelpers = ["Compute", "Files"];
@@ -21,6 +21,8 @@ public sealed class SliceTests
         ("Transactions", "Sagas"),
         ("Streams", "Data"), // A stream's operators are those of pipelines over files.
         ("Streams", "Registers"), ("Streams", "Transactions"), ("Streams", "Sql"), // Its sources and sinks.
+        ("Files", "Data"), // The options and exceptions of file readers are public types of Cluster.Data.
+        ("Files", "Registers"), ("Files", "Sql"), // ProtectedPaths keeps users' work out of their folders.
         .. new[] { "Data", "Sql", "Streams", "Learning" }.SelectMany(slice => DataHelpers.Select(helper => (slice, helper))),
     ];
 
