@@ -5,6 +5,7 @@ using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Orleans.Configuration;
 
 namespace Cluster.Testing;
 
@@ -155,6 +156,9 @@ public sealed class LocalCluster : IAsyncDisposable
     private void ConfigureSilo(HostApplicationBuilder builder) => builder.UseOrleans(silo =>
     {
         silo.AddCluster();
+
+        // Orleans forces full garbage collections when a silo starts, and each would scan the million-entry caches of all other silos.
+        silo.Configure<GrainDirectoryOptions>(directory => directory.CacheSize = 10_000);
         _options.ConfigureSilo?.Invoke(silo);
     });
 

@@ -11,7 +11,7 @@ public sealed class ProgramTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-apphost-program-").FullName;
 
-    [Fact]
+    [LongFact]
     public async Task Published_Manifest_HasSilosDashboardAndStorage()
     {
         var file = Path.Combine(_folder, "manifest.json");
@@ -43,7 +43,7 @@ public sealed class ProgramTests : IDisposable
         static string? Of(JsonElement settings, string name) => settings.TryGetProperty(name, out var value) ? value.GetString() : null;
     }
 
-    [Fact]
+    [LongFact]
     public async Task Port_TakenByAnother_IsRefusedWithTheRemedy_AndTheDataFolderIsWhereOneStands()
     {
         using var other = new TcpListener(IPAddress.Loopback, 0);

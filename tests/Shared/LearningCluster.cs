@@ -33,7 +33,7 @@ internal sealed class LearningCluster : IAsyncDisposable
         var builder = new InProcessTestClusterBuilder(silos);
         builder.ConfigureSilo((_, silo) =>
         {
-            silo.AddMemoryGrainStorage("Default");
+            silo.WithSmallCaches().AddMemoryGrainStorage("Default");
             silo.AddClusterLearning(options => options.BlockBytes = 32 << 10);
             silo.AddOnnxModels();
             configure?.Invoke(silo);

@@ -28,7 +28,7 @@ public sealed class BackupEdgeTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [LongFact]
     public async Task Restore_FarBeyondTheQuota_IsRefused_AndOneOfAFullSiloIsOrdered()
     {
         await using var cluster = await RestartingCluster.StartAsync(1, new() { ["Cluster:Registers:QuotaBytes"] = $"{1 << 20}" });

@@ -17,7 +17,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
 
     public ValueTask DisposeAsync() => _appHost.DisposeAsync();
 
-    [Fact]
+    [LongFact]
     public async Task Run_OfACommand_GivesItTheLockAndReturnsItsExitCode()
     {
         SkipWithoutShell();
@@ -34,7 +34,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         Assert.True(next.FencingToken > long.Parse(seen[1]));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Run_WhileItsCommandRuns_ExcludesOthers()
     {
         SkipWithoutShell();
@@ -51,7 +51,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         Assert.Equal(0, (await running).ExitCode);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Run_Shared_RunsBesideAnotherReaderAndExcludesWriters()
     {
         SkipWithoutShell();
@@ -64,7 +64,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         Assert.Equal(ExitCode.LockTimeout, alone.ExitCode);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Run_WithLimit_TakesPermitsOfASemaphore()
     {
         SkipWithoutShell();
@@ -80,7 +80,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         Assert.Contains("limit", other.Error);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Run_WhoseLockIsBroken_EndsItsCommandWithSigterm()
     {
         SkipWithoutShell();
@@ -98,7 +98,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         Assert.True(File.Exists(InFolder("told")));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Run_WhoseCommandDoesNotHearOfTheLoss_KillsItWithWhatItStarted()
     {
         SkipWithoutShell();
@@ -117,7 +117,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
             () => !Directory.Exists($"/proc/{child}") || File.ReadAllText($"/proc/{child}/stat").Contains(") Z", StringComparison.Ordinal));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("no-such-command-anywhere", ExitCode.CommandNotFound)]
     [InlineData("./plain", ExitCode.CommandNotRunnable)]
     public async Task Run_OfWhatCannotBeRun_LetsGoOfTheLock(string command, int exitCode)
@@ -134,7 +134,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         Assert.NotNull(next);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Run_CancelledWhileItWaits_StartsNothingAndLeavesTheQueue()
     {
         await using var held = await cluster.NewClient().AcquireAsync("waited", Token);
@@ -151,7 +151,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         await WaitersAsync("waited", 0);
     }
 
-    [Fact]
+    [LongFact]
     public async Task List_OfLocksInUse_ShowsHoldersAndWaiters()
     {
         var (holder, waiter) = (cluster.NewClient(), cluster.NewClient());
@@ -180,7 +180,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Show_OfALock_ShowsItsHolderAndQueue()
     {
         var (holder, waiter) = (cluster.NewClient(), cluster.NewClient());
@@ -200,7 +200,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Show_OfALockThatNobodyUses_SaysSo()
     {
         var plain = await RunAsync("lock", "show", "unheard-of");
@@ -212,7 +212,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         Assert.Equal(0, json.Document.GetProperty("holders").GetArrayLength());
     }
 
-    [Fact]
+    [LongFact]
     public async Task Break_OfAHeldLock_PutsItsHolderOutAndIsInTheAuditTrail()
     {
         var held = await cluster.NewClient().AcquireAsync("audited", Token);
@@ -230,7 +230,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         Assert.Contains("the worker [hangs]", plain.Output);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("y", ExitCode.Ok)]
     [InlineData("no", ExitCode.Cancelled)]
     [InlineData("", ExitCode.Cancelled)]
@@ -261,7 +261,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
             Assert.True(held.IsHeld);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Break_WhereNobodyCanBeAsked_NeedsYes()
     {
         await using var held = await cluster.NewClient().AcquireAsync("unasked", Token);
@@ -273,7 +273,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         Assert.True(held.IsHeld);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Break_OfALockThatNobodyHolds_IsExitCode1()
     {
         var run = await RunAsync("lock", "break", "free", "--reason", "a test", "--yes", "--json");

@@ -17,7 +17,7 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
 
     public ValueTask DisposeAsync() => _appHost.DisposeAsync();
 
-    [Fact]
+    [LongFact]
     public async Task Start_ThenShowListAndWatch_TellOfIt()
     {
         var start = await RunAsync("saga", "start", "scripted", "cli-1", "--state", """{"script":"cli-1"}""", "--wait");
@@ -36,7 +36,7 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
         Assert.Contains("impatient", kinds.Output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task StuckCompensation_IsListedForAttention_AndSkippedWithAReason()
     {
         Script.Of("cli-2").On("pivot", _ => throw new SagaStepRefusedException("No money."))
@@ -58,7 +58,7 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
         Assert.Equal(ExitCode.Failed, (await RunAsync("saga", "cancel", "cli-2", "--reason", "too late")).ExitCode);
     }
 
-    [Fact]
+    [LongFact]
     public async Task ListAndHistory_OfASagaWithBracketsInItsError_ShowItAsItIs_AndFilterWhatIsAsked()
     {
         Script.Of("cli-7").On("one", _ => throw new SagaStepRefusedException("[red]No[/] seat [3]."));
@@ -86,7 +86,7 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
         Assert.Contains("--since yesterday is not valid. Use an age", wrong.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task State_FromAFile_IsWhatTheSagaStartsWith()
     {
         File.WriteAllText(Path.Combine(_appHost.Folder, "state.json"), """{"script":"cli-5"}""");
@@ -103,7 +103,7 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
             StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Text_ThatBeginsWithAt_IsStoredAsItIs()
     {
         File.WriteAllText(Path.Combine(_appHost.Folder, "alice"), "a file's content");
@@ -114,7 +114,7 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
         Assert.Equal("@alice", (await RunAsync("register", "get", "cli/owner")).Output.TrimEnd());
     }
 
-    [Fact]
+    [LongFact]
     public async Task SagaThatWaits_ShowsWhatFor_TakesASignal_AndIsTerminated()
     {
         var waiting = RunAsync("saga", "start", "waiting", "cli-waits", "--wait");
@@ -137,7 +137,7 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
         Assert.Contains("it is terminated", late.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task WhatIsWrong_IsSaid()
     {
         var unknown = await RunAsync("saga", "show", "cli-nobody");

@@ -20,7 +20,7 @@ public sealed class TransactionCommandTests(RegisterCluster cluster) : IClassFix
 
     public ValueTask DisposeAsync() => _appHost.DisposeAsync();
 
-    [Fact]
+    [LongFact]
     public async Task ListShowResolve_OfACommittedTransaction_TellWhatHappened()
     {
         var name = await cluster.Client.Transactions.RunAsync(
@@ -55,7 +55,7 @@ public sealed class TransactionCommandTests(RegisterCluster cluster) : IClassFix
         Assert.Contains("committed", resolve.Output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task List_OfOneThatTouchedRegistersAlone_NamesThem_AndIsFoundByThem()
     {
         var (from, to) = (cluster.Client.Registers.Get<int>("cli/[from]"), cluster.Client.Registers.Get<int>("cli/[to]"));
@@ -77,7 +77,7 @@ public sealed class TransactionCommandTests(RegisterCluster cluster) : IClassFix
         Assert.Contains("remember no such transaction", none.Output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Resolve_OfOneThatStillRuns_SaysThatNothingIsToBeDone()
     {
         var (isHeld, letGo) = (new TaskCompletionSource<string>(), new TaskCompletionSource());
@@ -98,7 +98,7 @@ public sealed class TransactionCommandTests(RegisterCluster cluster) : IClassFix
         Assert.Contains("still running", resolve.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Commands_OfATransactionThatNobodyRemembers_SaySo()
     {
         var show = await RunAsync("tx", "show", "none");

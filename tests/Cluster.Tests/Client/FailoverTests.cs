@@ -31,11 +31,11 @@ public sealed class FailoverTests : IAsyncLifetime
         return _cluster.DisposeAsync();
     }
 
-    [Fact]
+    [LongFact]
     public async Task IdempotentCall_WhoseFirstAttemptsAreLost_IsRepeatedUntilOneAnswers() =>
         Assert.True(await NewGrain.ReadAsync(answerFrom: 3) >= 3);
 
-    [Fact]
+    [LongFact]
     public async Task IdempotentCall_ThatAnswersInTime_IsSentOnce()
     {
         var grain = _patient.Grains.GetGrain<IFlaky>("in time");
@@ -45,12 +45,12 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.Equal(1, await grain.CountAsync());
     }
 
-    [Fact]
+    [LongFact]
     public async Task IdempotentCall_ThatIsSlow_IsAnsweredThoughEarlierAttemptsStillRun() =>
         // Were an attempt given up for the next one, no two of them would ever be there at once.
         Assert.Equal(4, await NewGrain.MeetAsync(calls: 4));
 
-    [Fact]
+    [LongFact]
     public async Task IdempotentCall_ThatNothingAnswers_EndsWithItsOutcomeUnknown()
     {
         var grain = NewGrain;
@@ -60,7 +60,7 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.True(await grain.CountAsync() > 1);
     }
 
-    [Fact]
+    [LongFact]
     public async Task IdempotentCall_ThatTheGrainFails_IsNotRepeated()
     {
         var grain = _patient.Grains.GetGrain<IFlaky>("failing");
@@ -71,7 +71,7 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.Equal(1, await grain.CountAsync());
     }
 
-    [Fact]
+    [LongFact]
     public async Task IdempotentCall_ThatIsCancelled_EndsWithTheCancellation()
     {
         using var cancellation = new CancellationTokenSource(TimeSpan.FromMilliseconds(300));
@@ -79,7 +79,7 @@ public sealed class FailoverTests : IAsyncLifetime
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => NewGrain.WaitAsync(cancellation.Token));
     }
 
-    [Fact]
+    [LongFact]
     public async Task OtherCall_ThatNothingAnswers_IsSentOnceAndEndsWithItsOutcomeUnknown()
     {
         var grain = NewGrain;
@@ -91,7 +91,7 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.Equal(1, await grain.CountAsync());
     }
 
-    [Fact]
+    [LongFact]
     public async Task Call_WithADeadlineOfItsOwn_EndsByIt()
     {
         var failure = await Assert.ThrowsAsync<OutcomeUnknownException>(() => NewGrain.AddInHalfASecondAsync(answerFrom: int.MaxValue));
@@ -99,7 +99,7 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.Contains("00:00:00.5", failure.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Call_WithNoSiloLeft_EndsAsUnreachable()
     {
         var grain = NewGrain;
@@ -113,7 +113,7 @@ public sealed class FailoverTests : IAsyncLifetime
         await Assert.ThrowsAsync<ClusterUnreachableException>(grain.CountAsync);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Call_AfterTheOnlySiloCameBackElsewhere_IsAnswered()
     {
         var grain = NewGrain;

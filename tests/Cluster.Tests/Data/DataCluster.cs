@@ -28,7 +28,7 @@ public sealed class DataCluster : IAsyncLifetime
         var builder = new InProcessTestClusterBuilder(silos);
         builder.ConfigureSilo((_, silo) =>
         {
-            silo.AddMemoryGrainStorage("Default");
+            silo.WithSmallCaches().AddMemoryGrainStorage("Default");
             silo.AddClusterData(options =>
             {
                 options.Workers = 2;

@@ -7,7 +7,7 @@ namespace Cluster.Tests.Data;
 
 public sealed class JobBreakdownTests
 {
-    [Fact]
+    [LongFact]
     public async Task Job_WhoseDriversBreakOff_FailsInTheEnd_SayingWhy()
     {
         var builder = new InProcessTestClusterBuilder(1);

@@ -44,7 +44,7 @@ public sealed class JobRowTests : IAsyncLifetime
         _folder.Dispose();
     }
 
-    [Fact]
+    [LongFact]
     public async Task Jobs_ThatAreForgotten_LeaveNoRows()
     {
         for (var i = 0; i < Remembered + 3; i++)
@@ -57,7 +57,7 @@ public sealed class JobRowTests : IAsyncLifetime
         Assert.Empty(Owners("job-progress").Except(Owners("job")));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Job_WhoseIdFormat1TookForAnothers_IsAJobOfItsOwn()
     {
         await CountAsync("42", "one");
@@ -69,7 +69,7 @@ public sealed class JobRowTests : IAsyncLifetime
         Assert.Equal(2, (await _data.Get("042").WaitAsync(cancellationToken: Ended)).Total);
     }
 
-    [Fact]
+    [LongFact]
     public async Task JobsOfFormat1_ThatAreForgotten_LeaveNoRows()
     {
         await CountAsync("42", "one");

@@ -18,7 +18,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public Task Read_BeyondTheFolders_IsRefusedForEveryKindOfWork()
     {
         (string Name, string Reason)[] cases =
@@ -40,7 +40,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         return Task.WhenAll(cases.Select(path => AssertUnreadableAsync(silos.Limited, silos.In(path.Name), path.Reason)));
     }
 
-    [Fact]
+    [LongFact]
     public Task Read_OfTheSilosOwnFiles_IsRefusedWithNothingSet()
     {
         string[] cases =
@@ -58,7 +58,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         return Task.WhenAll(cases.Select(name => AssertUnreadableAsync(silos.Unlimited, silos.In(name), Own)));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(true, "open/*.csv", 2)]
     [InlineData(true, "open/sub", 1)]
     [InlineData(true, "open/data/own.csv", 1)]
@@ -75,7 +75,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         Assert.Equal([rows], await cluster.Sql.QueryAsync<long>(SqlQuery.FromText($"SELECT count(*) FROM '{path}'"), Token));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("FROM read_text('.clu' || 'ster/x.csv')")]
     [InlineData("FROM read_blob(['a.csv', 'own/x.csv'])")]
     [InlineData("FROM read_text('own/../.cluster/x.csv')")]
@@ -95,7 +95,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         Assert.Contains(Own, (await Assert.ThrowsAsync<SqlFailedException>(() => silos.Unlimited.Sql.QueryAsync(query, Token))).Message);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("free/.cluster/x.csv")]
     [InlineData("free/none.json")]
     public async Task Query_ThatMakesUpAnErrorAboutAFile_DoesNotGetItsLinesCounted(string name)
@@ -107,7 +107,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         Assert.EndsWith("record 99: made up", failure);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Query_OfAFileThatAppearsBesideTheDataFolder_ReadsItUnlessItIsALinkIntoIt()
     {
         var query = SqlQuery.FromText($"SELECT content FROM read_text('{silos.In("free/late*.txt")}')");
@@ -121,7 +121,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         Assert.Contains(Own, (await Assert.ThrowsAsync<SqlFailedException>(() => silos.Unlimited.Sql.QueryAsync(query, Token))).Message);
     }
 
-    [Fact]
+    [LongFact]
     public Task Write_BeyondTheWritableFolders_IsRefusedForEveryKindOfWork()
     {
         (string Name, string Reason)[] cases =
@@ -136,7 +136,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         return Task.WhenAll(cases.Select(path => AssertUnwritableAsync(path.Name, path.Reason)));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Write_InAWritableFolder_Works()
     {
         var (input, counts, lines) = (silos.In("open/a.csv"), silos.In("open/data/counts.tsv"), silos.In("open/out/lines.txt"));
@@ -149,7 +149,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         await stream.StopAsync(Token);
     }
 
-    [Fact]
+    [LongFact]
     public void CheckWrite_WithoutWritableFolders_KeepsToTheFoldersForReading()
     {
         var guard = new FileGuard(new ClusterFilesOptions { Folders = { silos.In("open") } }, []);
@@ -158,7 +158,7 @@ public sealed class FileGuardTests(GuardedSilos silos) : IClassFixture<GuardedSi
         Assert.Contains(Outside, Assert.Throws<ResultException>(() => guard.CheckWrite(silos.In("outside/new.txt"))).Message);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(true, "stores.json", true)]
     [InlineData(true, "logs/apphost.log", true)]
     [InlineData(true, "jobs/a/Job.dll", true)]

@@ -30,7 +30,7 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [LongTheory]
     [InlineData("10||9|100", "id,v\n1,10\n2,-\n3,9\n4,100\n")]
     [InlineData("1.5||||||", "id,v\n1,1.5\n2,#DIV/0!\n3,?\n4,\\N\n5,n/a\n6,null\n7,#N/A\n")]
     [InlineData("0.12|0.075|0", "id,v\n1,12%\n2,7.5%\n3,0\n")]
@@ -48,7 +48,7 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
     [InlineData("1.5|", "a.jsonl: {\"id\":1,\"v\":1.5}\n{\"v\":null,\"id\":2}\n")]
     public Task Numbers_AreTheSame(string values, params string[] files) => AgreeAsync<NumberRow>(values, files);
 
-    [Theory]
+    [LongTheory]
     [InlineData("2024-01-15 00:00||", "id,v\n1,2024-01-15\n2,-\n3,#N/A\n")]
     [InlineData("2024-02-01 00:00|2024-01-15 00:00", "id,v\n1,01/02/2024\n2,15/01/2024\n")]
     [InlineData("2024-01-02 15:04|2024-01-15 00:00", "id,v\n1,1/2/2024 3:04 PM\n2,1/15/2024\n")]
@@ -57,7 +57,7 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
     [InlineData("2024-06-01 08:00|2024-06-01 09:00", "id,v\n1,2024-06-01T10:00:00+02:00\n2,2024-06-01T09:00:00Z\n")]
     public Task Dates_AreTheSame(string values, params string[] files) => AgreeAsync<DateRow>(values, files);
 
-    [Theory]
+    [LongTheory]
     [InlineData("'007'|'12'", "id,v\n1,007\n2,12\n")]
     [InlineData("'89490200001234567891'|'89490200001234567892'", "id,v\n1,89490200001234567891\n2,89490200001234567892\n")]
     [InlineData("'1,2'|'10,12'", "id,v\n1,\"1,2\"\n2,\"10,12\"\n")]
@@ -65,7 +65,7 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
     [InlineData("'192.168.100.200'|'192.168.100.201'", "id;v\n1;192.168.100.200\n2;192.168.100.201\n")]
     public Task Texts_AreTheSame(string values, params string[] files) => AgreeAsync<TextRow>(values, files);
 
-    [Theory]
+    [LongTheory]
     [InlineData("id,v,name\n1,2,tea\n2,1,234,jam\n3,4,salt\n", 3)]
     [InlineData("id,v,name\n1,1,234,tea\n2,2,345,jam\n", 2)]
     [InlineData("id,v,name\n1,2,tea\n2,3,jam\nas of May\n", 4)]
@@ -74,18 +74,18 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
     public async Task File_WithoutOneMeaning_IsRefused(string text, int line) =>
         Assert.All(await ReadAsync<NumberRow>([text]), answer => AssertNames(answer.Error, line, answer));
 
-    [Fact]
+    [LongFact]
     public async Task Dates_InAnUnknownOrder_AreRefused() =>
         Assert.All(await ReadAsync<DateRow>(["id,v\n1,01/02/2024\n2,03/04/2024\n"]), answer => AssertNames(answer.Error, 2, answer));
 
     // A stream waits for the rest of the value.
-    [Fact]
+    [LongFact]
     public async Task Quote_ThatIsNotClosed_IsRefused() => Assert.All(
         await ReadAsync<TextRow>(["id,v\n1,ok\n2,\"big sale\n3,next\n"], withStream: false),
         answer => AssertNames(answer.Error, 3, answer));
 
     // A reader with a typed property fails; one that finds the types itself may read text, and warns.
-    [Theory]
+    [LongTheory]
     [InlineData("id,v\n1,$5\n2,€5\n", 3)]
     [InlineData("id,v\n1,12%\n2,12\n", 3)]
     [InlineData("id,v\n1,1\n2,2\n3,about 3\n", 4)]
@@ -93,13 +93,13 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
         Assert.All(await ReadAsync<NumberRow>([text]), answer => AssertNames(answer.Error ?? answer.Warning, line, answer));
 
     // A stream warns in the silo's log.
-    [Fact]
+    [LongFact]
     public async Task RowOfTotals_IsReadWithAWarning() => Assert.All(
         await ReadAsync<NumberRow>(["name,id,v\ntea,1,2\njam,2,3\nTotal,3,5\n"], withStream: false),
         answer => Assert.True(answer.Values == "2|3|5" && answer.Warning?.Contains("row of totals") == true, $"{answer}"));
 
     // A stream gets its types from its properties, as a pipeline does.
-    [Theory]
+    [LongTheory]
     [InlineData("0.4", "0.4")]
     [InlineData("-", "")]
     [InlineData("\"1,000.5\"", "1000.5")]

@@ -32,7 +32,7 @@ public sealed class ExistingApplicationTests : IAsyncLifetime
         _folder.Dispose();
     }
 
-    [Fact]
+    [LongFact]
     public async Task AddCluster_BesideUseOrleansOrUseOrleansClient_UsesTheirClustering()
     {
         ClusterClient[] clients = [await StartSiloAsync(), await StartClientAsync(isFirst: true), await StartClientAsync(isFirst: false)];
@@ -60,7 +60,7 @@ public sealed class ExistingApplicationTests : IAsyncLifetime
         await Task.WhenAll(slow);
     }
 
-    [Fact]
+    [LongFact]
     public async Task ShortResponseTimeout_EndsTheApplicationsCallsAsOrleansDoes_AndOursWithTheirOutcomeUnknown()
     {
         await StartSiloAsync();
@@ -71,7 +71,7 @@ public sealed class ExistingApplicationTests : IAsyncLifetime
             Assert.ThrowsAsync<OutcomeUnknownException>(() => client.Silos.ListAsync(false, Token)));
     }
 
-    [Fact]
+    [LongFact]
     public async Task AddCluster_AfterAClientWithoutClustering_SaysWhatToDo()
     {
         await using var cluster = new EmbeddedCluster();

@@ -25,7 +25,7 @@ public sealed class OrleansTransactionsTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [Fact]
+    [LongFact]
     public async Task TheirsInsideOurs_IsWarnedOfOnce_AndWorksAsItDoesOutside()
     {
         var (from, to) = (Stock("from"), Stock("to"));
@@ -43,7 +43,7 @@ public sealed class OrleansTransactionsTests : IAsyncLifetime
         Assert.Equal((4, 6), (await from.ReadAsync(), await to.ReadAsync()));
     }
 
-    [Fact]
+    [LongFact]
     public async Task OursInsideTheirs_IsWarnedOf()
     {
         await Stock("own").AddInOurTransactionAsync(1);

@@ -50,7 +50,7 @@ public sealed class EmbeddedCluster : IAsyncDisposable
             ["Orleans:Endpoints:GatewayPort"] = $"{ports[1]}",
         }, .. settings ?? []], builder => builder.UseOrleans(silo =>
         {
-            silo.AddCluster();
+            silo.AddCluster().WithSmallCaches();
             configure?.Invoke(silo);
         }));
     }

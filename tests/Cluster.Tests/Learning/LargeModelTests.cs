@@ -20,7 +20,7 @@ public sealed class LargeModelTests(SmallMessageCluster small) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [LongFact]
     public async Task Forest_LargerThanAMessage_IsTrainedUsedSavedAndPublished()
     {
         var table = await Cluster.Learning.ReadAsync(LearningCluster.File("diabetes.csv"), null, Token);
@@ -39,7 +39,7 @@ public sealed class LargeModelTests(SmallMessageCluster small) : IDisposable
         Assert.Equal((await loaded.PredictValuesAsync(table, Token))[0], served.Number);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Forest_LargerThanTheLimit_IsRefusedAfterItsFirstTrees()
     {
         var table = await Cluster.Learning.ReadAsync(LearningCluster.File("diabetes.csv"), null, Token);
@@ -53,7 +53,7 @@ public sealed class LargeModelTests(SmallMessageCluster small) : IDisposable
         Assert.DoesNotContain(steps, step => step.EndsWith(" of 10000", StringComparison.Ordinal));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Journal_StepLargerThanAMessage_ReachesTheNextDriver()
     {
         var silos = small.Cluster.Silos.Silos.Select(silo => silo.ServiceProvider.GetRequiredService<LearningServices>()).ToList();
@@ -70,7 +70,7 @@ public sealed class LargeModelTests(SmallMessageCluster small) : IDisposable
         Assert.Equal(values, ((Trained<FittedImputer>)next.Find(0)!.Step).Model.Values);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Predictions_LargerThanAMessage_AreNotReportedAsSilence()
     {
         var rows = Enumerable.Range(0, SmallMessageCluster.MessageBytes / 6).Select(row => $"{row % 7},{row % 5}");

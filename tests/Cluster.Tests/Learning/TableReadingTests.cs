@@ -16,7 +16,7 @@ public sealed class TableReadingTests(SharedLearningCluster shared) : IDisposabl
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [LongTheory]
     [InlineData("yyyy-MM-dd")]
     [InlineData("dd/MM/yyyy")]
     public async Task Dates_AreDays_SoThatAModelFindsTheTrend(string format)
@@ -33,7 +33,7 @@ public sealed class TableReadingTests(SharedLearningCluster shared) : IDisposabl
         string Format(DateOnly day) => day.ToString(format, CultureInfo.InvariantCulture);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Percentages_AreFractions()
     {
         var table = await ReadAsync("rates.csv", ["rate,y", .. Enumerable.Range(1, 30).Select(rate => $"{rate}%,{2 * rate}")]);
@@ -41,7 +41,7 @@ public sealed class TableReadingTests(SharedLearningCluster shared) : IDisposabl
         Assert.Equal(100, (await PredictAsync(await Linear.FitAsync(table, "y", null, Token), "rate", "0.5"))[0], 6);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("007", "010")]
     [InlineData("9007199254740992", "9007199254740993")]
     public async Task Ids_AsTheTarget_AreClassesAsWritten(string one, string other)
@@ -53,7 +53,7 @@ public sealed class TableReadingTests(SharedLearningCluster shared) : IDisposabl
         Assert.Equal([one, other], model.Report.Classes);
     }
 
-    [Fact]
+    [LongFact]
     public async Task LongIdsAndDates_InParquet_AreReadAsInCsv()
     {
         Order[] orders = [new(9007199254740992, new DateOnly(2025, 1, 1)), new(9007199254740993, new DateOnly(2025, 1, 2))];
@@ -66,7 +66,7 @@ public sealed class TableReadingTests(SharedLearningCluster shared) : IDisposabl
         Assert.Equal(20090, (await PredictAsync(model, "Sku", "9007199254740993"))[0], 6);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("1,2,3+", "1,2")]
     [InlineData("01067,20095,80331", "01067,20095")]
     [InlineData("01067,20095,80331", "1067,20095")]
@@ -81,7 +81,7 @@ public sealed class TableReadingTests(SharedLearningCluster shared) : IDisposabl
         Assert.Contains("has '7' in line 2", await FailureAsync(PredictAsync(model, "kind", "7")));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Numbers_WithLeadingZerosInANewTable_AreNumbers()
     {
         var model = await Linear.FitAsync(await ReadAsync("train.csv", "month,y", "1,10", "2,20", "12,120"), "y", null, Token);
@@ -92,7 +92,7 @@ public sealed class TableReadingTests(SharedLearningCluster shared) : IDisposabl
         Assert.Contains("It has 'May'", await FailureAsync(PredictAsync(model, "month", "May")));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Classes_ThatAreOnlyNumbersInTheTestTable_AreScored()
     {
         var table = await ReadAsync("train.csv", "x,rooms", "1,1", "2,2", "3,3+", "4,4+", "5,many");
@@ -101,7 +101,7 @@ public sealed class TableReadingTests(SharedLearningCluster shared) : IDisposabl
         Assert.Equal(1, (await model.ScoreAsync(await ReadAsync("test.csv", "x,rooms", "1,1", "2,2"), Token)).Score);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Partition_ThatThePathSpellsOut_IsNoColumn()
     {
         Directory.CreateDirectory(_folder.File("seed=1"));

@@ -11,7 +11,7 @@ public sealed class ControlServerTests
 {
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
-    [Theory]
+    [LongTheory]
     [InlineData(null)]
     [InlineData("Bearer wrong")]
     public async Task Request_WithoutTheToken_IsRefused(string? authorization)
@@ -29,7 +29,7 @@ public sealed class ControlServerTests
         Assert.Contains("apphost.json", await DetailOfAsync(answer), StringComparison.Ordinal);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("POST", "silo-9/restart", null, 404, "There is no resource 'silo-9'. There are: redis, pg, grains, silo-1, dashboard.")]
     [InlineData("GET", "silo-9/logs", null, 404, "There is no resource 'silo-9'. There are: redis, pg, grains, silo-1, dashboard.")]
     [InlineData("GET", "silo/logs?tail=-1", null, 400, "tail cannot be -1. Use 0 to 2000; the log file has all lines.")]
@@ -57,7 +57,7 @@ public sealed class ControlServerTests
         Assert.Equal(detail, await DetailOfAsync(answer));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Replicas_WithABodyThatIsNoJson_GetAProblem()
     {
         await using var running = await RunningEngine.PrepareAsync();
@@ -72,7 +72,7 @@ public sealed class ControlServerTests
         Assert.Contains("Send {\"count\": 5}.", await DetailOfAsync(answer), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Watch_WhileAResourceChanges_TellsEachState()
     {
         await using var running = await RunningEngine.PrepareAsync();
@@ -95,7 +95,7 @@ public sealed class ControlServerTests
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task Logs_OfAGroup_AreFollowedAcrossReplicas()
     {
         await using var running = await RunningEngine.StartAsync("--silos", "2");
@@ -121,7 +121,7 @@ public sealed class ControlServerTests
         Assert.Equal(["silo-1", "silo-2"], ended.Order());
     }
 
-    [Fact]
+    [LongFact]
     public async Task Shutdown_OverTheApi_IsAskedOfTheAppHost()
     {
         await using var running = await RunningEngine.StartAsync();

@@ -10,7 +10,7 @@ public sealed class LocalEngineTests
 {
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task Start_ACluster_FollowsItsOrderAndTellsWhatServesIt()
     {
         await using var running = await RunningEngine.StartAsync("--silos", "2", "--no-tour=false");
@@ -27,7 +27,7 @@ public sealed class LocalEngineTests
             name => Assert.True(running.Status(name).StartedAt < running.Status("tour").StartedAt, $"{name} before the tour"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Environment_OfASiloAndOfAClient_IsWhatAspireGives()
     {
         await using var running = await RunningEngine.StartAsync("--drills");
@@ -61,7 +61,7 @@ public sealed class LocalEngineTests
             || k is "ConnectionStrings__grains" or "Orleans__Endpoints__SiloPort");
     }
 
-    [Fact]
+    [LongFact]
     public async Task SiloFile_OfARun_HasAllThatASiloOfAnotherProgramNeeds()
     {
         await using var running = await RunningEngine.PrepareAsync();
@@ -85,7 +85,7 @@ public sealed class LocalEngineTests
         Assert.DoesNotContain(keys.Keys, key => key is "Orleans:Name" or "Orleans:Endpoints:SiloPort" or "Orleans:Endpoints:GatewayPort");
     }
 
-    [Fact]
+    [LongFact]
     public async Task SagaAssemblies_ThatTheUserNames_StayBesideThatOfTheTour()
     {
         await using var running = await RunningEngine.PrepareAsync("--Cluster:Sagas:Assemblies:0", "Mine.dll");
@@ -97,7 +97,7 @@ public sealed class LocalEngineTests
         Assert.EndsWith("Trips.dll", keys["Cluster:Sagas:Assemblies:1"], StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     [UnsupportedOSPlatform("windows")]
     public async Task Files_OfARun_AreForTheOwnerOnlyAndGoneAfterIt()
     {
@@ -120,7 +120,7 @@ public sealed class LocalEngineTests
         Assert.False(File.Exists(control) || File.Exists(client) || File.Exists(silo));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Open_AFolderThatAnotherHolds_IsRefused()
     {
         await using var running = await RunningEngine.PrepareAsync();
@@ -133,7 +133,7 @@ public sealed class LocalEngineTests
             StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Port_ThatIsTaken_IsRefusedWithTheRemedy()
     {
         await using var running = await RunningEngine.PrepareAsync();
@@ -144,7 +144,7 @@ public sealed class LocalEngineTests
         Assert.Equal($"Port {port} is in use by another program. Stop that program, or choose another port with --port.", thrown.Message);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Scale_UpAndDown_KeepsTheNamesOfTheLowest()
     {
         await using var running = await RunningEngine.StartAsync("--silos", "2");
@@ -164,7 +164,7 @@ public sealed class LocalEngineTests
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task Health_OfASilo_IsShownWithItsReason()
     {
         await using var running = await RunningEngine.StartAsync();
@@ -180,7 +180,7 @@ public sealed class LocalEngineTests
             "it is degraded, and serves");
     }
 
-    [Fact]
+    [LongFact]
     public async Task Death_OfASilo_StartsItAgainAtTheSameAddress()
     {
         await using var running = await RunningEngine.StartAsync();
@@ -194,7 +194,7 @@ public sealed class LocalEngineTests
         Assert.NotEqual(before.ProcessId, running.Status("silo-1").ProcessId);
     }
 
-    [Fact]
+    [LongFact]
     public async Task StopStartRestart_OverTheControlApi_DoWhatTheySay()
     {
         await using var running = await RunningEngine.StartAsync();

@@ -172,7 +172,7 @@ public sealed class SupervisorTests : IAsyncDisposable
         await LoggedAsync("drained");
     }
 
-    [Fact]
+    [LongFact]
     public async Task Stop_AProcessThatDoesNotListen_KillsItAfterTheTimeout()
     {
         var supervisor = Supervise(new ScriptDriver("trap '' TERM; echo up; while :; do sleep 0.05; done"));

@@ -11,7 +11,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Theory]
+    [LongTheory]
     [InlineData(2)]
     [InlineData(5)]
     public async Task OwnersInACircle_OverShardsAndClients_OneIsRefused_AndTheOthersGetOn(int count)
@@ -56,7 +56,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
     }
 
     /// <summary>A program that knows only DistributedLock catches the exception of that library.</summary>
-    [Fact]
+    [LongFact]
     public async Task Deadlock_ThroughTheInterfacesOfDistributedLock_IsTheirException()
     {
         var client = cluster.NewClient();
@@ -77,7 +77,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
     }
 
     /// <summary>A grain may block its thread, and its caller learns of the deadlock.</summary>
-    [Fact]
+    [LongFact]
     public async Task Deadlock_InAGrainThatBlocks_IsTheExceptionThatItsCallerGets()
     {
         var grain = cluster.Cluster.Client.GetGrain<ILockingGrain>("blocks");
@@ -86,7 +86,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
         Assert.Contains("blocks", refused.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task OwnerThatAsksForWhatItHolds_WithoutReentrancy_IsRefused()
     {
         var client = cluster.NewClient();
@@ -100,7 +100,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
         Assert.True(held.IsHeld);
     }
 
-    [Fact]
+    [LongFact]
     public async Task UpgradeInACircle_IsRefused_AndTheLockStaysHeldAsBefore()
     {
         var (a, b) = (cluster.NewClient(), cluster.NewClient());
@@ -135,7 +135,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
         Assert.IsType<DeadlockException>(Assert.Single(ends, e => e is not null));
     }
 
-    [Fact]
+    [LongFact]
     public async Task SemaphoreAndLockInACircle_IsFound()
     {
         var (a, b) = (cluster.NewClient(), cluster.NewClient());
@@ -159,7 +159,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
         Assert.IsType<DeadlockException>(Assert.Single(ends, e => e is not null));
     }
 
-    [Fact]
+    [LongFact]
     public async Task OwnersThatTakeLocksInOneOrder_AreNeverRefused()
     {
         ClusterLocks[] clients = [cluster.NewClient(), cluster.NewClient(), cluster.NewClient()];
@@ -178,7 +178,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
         })).WaitAsync(LockCluster.Patience, Token);
     }
 
-    [Fact]
+    [LongFact]
     public async Task WaitsAsync_ShowsWhoWaitsForWhom_WithOwners()
     {
         var (a, b, c) = (cluster.NewClient(), cluster.NewClient(), cluster.NewClient());

@@ -26,7 +26,7 @@ public sealed class LeaseClockTests(LockCluster cluster) : IClassFixture<LockClu
     /// <summary>
     /// To the processes in this time namespace the machine has been up for a day longer than its monotonic clock has run.
     /// </summary>
-    [Fact]
+    [LongFact]
     public async Task Timestamp_OnAMachineThatWasSuspendedForADay_IsTheTimeSinceItStarted()
     {
         Assert.SkipUnless(await RunAsync("unshare", "--time", "--boottime", "86400", "true") == 0,

@@ -34,7 +34,7 @@ public sealed class LockCluster : IAsyncLifetime
         var builder = new InProcessTestClusterBuilder(2);
         builder.ConfigureSilo((_, silo) =>
         {
-            silo.Services.AddKeyedSingleton<IGrainStorage>("Default", Storage);
+            silo.WithSmallCaches().Services.AddKeyedSingleton<IGrainStorage>("Default", Storage);
             silo.Services.AddSingleton(
                 provider => new ClusterClient(provider.GetRequiredService<IGrainFactory>(), provider.GetRequiredService<LockSession>()));
             silo.AddIncomingGrainCallFilter(async call =>

@@ -16,7 +16,7 @@ public sealed class LockMemoryTests(ITestOutputHelper output) : ILockShardHost
     private long _operations;
     private long _claims;
 
-    [Fact]
+    [LongFact]
     public void HeldLock_TakesAtMostAKilobyte()
     {
         const int Locks = 100_000;
@@ -32,7 +32,7 @@ public sealed class LockMemoryTests(ITestOutputHelper output) : ILockShardHost
         Assert.True(each <= 1024, $"{each} bytes for each lock that is held: more than a kilobyte.");
     }
 
-    [Fact]
+    [LongFact]
     public void MillionNamesThatWereUsedAndAreIdle_TakeNoMemory()
     {
         const int Names = 1_000_000;

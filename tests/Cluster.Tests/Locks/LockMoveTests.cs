@@ -16,7 +16,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [Fact]
+    [LongFact]
     public async Task ShardHandedOver_HolderKeepsItsLock_WaitersTheirOrder_AndNobodyWaitsForALease()
     {
         var (holder, first, second) = (_cluster.NewClient(), _cluster.NewClient(), _cluster.NewClient());
@@ -58,7 +58,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.True(LockToken.Epoch(after!.FencingToken) > LockToken.Epoch(before.FencingToken));
     }
 
-    [Fact]
+    [LongFact]
     public async Task SiloStopped_LocksOnIt_AreNotLost()
     {
         var (holder, other) = (_cluster.NewClient(), _cluster.NewClient());
@@ -69,7 +69,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         await AssertHeldAsync(held, other);
     }
 
-    [Fact]
+    [LongFact]
     public async Task SiloKilled_LocksOnIt_AreReclaimedByTheirHolders()
     {
         var (holder, other) = (_cluster.NewClient(), _cluster.NewClient());
@@ -80,7 +80,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         await AssertHeldAsync(held, other);
     }
 
-    [Fact]
+    [LongFact]
     public async Task StorageAway_ForLongerThanTheAuthority_NothingIsGranted_AndAfterwardsAllGoesOn()
     {
         var (holder, other) = (_cluster.NewClient(), _cluster.NewClient());
@@ -97,7 +97,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.True(held.IsHeld);
     }
 
-    [Fact]
+    [LongFact]
     public async Task ShardHandedOver_WhileItsElectionIsObserved_LeaderStays_AndTheNextIsSeen()
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Token);
@@ -123,7 +123,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         await stop.CancelAsync();
     }
 
-    [Fact]
+    [LongFact]
     public async Task SiloThatAnswersLate_ForAWhile_IsSpokenToAfterwards()
     {
         // An answer that came after its message had been given up for lost once made the session go on by a way that sends nothing any
@@ -135,7 +135,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
             await (await client.AcquireAsync($"late/{i}", Token).AsTask().WaitAsync(LockCluster.Patience, Token)).DisposeAsync();
     }
 
-    [Fact]
+    [LongFact]
     public async Task ClientThatKnowsNoGrainsForAWhile_GoesOnAfterwards()
     {
         // A client whose silos are all gone knows no grains any more. A detour that asked for one ended the process.

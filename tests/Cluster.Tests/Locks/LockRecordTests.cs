@@ -35,7 +35,7 @@ public sealed class LockRecordTests : IAsyncDisposable
         _folder.Dispose();
     }
 
-    [Fact]
+    [LongFact]
     public async Task DatabaseAwayBeforeTheFirstLock_LocksElectionsAndBreaksWork_LatchesAndBarriersFail()
     {
         var silos = await Task.WhenAll(Enumerable.Range(1, 3).Select(number => StartAsync($"silo-{number}")));

@@ -14,7 +14,7 @@ public sealed class ClusterSilosTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [Fact]
+    [LongFact]
     public async Task List_OfTwoSilos_GivesNamesInOrderAndFigures()
     {
         var before = TimeProvider.System.GetUtcNow().AddSeconds(-2);
@@ -44,7 +44,7 @@ public sealed class ClusterSilosTests : IAsyncLifetime
         Assert.Equal((3, 2, "Silos that are not there yet: 1 of 3."), (advice.WantedSilos, advice.ActiveSilos, advice.Reason));
     }
 
-    [Fact]
+    [LongFact]
     public async Task List_AfterASiloLeft_ListsItAmongTheDeadOnly()
     {
         await _cluster.StartSiloAsync("silo-1");
@@ -60,7 +60,7 @@ public sealed class ClusterSilosTests : IAsyncLifetime
         Assert.Null(gone.MemoryBytes);
     }
 
-    [Fact]
+    [LongFact]
     public async Task SiloWatch_WhenASiloLeaves_TellsOfItOnceByName()
     {
         var staying = await _cluster.StartSiloAsync("silo-1");
@@ -89,7 +89,7 @@ public sealed class ClusterSilosTests : IAsyncLifetime
         Assert.Equal(["silo-1"], watch.Active.Select(member => member.Name));
     }
 
-    [Fact]
+    [LongFact]
     public async Task SiloName_WithNoneConfigured_IsTheServiceInstance()
     {
         var silo = await _cluster.StartSiloAsync(

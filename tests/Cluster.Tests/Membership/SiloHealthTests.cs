@@ -14,7 +14,7 @@ public sealed class SiloHealthTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [Fact]
+    [LongFact]
     public async Task Silo_ThatIsActive_IsHealthy()
     {
         var silo = await _cluster.StartSiloAsync("silo-1");
@@ -27,7 +27,7 @@ public sealed class SiloHealthTests : IAsyncLifetime
         Assert.Contains("SQLite", report.Entries["storage"].Description, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Silo_ThatHasNotStarted_IsNotReady()
     {
         using var silo = _cluster.BuildSilo("silo-1");
@@ -37,7 +37,7 @@ public sealed class SiloHealthTests : IAsyncLifetime
         Assert.Equal(HealthStatus.Unhealthy, report.Entries["silo"].Status);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Silo_WhoseMembershipStoreFails_ServesOnAndSaysSoUntilItIsBack()
     {
         UnreliableMembershipTable? table = null;
@@ -66,7 +66,7 @@ public sealed class SiloHealthTests : IAsyncLifetime
             async () => (await CheckAsync(silo)).Status == HealthStatus.Healthy, "the silo says that its store answers again");
     }
 
-    [Fact]
+    [LongFact]
     public async Task Silo_WhoseRowTheStoreHasLost_IsUnhealthyAndEnds()
     {
         var ended = new EndedSilo();
@@ -90,7 +90,7 @@ public sealed class SiloHealthTests : IAsyncLifetime
         Assert.Contains("has no row of this silo", report.Entries["membership-store"].Description, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Silo_WithNoGrainStorage_RefusesToStartAndSaysWhatToSet()
     {
         var ports = FreePorts.Take(2);
@@ -103,7 +103,7 @@ public sealed class SiloHealthTests : IAsyncLifetime
         Assert.Contains("Orleans:GrainStorage:Default:ProviderType", failure.Message, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("ProbeTimeout", "00:00:00.1", "00:00:00.2")]
     [InlineData("MissedProbes", "0", "1 and 10")]
     [InlineData("CallTimeout", "02:00:00", "01:00:00")]

@@ -13,7 +13,7 @@ public sealed class MessageLimitTests(SmallMessageCluster small)
     private const int Fits = SmallMessageCluster.MessageBytes - 100;
     private const int TooMany = SmallMessageCluster.MessageBytes + 1;
 
-    [Theory]
+    [LongTheory]
     [InlineData(TooMany, 0, false)]
     [InlineData(0, TooMany, false)]
     [InlineData(TooMany, 0, true)]

@@ -92,7 +92,7 @@ public sealed class RegisterSpaceTests : IAsyncDisposable
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task Quota_Reached_RefusesWhatGrows_AndLetsDeletesAndThePlatformWork()
     {
         _settings["Cluster:Registers:QuotaBytes"] = $"{1 << 20}";

@@ -8,7 +8,7 @@ public sealed class SagaHistoryTests(SagaCluster cluster) : IClassFixture<SagaCl
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task History_OfACompletedSaga_HasInputOutputAttemptsAndTimesOfEachStep()
     {
         var (id, script) = New();
@@ -36,7 +36,7 @@ public sealed class SagaHistoryTests(SagaCluster cluster) : IClassFixture<SagaCl
         Assert.Equal(3, (await saga.GetStatusAsync(Token)).Steps[0].Attempts);
     }
 
-    [Fact]
+    [LongFact]
     public async Task History_OfACompensatedSaga_HasTheRefusalAndTheCompensations()
     {
         var (id, script) = New();
@@ -57,7 +57,7 @@ public sealed class SagaHistoryTests(SagaCluster cluster) : IClassFixture<SagaCl
         Assert.Equal(SagaStepState.Done, history[0].State);
     }
 
-    [Fact]
+    [LongFact]
     public async Task History_OfARunningSaga_HasTheAttemptThatFailedAndTheOneUnderWay()
     {
         var (id, script) = New();

@@ -8,7 +8,7 @@ public sealed class SagaSearchTests(SagaCluster cluster) : IClassFixture<SagaClu
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task Find_WithEachFilter_FindsThoseOnly_AndCountsMoreThanItLists()
     {
         var name = Guid.NewGuid().ToString("N")[..8];

@@ -8,7 +8,7 @@ public sealed class SagaTakeOverTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task Saga_WhoseSiloStops_GoesOnElsewhere_AndOneOfUnknownVersion_SaysSo()
     {
         await using var cluster = new EmbeddedCluster();

@@ -25,7 +25,7 @@ public sealed class RedisTrustTests : IDisposable
         _others.Dispose();
     }
 
-    [Fact]
+    [LongFact]
     public async Task Redis_OfATrustedIssuer_IsConnectedTo_AndOfAnotherIsNot()
     {
         var port = FreePorts.Take(1)[0];

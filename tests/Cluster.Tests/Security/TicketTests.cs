@@ -26,7 +26,7 @@ public sealed class TicketTests : IAsyncDisposable
         _others.Dispose();
     }
 
-    [Fact]
+    [LongFact]
     public void Ticket_OfACertificate_NamesItsOwner_AndASilosIsNobodys()
     {
         var silo = Filter();
@@ -36,7 +36,7 @@ public sealed class TicketTests : IAsyncDisposable
         Assert.Null(silo.Identify(Ticket.Sign(Open(_certificates.Issue("silo")), "production", End)));
     }
 
-    [Fact]
+    [LongFact]
     public void Ticket_ThatIsNotValid_IsRefusedWithTheReason()
     {
         var silo = Filter();
@@ -56,7 +56,7 @@ public sealed class TicketTests : IAsyncDisposable
             Assert.Contains(reason, Assert.Throws<AccessDeniedException>(() => silo.Identify(ticket)).Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Silo_WithRules_HoldsProgramsToThem()
     {
         await _cluster.StartSiloAsync("one", settings: new(_certificates.Issue("silo"))
@@ -97,7 +97,7 @@ public sealed class TicketTests : IAsyncDisposable
             "ada, for grace", (await ada.Locks.BreakAsync("billing/1", "it hangs", by: "grace", cancellationToken: Cancelled))?.By);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Silo_WithRulesButWithoutTls_DoesNotStartAndNamesTheKey()
     {
         var failure = await Assert.ThrowsAsync<ClusterException>(

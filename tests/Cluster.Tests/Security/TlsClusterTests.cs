@@ -29,7 +29,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         _others.Dispose();
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task SilosAndClient_WithCertificates_AreACluster(bool isThroughAnIntermediate)
@@ -44,7 +44,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         await WorkAsync(await _cluster.StartClientAsync(settings: issue("billing")));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("no certificate", "it showed no certificate")]
     [InlineData("another issuer's", "its issuer is not in Cluster:Tls:TrustedIssuers")]
     [InlineData("expired", "has expired")]
@@ -61,7 +61,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
             reason);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("no certificate", "it showed no certificate")]
     [InlineData("another issuer's", "its issuer is not in Cluster:Tls:TrustedIssuers")]
     [InlineData("expired", "has expired")]
@@ -77,7 +77,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
             reason);
     }
 
-    [Fact]
+    [LongFact]
     public async Task SiloPort_ShownASilosCertificate_Answers()
     {
         var silo = await StartSiloAsync();
@@ -111,7 +111,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         Assert.Contains("its issuer is not in Cluster:Tls:TrustedIssuers", failure, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Client_WithoutTls_IsToldOfTheSetting()
     {
         await StartSiloAsync();
@@ -120,7 +120,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         Assert.Contains(_log.Lines, line => line.Contains("it is not encrypted", StringComparison.Ordinal));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Silo_WithAClientsCertificate_DoesNotStartAndNamesTheKey()
     {
         var failure = await Assert.ThrowsAsync<ClusterException>(

@@ -20,7 +20,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [LongTheory]
     [InlineData("id,v\n1,10\n2,-\n3,9\n4,100\n", "max(v)", "100")]
     [InlineData("v,n\n89490200001234567891,1\n89490200001234567892,2\n", "max(v)", "89490200001234567892")]
     [InlineData("id,v\n1,\"1,2\"\n2,\"3,4\"\n3,\"10,12\"\n", "list(v ORDER BY id)", "['1,2', '3,4', '10,12']")]
@@ -51,7 +51,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Equal(expected, await ValueAsync(value, "read_csv($path)", "t.csv"));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("id,name,v\n1,tea,2.5\n2,jam,3\n3,salt, coarse,4\n", "count(*)", "Line 4 of t.csv has 4 fields", "Put quotes")]
     [InlineData("id,v,w\n1,2\n3,4\n", "count(*)", "Line 2 of t.csv has 2 fields", "Add the missing")]
     [InlineData("id,v\n1,ok\n2,\"big sale\n3,next\n4,last\n", "count(*)", "Line 3 of t.csv has a quote", "Close it")]
@@ -70,7 +70,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         }
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("id;v\n1;1.234\n2;2.500\n3;750\n", "decimal_separator = ',', thousands = '.'", "sum(v)::INT", "4484")]
     [InlineData("id,v\n1,01/02/2024\n", "dateformat = '%m/%d/%Y'", "min(v)", "2024-01-02")]
     [InlineData("id,v\n1,10\n2,-\n3,9\n", "header = true", "max(v)", "9")]
@@ -103,7 +103,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Equal(expected, await ValueAsync(value, "'t.csv'"));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("id,v", "1,1", "2,salt, coarse", "count(*)", "Line 21002 of t.csv has 3 fields")]
     [InlineData("id,v", "1,a", "2,\"big\n3,b", "count(*)", "Line 21002 of t.csv has a quote")]
     [InlineData("id;v", "1;1", "2;1.000", "sum(v)", "'1.000' in line 21002 of t.csv")]
@@ -115,7 +115,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Contains(place, await ErrorAsync(value, "'t.csv'"), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Rows_ThatAreAlreadyOnTheirWay_DoNotHideALateValue()
     {
         Write("t.csv", $"v\n{string.Concat(Enumerable.Repeat(Repeated("1"), 20))}0.5\n");
@@ -142,7 +142,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Equal(expected, await ValueAsync(value, "read_json($path)", "t.jsonl"));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("""{"id":2,"v":0.5}""", """[[2,0.5,"2024-01-15",2024]]""")]
     [InlineData("""{"id":2,"note":"new"}""", """[[2,null,null,"new",2024]]""")]
     [InlineData("""{"id":2,"v":3}""", """[[2,3,"2024-01-15",2024]]""")]
@@ -156,7 +156,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Equal($"{Many + 1}", await ValueAsync("count(*)", "(FROM 't')"));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("t.json", """[{"id":1,"v":89490200001234567891},{"id":2}]""", """[[1,"89490200001234567891"],[2,null]]""")]
     [InlineData("t.jsonl", """{"id":1,"order":{"sizes":[1,null],"parts":[{"n":[null]}]}}""",
         """[[1,{"sizes":[1,null],"parts":[{"n":[null]}]}]]""")]
@@ -168,7 +168,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Equal(expected, await RowsAsync($"FROM '{name}' ORDER BY 1;"));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("7")]
     [InlineData("$7")]
     public async Task Files_WithColumnsInAnotherOrder_AreOneTable_WithPartitionsAndNames(string amount)
@@ -188,7 +188,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
             await RowsAsync("SELECT filename, * FROM 't/*/*.csv' WHERE amount > 6.5e0"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Files_WithOtherColumns_AreRefusedOrWarnedOf()
     {
         Write("t/a.csv", "id,v\n1,2\n");
@@ -199,7 +199,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Contains("t/c.csv has no column 'v'", await ErrorAsync("sum(v)", "'t'"), StringComparison.Ordinal);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("'t'", "5")]
     [InlineData("'t/**/*.csv'", "5")]
     [InlineData("read_csv('t/**/*.csv')", "5")]
@@ -213,7 +213,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Equal(expected, await ValueAsync("sum(v)", table));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("SELECT sales.v FROM 'sales.csv' WHERE 'é' <> ''", "[[5]]")]
     [InlineData("SELECT 'é', sales.* FROM sales.csv", """[["\u00E9",1,5]]""")]
     [InlineData("SELECT -n FROM 'sales.csv', range(2) t(n) WHERE filename <> '' ORDER BY ALL", "[[-1],[0]]")]
@@ -228,7 +228,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Equal(expected, await RowsAsync(query));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Error_BesideAPlainCall_ShowsTheQueryAsItWasWritten()
     {
         Write("t.csv", "id,v\n1,5\n");
@@ -239,7 +239,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Equal(28, failure.Column);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(2)]
     [InlineData(Many)]
     public async Task TotalsRow_StaysInTheData_WithAWarning(int rows)
@@ -252,7 +252,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.StartsWith("The last row of t.csv", Assert.Single(table.Warnings), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Warning_AboutAColumn_IsForQueriesThatUseIt()
     {
         Write("t.csv", "id,v\n1,5\n2,6\n3,soon\n");
@@ -262,7 +262,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
             Assert.Single((await AskAsync("SELECT max(v) FROM 't.csv'")).Warnings), StringComparison.Ordinal);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Parquet_WithWrongBounds_LosesNoRowsUnderAFilter(bool isTime)
@@ -288,7 +288,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.Equal(isTime ? "2024-06-01 00:00:00+00" : $"{id}", await ValueAsync("max(v)", "'t.parquet'"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task FilesOfTwoLayouts_WhoseFirstColumnIsRefused_AreCounted()
     {
         Write("t/0.csv", "day,id\n01/02/2024,1\n");

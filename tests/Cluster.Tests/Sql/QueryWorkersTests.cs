@@ -27,7 +27,7 @@ public sealed class QueryWorkersTests : IDisposable
         _folder.Dispose();
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("SELECT *\nFORM x", "syntax error at or near \"x\"", "LINE 2: FORM x\n             ^")]
     [InlineData("SELECT cty FROM (SELECT 1 AS city)", "\"cty\" not found", "LINE 1: SELECT cty FROM")]
     [InlineData("SELECT * FROM 'absent.csv'", "No files found that match the pattern \"absent.csv\"", "")]
@@ -50,7 +50,7 @@ public sealed class QueryWorkersTests : IDisposable
     }
 
     // Each would touch this test's folder only, should it run.
-    [Theory]
+    [LongTheory]
     [InlineData("COPY (SELECT 1) TO 'written.csv'")]
     [InlineData("EXPLAIN ANALYZE COPY (SELECT 1) TO 'written.csv'")]
     [InlineData("ATTACH 'written.db'")]
@@ -69,7 +69,7 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.Empty(Directory.EnumerateFileSystemEntries(_folder.Path));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("VALUES (1), (2)", 2)]
     [InlineData("FROM range(3)", 3)]
     [InlineData("DESCRIBE SELECT 1 AS a, 2 AS b", 2)]
@@ -91,7 +91,7 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.Equal(rows, (await TableAsync(query)).Rows.Count);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("outside.csv")]
     [InlineData("allowed/../outside.csv")]
     [InlineData("out*.csv")]
@@ -103,13 +103,13 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.Contains("Cluster:Sql:Folders", (await AskAsync(workers, $"FROM '{In(name)}'")).Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task List_MayHoldNull() =>
         Assert.Equal(
             [new List<object?> { 1, null }, new List<object?> { new List<object?> { "a", null }, null }],
             Assert.Single((await TableAsync("SELECT [1, NULL], [['a', NULL], NULL]")).Rows));
 
-    [Fact]
+    [LongFact]
     public async Task Query_ThatNeedsMoreThanItMay_FailsAlone()
     {
         using var workers = Workers(new ClusterSqlOptions { MemoryBytes = 64 << 20, SpillBytes = 0, Threads = 1 });
@@ -120,7 +120,7 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.NotNull((await modest).Table);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Query_BeyondItsTimeOrSize_IsStoppedWithTheSettingsName()
     {
         using var brief = Workers(new ClusterSqlOptions { TimeLimit = TimeSpan.FromSeconds(1) });
@@ -130,7 +130,7 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.Contains("Cluster:Sql:MaxResultBytes", (await AskAsync(small, "FROM range(1000000)")).Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task TextFile_ThatIsReadAgain_IsCopied_AndNeverReadInAnOldVersion()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Other systems do not tell whether a file has certainly not changed.");
@@ -183,7 +183,7 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.Contains(how, split?.How ?? obstacle, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Folders_WhenGiven_AreAllThatAQueryReads()
     {
         Directory.CreateDirectory(In("open"));
@@ -199,7 +199,7 @@ public sealed class QueryWorkersTests : IDisposable
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task Worker_WhosePartStoresTooMuch_NamesTheLimit()
     {
         using var worker = await StartWorkerAsync(
@@ -212,7 +212,7 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.Contains("gives more than 1 MiB", System.Text.Encoding.UTF8.GetString(answer.Content), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Worker_WhoseSiloIsGone_EndsDuringAQuery()
     {
         using var worker = await StartWorkerAsync(Request(Endless));
@@ -223,7 +223,7 @@ public sealed class QueryWorkersTests : IDisposable
         await worker.WaitForExitAsync(Token);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Silo_WithoutTheWorker_SaysWhatIsMissing()
     {
         using var workers = new QueryWorkers(Options.Create(new ClusterSqlOptions { Worker = In("none.dll") }), TimeProvider.System);
@@ -231,7 +231,7 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.Contains("Cluster:Sql:Worker", (await AskAsync(workers, "SELECT 1")).Error, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(true, 1)]
     [InlineData(false, 0)]
     public async Task Worker_IsThereBeforeTheFirstQuery_AndStays_OnlyWhenAskedFor(bool keepWorker, int expected)

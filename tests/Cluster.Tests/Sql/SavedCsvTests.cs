@@ -13,7 +13,7 @@ public sealed class SavedCsvTests(SplittingCluster cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [LongTheory]
     [InlineData("city,zip,amount,units\nKöln,050,1234.5,1200\nNA,007,-20.25,\nOslo,123,99.5,7\n")]
     [InlineData("city,zip,amount,units\nKöln,050,\"1,234.5\",\"1,200\"\nNA,007,(20.25),n/a\nOslo,123,99.5,7\n")]
     [InlineData("Sales,,,\nby city,,,\ncity,zip,amount,units\nKöln,050,1234.5,1200\nNA,007,-20.25,\nOslo,123,99.5,7\n")]
@@ -31,7 +31,7 @@ public sealed class SavedCsvTests(SplittingCluster cluster) : IDisposable
         Assert.Equal([["NA", "007", -20.25, null], ["Oslo", "123", 99.5, 7L], ["Köln", "050", 1234.5, 1200L]], table.Rows);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Files_OfDifferentForms_AreOneTable_AlsoBesideATableThatIsDivided()
     {
         Directory.CreateDirectory(_folder.File("sales"));
@@ -43,7 +43,7 @@ public sealed class SavedCsvTests(SplittingCluster cluster) : IDisposable
         Assert.Equal(9950.0, (await AskAsync("SELECT sum(amount) FROM 'visits.csv' JOIN 'sales/*.csv' USING (city)")).Rows[0][0]);
     }
 
-    [Fact]
+    [LongFact]
     public async Task File_WithMarkersOfMissingValues_IsReadInPlace_AndKeepsItsPartitions()
     {
         Directory.CreateDirectory(_folder.File("year=2023"));
@@ -55,7 +55,7 @@ public sealed class SavedCsvTests(SplittingCluster cluster) : IDisposable
         Assert.True(table.Plan!.IsSplit, table.Plan.Reason);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Texts_ThatOnlyLookLikeNumbers_StayAsTheyAre()
     {
         File.WriteAllText(_folder.File("hosts.csv"),
@@ -65,7 +65,7 @@ public sealed class SavedCsvTests(SplittingCluster cluster) : IDisposable
             ["192.168.100.200", 1.125, 9007199254740993L, "a \"b\"\nc"], (await AskAsync("FROM 'hosts.csv' ORDER BY address")).Rows[0]);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("city;units\nOslo;1,200\nRome;7\n", "Column 'units' has '1,200' in line 2 of sales.csv")]
     [InlineData(German, "sales.csv, line 2: the text is not UTF-8")]
     [InlineData("city;amount;units\nOslo;1,5;1\nRome;2,5;2\nas of May\n", "Line 4 of sales.csv has 1 field")]

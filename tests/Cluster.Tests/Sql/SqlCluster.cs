@@ -24,6 +24,7 @@ public class SqlCluster : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         var builder = new InProcessTestClusterBuilder(2);
+        builder.ConfigureSilo((_, silo) => silo.WithSmallCaches());
         builder.ConfigureSilo((_, silo) => silo.ConfigureServices(services => services.AddSingleton(Time)).AddClusterSql(options =>
         {
             options.Worker = QueryFiles.Worker;

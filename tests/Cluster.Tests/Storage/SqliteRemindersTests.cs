@@ -14,7 +14,7 @@ public sealed class SqliteRemindersTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [Fact]
+    [LongFact]
     public async Task Reminder_Registered_ComesAndIsGoneAfterItWasTakenBack()
     {
         var silo = await _cluster.StartSiloAsync("silo-1");

@@ -26,7 +26,7 @@ public sealed class BadEventTests(StreamSilos cluster, PostgresForStreams databa
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [LongFact]
     public async Task BrokenLineAndThrowingFunction_GoToTheDeadLetters_AndCountNowhere()
     {
         var stream = await Totals("lettered").WithDeadLetters(new JsonOutput<DeadLetter>(_folder.File("dead.out")))
@@ -48,7 +48,7 @@ public sealed class BadEventTests(StreamSilos cluster, PostgresForStreams databa
                 (zero.Error, zero.Place.Contains("line 3", StringComparison.OrdinalIgnoreCase))));
     }
 
-    [Fact]
+    [LongFact]
     public async Task BrokenLineAndThrowingFunction_AreNamed_AndSkippedOneByOne()
     {
         var stream = await Totals("skipped").StartAsync("skipped", Ended);
@@ -68,7 +68,7 @@ public sealed class BadEventTests(StreamSilos cluster, PostgresForStreams databa
         await stream.StopAsync(Ended);
     }
 
-    [Fact]
+    [LongFact]
     public async Task PushedEvents_ThatAreNeverIdle_CloseWindowsByTheirLatest_AndAreRewound()
     {
         var day = new DateTime(2025, 3, 1, 0, 0, 0, DateTimeKind.Utc);
@@ -86,7 +86,7 @@ public sealed class BadEventTests(StreamSilos cluster, PostgresForStreams databa
         await stream.StopAsync(Ended);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Table_LosesRowsThatAreTakenBack_AndANulIsPassedByANewBuildWithDeadLetters()
     {
         Assert.SkipWhen(database.Configuration is null, PostgresServer.WhyNot);
@@ -115,7 +115,7 @@ public sealed class BadEventTests(StreamSilos cluster, PostgresForStreams databa
             async () => (string?)await RunAsync("SELECT string_agg(key, ' ' ORDER BY key) FROM rare"), found => found == rows);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Result_ThatItsSinkRefuses_IsSkipped_AndTheRestOfItsEpochIsWritten()
     {
         var file = _folder.File("shops.txt");
@@ -131,7 +131,7 @@ public sealed class BadEventTests(StreamSilos cluster, PostgresForStreams databa
         Assert.Equal("a\nb\n", await File.ReadAllTextAsync(file, Ended));
     }
 
-    [Fact]
+    [LongFact]
     public void Letter_TooLargeForItsSink_IsCut()
     {
         var events = new SimulatedEvents { Refuses = result => (result as string ?? ((DeadLetter)result!).Event).Length > 1000 };
@@ -146,7 +146,7 @@ public sealed class BadEventTests(StreamSilos cluster, PostgresForStreams databa
         Assert.Equal($"{new string('x', 300)}... ({2000:N0} characters)", Assert.Single(events.ResultsOf<DeadLetter>(1)).Event);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Output_InTheInputFolder_IsRefusedAtTheStart()
     {
         var looped = cluster.Streams.From(new TextFiles(_folder.Path)).To(new TextOutput(_folder.File("copy.txt")));

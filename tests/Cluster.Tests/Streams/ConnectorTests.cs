@@ -12,7 +12,7 @@ public sealed class ConnectorTests(RegisterCluster cluster, PostgresForStreams d
 {
     private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task Streams_ReadAndWriteTablesAndRegisters()
     {
         Assert.SkipWhen(database.Configuration is null, PostgresServer.WhyNot);
@@ -40,7 +40,7 @@ public sealed class ConnectorTests(RegisterCluster cluster, PostgresForStreams d
         await Task.WhenAll(words.StopAsync(Ended), visits.StopAsync(Ended));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Log_RotatedWhileTheStreamStands_IsReadToItsEnd()
     {
         using var folder = new TemporaryFolder();

@@ -10,7 +10,7 @@ public sealed class KafkaTests(StreamSilos cluster)
 {
     private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task Topic_IsReadOnceThroughAStop_AndPastAMessageThatDoesNotFit()
     {
         using var kafka = new MockKafka(("sales", 2), ("shops", 2));
@@ -45,7 +45,7 @@ public sealed class KafkaTests(StreamSilos cluster)
                 .And(shops.Select(shop => new Takings(shop, 1)).To(new KafkaOutput<Takings>("kafka", "shops", Key: "shop")));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Start_WithoutTheConnectionString_NamesTheKey()
     {
         var refusal = await Assert.ThrowsAsync<ArgumentException>(

@@ -12,7 +12,7 @@ public sealed class UpgradeTests(StreamSilos cluster)
 
     private EventStream<Purchase> Purchases => cluster.Streams.From(new PushedEvents<Purchase>());
 
-    [Fact]
+    [LongFact]
     public async Task NewBuild_WithPiecesBeforeTheOldOnes_GoesOnWithStatePositionsAndSinks()
     {
         using var folder = new TemporaryFolder();
@@ -46,7 +46,7 @@ public sealed class UpgradeTests(StreamSilos cluster)
             (await File.ReadAllTextAsync(copy.Path, Ended), await File.ReadAllTextAsync(folder.File("new.txt"), Ended)));
     }
 
-    [Fact]
+    [LongFact]
     public async Task NewBuild_WithAnotherKeyAggregateOrWindow_DropsStateOnlyWhenTold()
     {
         var stream = await Purchases.GroupBy(sale => sale.Shop).Select(g => new Takings(g.Key, g.Sum(sale => sale.Price))).ToView("dropped")
@@ -75,7 +75,7 @@ public sealed class UpgradeTests(StreamSilos cluster)
         await stream.StopAsync(Ended);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Operators_ThatLookAlike_AreMatchedByTheirInputsOrNotAtAll()
     {
         var stream = await Counts("x").ToView("x").And(Counts("y").ToView("y")).StartAsync("alike", Ended);
@@ -91,7 +91,7 @@ public sealed class UpgradeTests(StreamSilos cluster)
         EventStream<KeyValuePair<string, long>> Counts(string prefix) => Purchases.Select(sale => prefix + sale.Shop).CountByKey();
     }
 
-    [Fact]
+    [LongFact]
     public async Task Stream_ThatWaitsForItsSink_StopsAndPublishesLater()
     {
         using var folder = new TemporaryFolder();

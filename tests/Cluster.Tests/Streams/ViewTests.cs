@@ -87,7 +87,7 @@ public sealed class ViewTests(StreamSilos cluster)
         await stream.StopAsync(Ended);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Count_OfMoreKeysThanAMessageTakes_HasEachOnce()
     {
         var stream = await cluster.Streams.From(new NumberSequence(600_000)).Select(number => number % 200_000).CountByKey().ToView("many")

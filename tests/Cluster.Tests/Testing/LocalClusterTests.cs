@@ -50,7 +50,7 @@ public sealed class LocalClusterTests
         Assert.Null(await (await cluster.ConnectAsync(Token)).Locks.TryAcquireAsync("door", cancellationToken: Token));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Registers_OutliveTheKillOfEachSiloInTurn()
     {
         await using var cluster = await LocalCluster.StartAsync(options => options.Silos = 3, Token);
@@ -70,7 +70,7 @@ public sealed class LocalClusterTests
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task OnlySilo_KilledAndStartedAgain_HasItsData()
     {
         await using var cluster = await LocalCluster.StartAsync(null, Token);

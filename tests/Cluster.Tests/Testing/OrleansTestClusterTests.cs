@@ -9,7 +9,7 @@ public sealed class OrleansTestClusterTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task TestClusters_ShareNoRegisters()
     {
         await using var first = Build();
@@ -26,7 +26,7 @@ public sealed class OrleansTestClusterTests
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task InProcessTestClusters_ShareNoRegisters()
     {
         await using var first = Build();

@@ -49,7 +49,7 @@ public sealed class BorrowedStateTests(RegisterCluster cluster)
         Assert.Equal(moved, await Transactions.ReadAsync(_ => to.BalanceAsync(), Patient, Token));
     }
 
-    [Fact]
+    [LongFact]
     public async Task State_ThatNobodyUsesAnyMore_IsReturned()
     {
         var (from, to) = (Account("lent/idle/a"), Account("lent/idle/b"));

@@ -15,7 +15,7 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
 
     private ClusterTransactions Transactions => cluster.Client.Transactions;
 
-    [Fact]
+    [LongFact]
     public async Task Describe_OfACommittedTransfer_TellsOfBothGrainsAndTheCoordinator()
     {
         var before = await Transactions.StatisticsAsync(Token);
@@ -45,7 +45,7 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
         Assert.Equal(TransactionState.Committed, (await Transactions.FinishAsync(name, cancellationToken: Token))!.State);
     }
 
-    [Fact]
+    [LongFact]
     public async Task List_WhileOneWaitsForAnother_SaysForWhom()
     {
         var (isHeld, letGo) = (new TaskCompletionSource<string>(), new TaskCompletionSource());
@@ -73,7 +73,7 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
         Assert.True(statistics is { Active: >= 2, Waiting: >= 1, InDoubt: 0 }, statistics.ToString());
     }
 
-    [Fact]
+    [LongFact]
     public async Task Describe_OfCodeThatThrew_SaysThatItWasAborted()
     {
         var name = "";
@@ -92,7 +92,7 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
         Assert.Equal((TransactionState.Aborted, TransactionAbortCause.Requested), (status!.State, status.Cause!.Value));
     }
 
-    [Fact]
+    [LongFact]
     public async Task List_OfATransactionOverRegistersAndAParticipant_CountsThem()
     {
         var (read, written) = (cluster.Client.Registers.Get<int>("seen/read"), cluster.Client.Registers.Get<int>("seen/written"));
@@ -120,7 +120,7 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
         Assert.Equal(5, status.Participants.Count);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Transactions_OfAClientThatStopsAtOnce_AreListed()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -149,7 +149,7 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
         Assert.Equal(["register seen/short/3"], found.Transactions[0].Participants);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Find_ByWhatOnlyTwoSilosKnowTogether_FindsIt()
     {
         var register = cluster.Client.Registers.Get<int>("seen/together");
@@ -184,7 +184,7 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
             : default);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Describe_OfNoTransaction_IsNull()
     {
         Assert.Null(await Transactions.DescribeAsync("none", Token));

@@ -107,7 +107,7 @@ public sealed class PipelineTests(DataCluster cluster) : IDisposable
         Assert.Equal(sales.Take(12), await data.Take(12).ToListAsync(Ended));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Aggregates_OfGroups_AreThoseOfLinq()
     {
         var (path, sales) = await WriteSalesAsync();

@@ -15,7 +15,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [LongTheory]
     [InlineData("id,name,amount\n1,tea,2.50\n2,jam,1,234.00\n", "Line 3 of {0} has 4 fields; the table has 3 columns. Put quotes")]
     [InlineData("id,amount,name\n1,2.50,tea\n2,3\n", "Line 3 of {0} has 2 fields; the table has 3 columns. Add")]
     [InlineData("id,amount,text\n1,1,ok\n2,1,\"big sale\n3,1,next\n4,1,last\n", "Line 3 of {0} has a quote that is not closed.")]
@@ -34,7 +34,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
         await FailsAsync(cluster.Data.ReadCsv<Sale>(path), message.Replace("{0}", path, StringComparison.Ordinal));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("id,amount\n1,10\n2,-\n3,#DIV/0!\n4,?\n", "10|||")]
     [InlineData("id,amount,\n1,10\n2,9,\n3,8,,\n", "10|9|8")]
     [InlineData("id,amount %,amount\n1,12.5,250\n2,10,400\n", "250|400")]
@@ -48,7 +48,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
         amounts,
         string.Join('|', (await cluster.Data.ReadCsv<Sale>(Write("in.csv", content)).ToListAsync(Ended)).Select(sale => sale.Amount)));
 
-    [Fact]
+    [LongFact]
     public async Task OpenQuote_InALargeFile_IsNamedByItsLine()
     {
         var path = Write("in.csv", $"id,amount,text\n{Rows("1,1,\"a\nb\"\n", 40_000)}2,1,\"open\n{Rows("3,1,c\n", ManyRows)}");
@@ -56,7 +56,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
         await FailsAsync(cluster.Data.ReadCsv<Sale>(path), $"Line 80002 of {path} has a quote that is not closed.");
     }
 
-    [Fact]
+    [LongFact]
     public async Task Dates_FollowTheirColumnOrTheOption_InEverySplit()
     {
         var unclear = Write("unclear.csv", "id,at\n1,01/02/2024\n");
@@ -78,7 +78,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
     }
 
     /// <summary>It can fail only where the local time is not UTC, as under TZ=Europe/Berlin.</summary>
-    [Fact]
+    [LongFact]
     public async Task Times_DoNotDependOnTheSilosZone()
     {
         string[] times = ["2024-06-01T10:00:00+02:00", "2024-06-01T09:00:00Z", "2024-06-01T09:30:00"];
@@ -101,7 +101,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
                 .Select(moment => $"{moment.At:HH:mm} {moment.Zoned:HH:mm}"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Folder_IsOneTable_WhateverTheOrderOfColumns_WithoutWhatProgramsLeftInIt()
     {
         Write("csv/a.csv", "id,amount\n1,5\n");
@@ -122,7 +122,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
         Assert.Equal([new(9, 9)], await cluster.Data.ReadCsv<Sale>(_folder.File("csv/_SUCCESS")).ToListAsync(Ended));
     }
 
-    [Fact]
+    [LongFact]
     public async Task HiveFolders_GiveThePropertiesThatFilesLack()
     {
         const string First = "id=x/year=2023/home_town=S%C3%A3o%20Paulo";
@@ -143,7 +143,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
             cluster.Data.ReadJson<Yearly>(Write("year=soon/b.json", """{"id":0}""")), "in its folder year=: 'soon' is no int.");
     }
 
-    [Fact]
+    [LongFact]
     public async Task TotalsRow_StaysInTheData_WithAWarning()
     {
         var path = Write("a.csv", $"name,amount\nTotal,1\n{Rows("some tea and jam,1\n", ManyRows)}Total,{ManyRows + 1}\n\n");
@@ -156,7 +156,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
         Assert.StartsWith($"The last row of {path} (line {ManyRows + 3}) looks like a row of totals", Assert.Single(result.Warnings));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Workbook_IsReadAsCsv_SheetBySheet()
     {
         var path = Sample("openpyxl.xlsx");
@@ -177,7 +177,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
         await FailsAsync(cluster.Data.ReadCsv<Town>(_folder.File("cut.xlsx")), "cut.xlsx cannot be read as an Excel workbook");
     }
 
-    [Fact]
+    [LongFact]
     public async Task Zstd_IsDecompressed_AndNoticedWhenCutOff()
     {
         var whole = File.ReadAllBytes(Sample("sales.csv.zst"));
@@ -190,7 +190,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
         await FailsAsync(cluster.Data.ReadCsv<Sale>(_folder.File("cut.zst")), "cut.zst cannot be decompressed to its end");
     }
 
-    [Fact]
+    [LongFact]
     public async Task Parquet_WithLz4_IsReadIfRaw_AndRefusedInHadoopsFrames()
     {
         var raw = _folder.File("raw.parquet");
@@ -204,7 +204,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
         await FailsAsync(cluster.Data.ReadParquet<Key>(Sample("datafusion-hadoop-lz4.parquet")), "is compressed with Hadoop's LZ4");
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("{\"id\":1,\"amount\":5}\n\n{\"id\":2}")]
     [InlineData("[{\"id\":1,\"amount\":5},{\"id\":2}]")]
     [InlineData("[\n{\"id\":1,\"amount\":5},\n{\"id\":2}\n]\n")]
@@ -220,7 +220,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
         Assert.Equal([new(1, 5), new(2, null)], await cluster.Data.ReadJson<Sale>(_folder.Path).ToListAsync(Ended));
     }
 
-    [Fact]
+    [LongFact]
     public async Task JsonArray_OfManyChunks_IsReadWhole_AndItsFaultsAreNamed()
     {
         var start = $"[\n{Rows("{\n \"id\": 1\n},\n", ManyRows)}";
@@ -231,7 +231,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
         await FailsAsync(cluster.Data.ReadJson<Sale>(Write("c.json", start + "{\n\"id\":\"x\"}]")), $"in line {line + 1:N0}, at id: ");
     }
 
-    [Fact]
+    [LongFact]
     public async Task Json_WithoutARequiredField_IsRefused()
     {
         var path = Write("snake.jsonl", "{\"user_id\":7,\"name\":\"tea\",\"amount\":2.5}\n{\"user_id\":8,\"name\":\"jam\"}\n");

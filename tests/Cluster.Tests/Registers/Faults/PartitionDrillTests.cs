@@ -46,7 +46,7 @@ public sealed class PartitionDrillTests(RegisterCluster cluster) : IClassFixture
         Assert.Empty((await Registers.PartitionDrillAsync(drill.Samples.Count, Token))!.Samples);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(new string[0], "two sides")]
     [InlineData(new[] { "silo-1", "silo-2", "silo-3" }, "two sides")]
     [InlineData(new[] { "silo-9" }, "no silo silo-9")]
@@ -60,7 +60,7 @@ public sealed class PartitionDrillTests(RegisterCluster cluster) : IClassFixture
             () => Registers.StartPartitionDrillAsync(["silo-1"], TimeSpan.FromMinutes(2), Token));
     }
 
-    [Fact]
+    [LongFact]
     public async Task StartPartitionDrillAsync_OnAClusterThatAllowsNone_IsRefused()
     {
         await using var closed = new EmbeddedCluster();

@@ -19,7 +19,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task Write_ToASiloThatStallsForSeconds_IsAnsweredWhenTheSiloGoesOn()
     {
         var reply = await WriteAsync(stall: TimeSpan.FromSeconds(3), known: Written);
@@ -31,7 +31,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
     /// Messages keep no order: after a stall questions can come before the operation, and many of them before a silo that lacks processor
     /// time takes it up.
     /// </summary>
-    [Fact]
+    [LongFact]
     public async Task Write_OvertakenByTheQuestionWhatBecameOfIt_IsAskedAboutAgain()
     {
         var reply = await WriteAsync(stall: TimeSpan.FromSeconds(1.5), known: Written, questionsBefore: 8);
@@ -39,7 +39,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         Assert.Equal(Written, reply);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Write_ToASiloThatNeverGotIt_EndsUnknown_AndIsNotRepeated()
     {
         var reply = await WriteAsync(stall: TimeSpan.FromSeconds(1.5), known: RegisterReply.NotKnown);
@@ -47,7 +47,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         Assert.Equal(RegisterReplyKind.Unknown, reply.Kind);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Write_ToASiloThatStallsForEver_EndsUnknownAtItsTimeout()
     {
         var reply = await WriteAsync(stall: TimeSpan.FromHours(1), known: Written);
@@ -55,7 +55,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         Assert.Equal(RegisterReplyKind.Unknown, reply.Kind);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Operation_AskedForAgainWhileItsAnswerIsRead_StillEnds()
     {
         var route = new ForgetfulRoute();
@@ -74,7 +74,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         Assert.Equal(Written, await call.Reply.WaitAsync(TimeSpan.FromMinutes(1), Token));
     }
 
-    [Fact]
+    [LongFact]
     public void Patience_WithASiloThatIsSilentForLong_GrowsAndLeavesTimeForAnotherQuestion()
     {
         var (second, patience) = (TimeSpan.FromSeconds(1), new AdaptiveTimeout(TimeSpan.FromSeconds(1)));
@@ -91,7 +91,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         Assert.Equal(second, patience.Within(60 * second));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Operation_WhoseRefusalComesTooLate_EndsWithTheReasonThatTheSiloGave(bool isRead)
@@ -114,7 +114,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
             (isRead ? RegisterReplyKind.NoQuorum : RegisterReplyKind.NoQuorumUnknown, ObstructedSilo.Reason), (reply.Kind, reply.Reason));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(true, null)]
     [InlineData(true, "a value")]
     [InlineData(false, "a value")]
@@ -157,7 +157,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
     }
 
     /// <summary>Whoever asks has sent it another way, and asks there next. "Unknown" would end the operation.</summary>
-    [Fact]
+    [LongFact]
     public async Task CollectAsync_OfWhatNobodyHereHasHeardOf_SaysSo_WhateverSiloIsItsHome()
     {
         var keys = Enumerable.Range(0, 30)

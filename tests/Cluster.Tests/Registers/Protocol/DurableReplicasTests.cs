@@ -134,7 +134,7 @@ public sealed class DurableReplicasTests
         Assert.Null(Assert.Single(await replicas.HandleAsync([new(0, new ReadRequest(1, "t"))], (shard, _) => failed.Add(shard))));
     }
 
-    [Fact]
+    [LongFact]
     public void Replicas_AfterPowerFailuresAndSnapshots_HaveAllThatTheyAnswered()
     {
         for (var seed = 0; seed < Seeds; seed++)

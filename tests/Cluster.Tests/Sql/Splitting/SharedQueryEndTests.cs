@@ -10,7 +10,7 @@ public sealed class SharedQueryEndTests(SplittingCluster cluster)
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task Cancelling_StopsAllSilos()
     {
         using var cancelling = CancellationTokenSource.CreateLinkedTokenSource(Token);
@@ -22,7 +22,7 @@ public sealed class SharedQueryEndTests(SplittingCluster cluster)
         await SqlCluster.UntilAsync(() => cluster.Running == 0, Token);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Query_ThatGivesTooMuch_FailsAlone()
     {
         var greedy = AskAsync("SELECT hash(id, range) FROM 'trips', range(1000000)", Token);

@@ -8,7 +8,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
 {
     private readonly SplitAndWhole _both = new(cluster);
 
-    [Theory]
+    [LongTheory]
     // Rows, with and without an order.
     [InlineData("SELECT id, carrier, price FROM 'trips/*.parquet' WHERE distance > 1000")]
     [InlineData("SELECT * FROM 'trips/*.parquet' WHERE delay > 60 ORDER BY id", true)]
@@ -153,7 +153,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     public async Task Groups_AreShared_InTheWayThatSuitsTheirNumberAndTheFiles(string query, string how) =>
         Assert.Contains(how, (await _both.CompareAsync(query)).Reason, StringComparison.Ordinal);
 
-    [Theory]
+    [LongTheory]
     [InlineData(
         "[170141183460469231731687303715884105727, -170141183460469231731687303715884105727, 9223372036854775807, 9223372036854775808, "
         + "-9223372036854775809, 0, NULL]::HUGEINT[]")]
@@ -174,7 +174,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         Assert.Contains("one silo ran the rest of the query", plan.Reason, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(
         "SELECT median(id) FROM 'trips', (SELECT sum(latitude) AS total FROM 'airports.csv') GROUP BY total", "would travel for longer")]
     [InlineData("SELECT count(*) FROM range(5)", "none of its tables")]
@@ -264,7 +264,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
 
     private static string Lines(Func<int, string> line) => string.Concat(Enumerable.Range(0, 300).Select(i => line(i) + "\n"));
 
-    [Fact]
+    [LongFact]
     public async Task Options_OfAFileOfLines_HoldForEachPart()
     {
         using var folder = new TemporaryFolder();
@@ -278,7 +278,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         Assert.True(plan.IsSplit, plan.Reason);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Parameters_ReachTheStepsThatUseThem()
     {
         var parameters = new Dictionary<string, object?>
@@ -298,7 +298,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         Assert.True(plan.IsSplit, plan.Reason);
     }
 
-    [Fact]
+    [LongFact]
     public async Task MaxRows_CutAFilteredResult()
     {
         Assert.True((await _both.CompareAsync("SELECT id FROM 'trips' WHERE id > 3 ORDER BY id", isOrdered: true, maxRows: 7)).IsSplit);

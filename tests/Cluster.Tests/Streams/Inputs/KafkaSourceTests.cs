@@ -33,7 +33,7 @@ public sealed class KafkaSourceTests : IDisposable
         Assert.Equal(["a", "b"], _events.Select(sale => sale.Shop));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Broker_DownOrSilent_IsWaitedForUntilItAnswers(bool isDown)
@@ -51,7 +51,7 @@ public sealed class KafkaSourceTests : IDisposable
         await ReadUntilAsync(reader, hasMore => !hasMore && reader.Waiting is null);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Broker_ThatIsDown_IsNamedWithTheCause()
     {
         _kafka.Stop();

@@ -23,7 +23,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
 
     public ValueTask DisposeAsync() => default;
 
-    [Fact]
+    [LongFact]
     public async Task Record_WithTheKeyAsProperty_IsRead_AndHasItsPlace()
     {
         await ExecuteAsync(Serial + Three);
@@ -36,7 +36,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.Equal("t, id 2", reader.PlaceOf(1));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("CREATE TABLE b (id serial, n int); CREATE VIEW t AS TABLE b", "t is a view")]
     [InlineData("CREATE MATERIALIZED VIEW t AS SELECT 1 AS id, 1 AS n", "t is a view")]
     [InlineData(Serial + "CREATE FOREIGN DATA WRAPPER w; CREATE SERVER s FOREIGN DATA WRAPPER w;"
@@ -53,7 +53,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.Contains(reason, (await Assert.ThrowsAsync<ClusterException>(async () => await ReadAsync(await OpenAsync<Row>()))).Message);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(Serial, "INSERT INTO t (n) VALUES (0)")]
     [InlineData(Serial + "CREATE TABLE c () INHERITS (t)", "INSERT INTO c (n) VALUES (0)")]
     [InlineData(Parts, "LOCK ONLY p IN ROW EXCLUSIVE MODE")]
@@ -72,7 +72,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.Null(reader.Waiting);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Writers_WithoutNewRows_AreWaitedForOnlyIfOneStaysOpen()
     {
         await ExecuteAsync(Serial);
@@ -94,7 +94,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.Contains("has locked t", reader.Waiting);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Table_ThatIsBusy_DoesNotWaitWhileRowsKeepComing()
     {
         await ExecuteAsync(Serial + Three);
@@ -111,7 +111,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.NotNull(reader.Waiting);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Rows_OfConcurrentWriters_AreEachReadOnce()
     {
         await ExecuteAsync(Parts);
@@ -133,7 +133,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.Equal(Enumerable.Range(0, 200), read.Concat(await ReadAsync(reader)).Order());
     }
 
-    [Fact]
+    [LongFact]
     public async Task Rows_WithEqualKeys_AreEachReadOnceThroughRestarts()
     {
         await ExecuteAsync("CREATE TABLE t (id serial, n int);" + Three + "INSERT INTO t VALUES (2, NULL), (2, 4), (2, 5)");
@@ -156,7 +156,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.Equal(1, bad);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(Serial, "TRUNCATE t RESTART IDENTITY;" + Four, new[] { 4 })]
     [InlineData(Identity, "TRUNCATE t RESTART IDENTITY;" + Three + Four, new[] { 1, 2, 3, 4 })]
     [InlineData(Parts, "TRUNCATE p RESTART IDENTITY;" + Three, new[] { 1, 2, 3 })]
@@ -193,7 +193,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.Equal(expected, resumed);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("DELETE FROM t; SELECT setval('t_id_seq', 1, false); INSERT INTO t (n) VALUES (9)")]
     [InlineData("TRUNCATE t; SELECT setval('t_id_seq', 1, false);" + Three)]
     [InlineData("DROP TABLE t;" + Serial + Three)]
@@ -214,7 +214,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.Equal([4], await ReadAsync(reader));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Doubt_AfterTheSequencePassedThePositionAgain_Stays()
     {
         await ExecuteAsync(Serial + Three);
@@ -231,7 +231,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.NotNull(reader.Bad);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("INSERT INTO t VALUES (1000, 5)", new[] { 5 })]
     [InlineData("SELECT setval('t_id_seq', 1)", new int[0])]
     public async Task Sequence_BehindTheKeys_IsWaitedFor(string change, int[] later)
@@ -247,7 +247,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.Equal([.. later, 4], await ReadAsync(reader));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Position_IsANumberForOlderSilos_AndTheirsGoOn()
     {
         await ExecuteAsync(Serial + Three + "CREATE USER reader; GRANT USAGE ON SCHEMA public TO reader; GRANT SELECT ON t TO reader");
@@ -257,7 +257,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.Equal(3, long.Parse(reader.Position, CultureInfo.InvariantCulture));
     }
 
-    [Fact]
+    [LongFact]
     public async Task User_WithSomeColumnsOnly_GetsTheGrantThatItNeeds()
     {
         await ExecuteAsync(Serial + Three + "CREATE USER few; GRANT USAGE ON SCHEMA public TO few; GRANT SELECT (id, n) ON t TO few");
@@ -268,7 +268,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.Equal([1, 2, 3], await ReadAsync(await OpenAsync<Row>(null, As("few"))));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Numerics_WiderThanDecimal_AreReadOrBad()
     {
         await ExecuteAsync("CREATE TABLE t (id serial, a numeric, b numeric, c numeric);"

@@ -14,7 +14,7 @@ public sealed class KafkaSinkTests : IDisposable
     public void Dispose() => _kafka.Dispose();
 
     // Java's murmur2 of "foobar" is -790332482, and its CRC-32 is 0x9EF61F95.
-    [Theory]
+    [LongTheory]
     [InlineData(1, (-790332482 & int.MaxValue) % 16)]
     [InlineData(0, 5)]
     public async Task Key_GoesToJavasPartition_UnlessTheStreamIsOlder(int format, int partition)
@@ -61,7 +61,7 @@ public sealed class KafkaSinkTests : IDisposable
         Assert.Equal(ids[1..3], ids[3..]);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(false, "1 3")]
     [InlineData(true, "1 3 2 3")]
     public async Task Result_ThatOnlyTheBrokerRefuses_RepeatsOthersOnlyToKeepTheOrderOfItsKey(bool isTakenLater, string expected)

@@ -36,7 +36,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         await _server.DisposeAsync();
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(true, 90)]
     [InlineData(false, 100)]
     public async Task PreparedBranch_FinishedAsDecided_IsSeenSo(bool isCommitted, int expected)
@@ -52,7 +52,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         Assert.Empty(await PreparedAsync());
     }
 
-    [Fact]
+    [LongFact]
     public async Task BranchThatIsAborted_BeforeItWasPrepared_LeavesNothing()
     {
         var branch = await BeginAsync();
@@ -63,7 +63,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         Assert.Throws<InvalidOperationException>(() => branch.Connection);
     }
 
-    [Fact]
+    [LongFact]
     public async Task BranchThatOnlyReads_IsPrepared_AsAnyOther()
     {
         await using var branch = await BeginAsync();
@@ -76,7 +76,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         Assert.Empty(await PreparedAsync());
     }
 
-    [Fact]
+    [LongFact]
     public async Task BranchThatWroteToAForeignTable_IsRefused_AndNothingIsWrittenThere()
     {
         await using (var available = _source.CreateCommand("SELECT count(*) FROM pg_available_extensions WHERE name = 'postgres_fdw'"))
@@ -99,7 +99,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         Assert.Equal(1L, await count.ExecuteScalarAsync(Token));
     }
 
-    [Fact]
+    [LongFact]
     public async Task BranchThatNotifies_IsRefused_AndChangesNothing()
     {
         await using var branch = await BeginAsync();
@@ -119,7 +119,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         Assert.Contains(named, refused.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task BranchWithAFailedCommand_CantBePrepared_AndIsNotTakenForCommitted()
     {
         await using var branch = await BeginAsync();
@@ -132,7 +132,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         Assert.Equal(100, await BalanceAsync());
     }
 
-    [Fact]
+    [LongFact]
     public async Task BranchThatItsCodeHasCommitted_IsRefused_AndSaysWhy()
     {
         await using var branch = await BeginAsync();
@@ -143,7 +143,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         Assert.Contains("was ended by the code", failure.Message, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(true, 90)]
     [InlineData(false, 100)]
     [InlineData(null, 100)]
@@ -161,7 +161,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         Assert.Equal(isDecided ?? false, await Decisions.DecideAsync(_transaction, isKept: true, Token));
     }
 
-    [Fact]
+    [LongFact]
     public async Task ServerKilledAfterPrepare_IsFinishedWhenItIsBack()
     {
         await using var branch = await BeginAsync();
@@ -176,7 +176,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         Assert.Equal(90, await BalanceAsync());
     }
 
-    [Fact]
+    [LongFact]
     public async Task ServerKilledAfterPrepare_AndClientGone_RecoveryFinishesWhenItIsBack()
     {
         var branch = await BeginAsync();
@@ -192,7 +192,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         await recovery.StopAsync(Token);
     }
 
-    [Fact]
+    [LongFact]
     public async Task PreparedTransactionOfAnotherCluster_IsLeftAlone()
     {
         var name = new PreparedName(Guid.NewGuid(), NextTransaction(), 1);
@@ -208,7 +208,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         await branch.FinishAsync(false, Token);
     }
 
-    [Fact]
+    [LongFact]
     public async Task ServerWithoutPreparedTransactions_IsRefused_WithTheSettingToChange()
     {
         await using var without = await PostgresServer.TryStartAsync("max_prepared_transactions=0");
@@ -222,7 +222,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         Assert.Contains("max_prepared_transactions is 0", refused.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public void PreparedName_AsText_IsReadBack()
     {
         var name = new PreparedName(Guid.NewGuid(), new RegisterPromise(long.MaxValue, -1, -1, int.MaxValue), int.MaxValue);

@@ -35,7 +35,7 @@ public sealed class PostgresTransactionTests(RegisterCluster cluster) : IClassFi
         await _server.DisposeAsync();
     }
 
-    [Fact]
+    [LongFact]
     public async Task RunAsync_OverDatabaseGrainAndRegister_CommitsAll()
     {
         var register = Register("with a database");
@@ -58,7 +58,7 @@ public sealed class PostgresTransactionTests(RegisterCluster cluster) : IClassFi
             _ => cluster.Client.Grains.GetGrain<IAccountGrain>("with a database").BalanceAsync(), Patient, Token));
     }
 
-    [Fact]
+    [LongFact]
     public async Task RunAsync_CodeFails_RollsBackTheDatabase()
     {
         await Assert.ThrowsAsync<PostgresException>(() => cluster.Client.Transactions.RunAsync(
@@ -76,7 +76,7 @@ public sealed class PostgresTransactionTests(RegisterCluster cluster) : IClassFi
         Assert.False((await Register("never").ReadAsync(cancellationToken: Token)).Exists);
     }
 
-    [Fact]
+    [LongFact]
     public async Task RunAsync_ManyAtOnceOnTheSameRows_RunAgainAfterConflicts_AndLoseNothing()
     {
         var register = Register("transfers");
@@ -102,7 +102,7 @@ public sealed class PostgresTransactionTests(RegisterCluster cluster) : IClassFi
         Assert.Equal(9, (await register.ReadAsync(cancellationToken: Token)).Value);
     }
 
-    [Fact]
+    [LongFact]
     public async Task RunAsync_ServerKilledBeforeThePrepare_IsRunAgainWhenItIsBack()
     {
         var attempts = 0;
@@ -123,7 +123,7 @@ public sealed class PostgresTransactionTests(RegisterCluster cluster) : IClassFi
         await Eventually.TrueAsync(async () => await BalanceAsync(1) == 90, "the database has committed");
     }
 
-    [Fact]
+    [LongFact]
     public async Task RunAsync_NestedOneWritesToTheDatabaseAndThrows_CannotCommit()
     {
         var refused = await Assert.ThrowsAsync<TransactionAbortedException>(() => cluster.Client.Transactions.RunAsync(
@@ -148,7 +148,7 @@ public sealed class PostgresTransactionTests(RegisterCluster cluster) : IClassFi
         Assert.False((await Register("beside a nested one").ReadAsync(cancellationToken: Token)).Exists);
     }
 
-    [Fact]
+    [LongFact]
     public async Task RunAsync_NoRoomForAnotherPreparedTransaction_IsRunAgainWhenThereIs()
     {
         for (var number = 0; number < 20; number++)
@@ -171,7 +171,7 @@ public sealed class PostgresTransactionTests(RegisterCluster cluster) : IClassFi
             await ExecuteAsync($"ROLLBACK PREPARED 'somebody else''s {number}'");
     }
 
-    [Fact]
+    [LongFact]
     public async Task EnlistAsync_DataSourceThatMultiplexes_IsRefused_WithTheSettingToChange()
     {
         await using var source = NpgsqlDataSource.Create($"{_source.ConnectionString};Multiplexing=true");
