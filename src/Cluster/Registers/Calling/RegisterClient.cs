@@ -107,9 +107,13 @@ internal sealed class RegisterClient
     private void Heard(GatewayRoute route, IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
     {
         _silent.Heard(route.Label);
+
+        // In this order: TryLeave takes a route that has a silo and is not cut off for a way out.
+        var hasChanged = route.IsCutOff != reply.IsCutOff;
+        route.IsCutOff = reply.IsCutOff;
         route.Silo = reply.Silo;
         _silent.Heard(reply.Silo);
-        if (route.IsCutOff != reply.IsCutOff)
+        if (hasChanged)
             NoteCut(reply);
         foreach (var op in ops)
             Volatile.Write(ref _homes[op.Shard], reply.Silo);
@@ -180,7 +184,7 @@ internal sealed class RegisterClient
         public RegisterSender Sender { get; }
 
         /// <summary>The silo that answered last.</summary>
-        public string? Silo { get; set; }
+        public string? Silo { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
         /// <summary>Whether that silo said that it reaches no majority.</summary>
         public bool IsCutOff { get; set; }
@@ -227,7 +231,7 @@ internal sealed class RegisterClient
         /// </summary>
         public bool TryLeave(RegisterCall call)
         {
-            if (!IsCutOff || !Array.Exists(_client._routes, route => route.Silo is not null && _client.IsOpen(route)))
+            if (!IsCutOff || !Array.Exists(_client._routes, route => route.Silo is { } silo && silo != Silo && _client.IsOpen(route)))
                 return false;
             if (call.Op.IsRead)
                 _client.Detour(this, call);

@@ -34,8 +34,12 @@ public sealed class CutOffSiloTests
         Assert.Equal(RegisterReplyKind.Done, await RunAsync(RegisterOpKind.Write));
     }
 
+    // The write races with the replies of the other routes, so one client would rarely show a fault.
     [Fact]
-    public async Task Write_WhileAllSilosAreCutOff_WaitsForTheHeal()
+    public Task Write_WhileAllSilosAreCutOff_WaitsForTheHeal() =>
+        Task.WhenAll(Enumerable.Range(0, 2000).Select(_ => Task.Run(() => new CutOffSiloTests().WriteAndHealAsync())));
+
+    private async Task WriteAndHealAsync()
     {
         _other.IsCutOff = true;
         var writing = RunAsync(RegisterOpKind.Write);
