@@ -43,6 +43,9 @@ internal static class ParquetFiles
     public static ParquetReader ReaderOf(InputFile file, Stream stream, CancellationToken cancellationToken) => Guard(file, null, () =>
     {
         var reader = ParquetReader.CreateAsync(stream, Options, leaveStreamOpen: true, cancellationToken).GetAwaiter().GetResult();
+
+        // The library builds the schema on first use, and throws then for a column type that it does not support.
+        _ = reader.Schema;
         return HadoopLz4.IsUsed(reader, stream)
             ? throw new InputException(
                 $"The input file {file.Path} is compressed with Hadoop's LZ4, which is not read. Write it with snappy, zstd or LZ4_RAW.")

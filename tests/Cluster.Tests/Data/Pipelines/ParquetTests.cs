@@ -41,6 +41,16 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
     }
 
     [Fact]
+    public async Task File_WithAnUnsupportedColumnType_IsRefusedByName()
+    {
+        var path = PathOf("arrow-half");
+
+        var error = await Assert.ThrowsAsync<JobFailedException>(() => cluster.Data.ReadParquet<Plain>(path).ToListAsync(Ended));
+
+        Assert.Contains($"The input file {path} cannot be read as Parquet", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Columns_AreFoundByName_AndConverted()
     {
         var read = await cluster.Data.ReadParquet<Other>(PathOf("duckdb-snappy")).Take(4).ToListAsync(Ended);
