@@ -45,6 +45,8 @@ internal static class ExitCode
           4    outcome unknown: timed out, but the operation may still take effect
           123  lock run: the lock was lost, so the command was stopped
           124  lock run: timed out waiting for the lock; nothing was started
+          126  lock run: the command cannot be executed
+          127  lock run: the command does not exist
           130  cancelled (Ctrl+C)
         """;
 }

@@ -77,7 +77,7 @@ internal sealed class ConsoleFeed : IAsyncDisposable
         var failed = statuses.Where(s => s.State == ResourceState.FailedToStart).ToList();
         var seconds = (_time.GetUtcNow() - _application.StartedAt).TotalSeconds.ToString("0.0");
         _console.WriteLine("");
-        _console.WriteLine(failed.Count == 0 ? $"Everything stands after {seconds} s." : "Not everything could be started:");
+        _console.WriteLine(failed.Count == 0 ? $"The cluster started in {seconds} s." : "Not everything could be started:");
         failed.ForEach(s => _console.WriteLine($"  {s.Name}: {s.Reason}{(s.LogFile is null ? "" : $" (log: {s.LogFile})")}"));
         foreach (var (name, address) in _application.ExternalEndpoints)
         {
