@@ -19,7 +19,7 @@ internal sealed class ReleasedNames
 
     public static ReleasedNames Read(string file)
     {
-        var path = Path.Combine(Root(), "tests", "data", "released", file);
+        var path = Path.Combine(Repository.Root, "tests", "data", "released", file);
         return new(File.ReadAllLines(path), path);
     }
 
@@ -53,17 +53,4 @@ internal sealed class ReleasedNames
     public static string Line(string place, string name) => place + Separator + name;
 
     private static string Place(string line) => line[..line.IndexOf(Separator, StringComparison.Ordinal)];
-
-    private static string Root()
-    {
-        var at = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(at.FullName, "Cluster.sln")))
-        {
-            at = at.Parent
-                ?? throw new InvalidOperationException(
-                    $"No Cluster.sln above {AppContext.BaseDirectory}: the tests must run from a build in the source tree.");
-        }
-
-        return at.FullName;
-    }
 }

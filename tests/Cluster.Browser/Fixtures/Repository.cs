@@ -3,7 +3,7 @@ namespace Cluster.Browser;
 /// <summary>Where the built programs and the sample texts lie, and where screenshots go.</summary>
 internal static class Repository
 {
-    private static readonly string Root = FindRoot();
+    private static readonly string Root = TestKit.Repository.Root;
 
     /// <summary>The configuration and framework that the tests were built with: <c>Debug/net10.0</c>.</summary>
     private static readonly string Flavour = Path.GetRelativePath(
@@ -28,17 +28,5 @@ internal static class Repository
     {
         var folder = Directory.CreateDirectory(Path.Combine(Root, "artifacts", "browser"));
         return Path.Combine(folder.FullName, $"{name}.png");
-    }
-
-    private static string FindRoot()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!Path.Exists(Path.Combine(folder.FullName, "Cluster.sln")))
-        {
-            folder = folder.Parent
-                ?? throw new DirectoryNotFoundException($"No folder above {AppContext.BaseDirectory} holds Cluster.sln.");
-        }
-
-        return folder.FullName;
     }
 }

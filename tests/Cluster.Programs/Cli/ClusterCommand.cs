@@ -14,7 +14,7 @@ internal sealed class ClusterCommand(string folder, string? program = null)
     private static readonly string Output = Path.Combine(
         "bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name, new DirectoryInfo(AppContext.BaseDirectory).Name);
 
-    public static string Repository { get; } = FindRepository();
+    public static string Repository { get; } = TestKit.Repository.Root;
 
     /// <summary>What <c>dotnet build</c> made of a project of the repository.</summary>
     public static string Built(string project, string assembly) => Path.Combine(Repository, project, Output, assembly);
@@ -92,18 +92,5 @@ internal sealed class ClusterCommand(string folder, string? program = null)
             // It ended, or is not ours.
             return "";
         }
-    }
-
-    private static string FindRepository()
-    {
-        for (var at = new DirectoryInfo(AppContext.BaseDirectory); at is not null; at = at.Parent)
-        {
-            if (File.Exists(Path.Combine(at.FullName, "Cluster.sln")))
-            {
-                return at.FullName;
-            }
-        }
-
-        throw new InvalidOperationException($"No Cluster.sln above {AppContext.BaseDirectory}.");
     }
 }

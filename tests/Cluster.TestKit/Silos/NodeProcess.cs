@@ -144,12 +144,6 @@ internal sealed class NodeProcess : IDisposable
     public static string AssemblyOf(string folder, string project)
     {
         var output = new DirectoryInfo(AppContext.BaseDirectory);
-        var root = output;
-        while (!File.Exists(Path.Combine(root.FullName, "Cluster.sln")))
-        {
-            root = root.Parent ?? throw new InvalidOperationException($"No folder above {output.FullName} holds Cluster.sln.");
-        }
-
-        return Path.Combine(root.FullName, folder, project, "bin", output.Parent!.Name, output.Name, $"{project}.dll");
+        return Path.Combine(Repository.Root, folder, project, "bin", output.Parent!.Name, output.Name, $"{project}.dll");
     }
 }

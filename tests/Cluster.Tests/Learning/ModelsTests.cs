@@ -164,7 +164,7 @@ public sealed class ModelsTests(SharedLearningCluster shared) : IDisposable
             Assert.Throws<LearningFailedException>(() => ServedModel.Open(file, new OnnxOptions(), null, new([]))).Message);
     }
 
-    [Fact]
+    [LongFact]
     public async Task PublishedModel_OutlivesItsCluster()
     {
         await RunAsync(async cluster =>

@@ -51,7 +51,7 @@ public sealed class PipelineTests(DataCluster cluster) : IDisposable
         Assert.Equal(known, own);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Function_OverBytes_YieldsWhatOneOverStringsYields()
     {
         var path = Path.Combine(_folder, "words.txt");
@@ -210,7 +210,7 @@ public sealed class PipelineTests(DataCluster cluster) : IDisposable
         Assert.All(shuffles, shuffle => Assert.Equal(silos, shuffle.Select(partition => partition.Silo).Distinct().Count()));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Results_OfOneSilo_AreThoseOfThree()
     {
         var (path, _) = await WriteSalesAsync();
