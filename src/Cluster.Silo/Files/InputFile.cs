@@ -47,7 +47,7 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
                 info = info.ResolveLinkTarget(returnFinalTarget: true) is FileInfo { Exists: true } file
                     ? file
                     : throw new InputException(
-                        $"The input file {path} is a link to {target}, which is not a file. Mend the link or take it away.");
+                        $"The input file {path} is a link to {target}, which is not a file. Repair or remove the link.");
             }
 
             return info.Exists

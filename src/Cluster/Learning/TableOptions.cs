@@ -51,7 +51,7 @@ public sealed record TableOptions
         if (Separator is { } separator && (!char.IsAscii(separator) || separator is '"' or '\n' or '\r'))
         {
             throw new ArgumentException(
-                $"The separator '{separator}' is not an ASCII character that can stand between fields. Give one such as ; or a tab.");
+                $"The separator '{separator}' is not an ASCII character that can separate fields. Give one such as ; or a tab.");
         }
 
         if (DecimalSign is not (null or '.' or ','))

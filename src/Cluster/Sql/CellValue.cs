@@ -78,7 +78,7 @@ internal static class CellValue
         return isWhole && value is double or float or decimal
             && Convert.ToDecimal(converted, CultureInfo.InvariantCulture) != Convert.ToDecimal(value, CultureInfo.InvariantCulture)
             ? throw new InvalidCastException(
-                $"{Convert.ToString(value, CultureInfo.InvariantCulture)} is no whole number. "
+                $"{Convert.ToString(value, CultureInfo.InvariantCulture)} is not an integer. "
                 + $"Ask for double or decimal, or round in the query.")
             : converted;
     }

@@ -39,7 +39,7 @@ public sealed class RowMapperTests
         Fails<Item>(["name"], ["a"], "Item needs a column Total");
         Fails<(int, int)>(["a"], [1], "the tuple has 2 elements");
         Fails<int>(["a"], [null], "Column a, row 1: the value is NULL");
-        Fails<int>(["a"], [1.5], "1.5 is no whole number");
+        Fails<int>(["a"], [1.5], "1.5 is not an integer");
         Fails<int>(["a"], ["1"], "does not fit Int32");
         Fails<byte>(["a"], [300], "Column a, row 1");
         Fails<Dictionary<string, object?>>(["a", "a"], [1, 2], "several columns named a");

@@ -48,7 +48,7 @@ internal static partial class RegisterEndpoints
             .Produces<RegisterRead>(StatusCodes.Status200OK, "text/event-stream");
         registers.MapGet("/{name}/replicas", ReplicasAsync)
             .WithName("DescribeRegister")
-            .WithSummary("Where a register's replicas are and how they stand")
+            .WithSummary("Shows a register's replicas and their states")
             .ProducesProblem(StatusCodes.Status404NotFound);
 
         MapDiscovery(api, registers);

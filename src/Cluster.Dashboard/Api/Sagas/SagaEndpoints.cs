@@ -47,7 +47,7 @@ internal static class SagaEndpoints
         HttpResponse response,
         [Description("Only those whose id has this text in it.")] string? search = null,
         [Description("Only those of this kind, see /api/sagas/kinds.")] string? kind = null,
-        [Description("Only those that stand so.")] SagaState? state = null,
+        [Description("Only those in this state.")] SagaState? state = null,
         [Description("Only those that an operator should look at.")] bool attention = false,
         [Description("Only those that were started at this time or later.")] DateTimeOffset? from = null,
         [Description("Only those that were started before this time.")] DateTimeOffset? to = null,

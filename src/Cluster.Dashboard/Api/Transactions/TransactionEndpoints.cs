@@ -33,7 +33,7 @@ internal static class TransactionEndpoints
     private static async Task<Ok<IReadOnlyList<TransactionSeen>>> ListAsync(
         ClusterConnection cluster,
         HttpResponse response,
-        [Description("Only those that stand so.")] TransactionState? state = null,
+        [Description("Only those in this state.")] TransactionState? state = null,
         [Description("Only those with this text in their name, or in that of a participant.")] string? search = null,
         [Description("Only those in which such a thing took part.")] TransactionParticipantKind? kind = null,
         [Description("Only those that began at this time or later.")] DateTimeOffset? from = null,

@@ -65,7 +65,7 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
         var missing = names.Where((name, member) => !inFolders[member] && ColumnNames.Find(name, nearest.Values, out _) < 0);
         return best?.Unambiguous(names) ?? throw new CsvValueException(
             0,
-            $"no row at its beginning has a title for {string.Join(", ", missing)}. The titles are: {string.Join(", ", nearest.Values)}. "
+            $"none of its first rows has a header for {string.Join(", ", missing)}. The headers are: {string.Join(", ", nearest.Values)}. "
             + "Name the properties after them, or set HasTitles to false if there are none.");
     }
 

@@ -129,7 +129,7 @@ internal sealed class ParquetColumn<TStored, T>(DataField column, Func<TStored, 
         if (isRuns)
         {
             throw new ParquetTypeException(
-                "holds truth values in the encoding RLE, which is not read. "
+                "holds booleans in the RLE encoding, which is not supported. "
                 + "Write the file with data pages of version 1, or query it with SQL.");
         }
     }

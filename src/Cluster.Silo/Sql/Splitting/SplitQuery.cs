@@ -44,7 +44,7 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
         var join = KeyedJoin.Find(query, silos, sharing.ExchangesAll, isNeeded: table is null);
         if (table is null && join is null)
         {
-            obstacle = "its largest table stands where it cannot be divided, such as in a subquery that aggregates";
+            obstacle = "its largest table is used where it cannot be divided, such as in a subquery that aggregates";
             return null;
         }
 

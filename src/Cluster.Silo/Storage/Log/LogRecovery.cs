@@ -125,7 +125,7 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, boo
             var end = reader.EndOfContent();
             if (end > reader.Offset && reader.FindLaterBatch(_last + 1) is { } later)
                 throw Corrupt(name, reader.Offset,
-                    $"the batch that begins with record {_last + 1} is damaged, yet a later batch stands at offset {later}");
+                    $"the batch that begins with record {_last + 1} is damaged, yet there is a later batch at offset {later}");
             if (_last < _snapshot)
                 throw Missing(_last + 1);
 

@@ -170,7 +170,7 @@ internal sealed partial class TransactionParticipant
         while (left.Count > 0)
         {
             var next = left.Find(prepared => !prepared.After.Any(before => left.Exists(other => other.Session == before)))
-                ?? throw new FormatException($"The promises of {_name} stand after each other in a circle.");
+                ?? throw new FormatException($"The promises of {_name} form a cycle.");
             left.Remove(next);
             _watch?.Saw(next.Transaction, TransactionEventKind.Prepared);
 

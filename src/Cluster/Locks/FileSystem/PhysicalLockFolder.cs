@@ -35,7 +35,7 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
         }
 
         throw new ClusterException(
-            $"The folder {_path} of the lock {name} has no file that says how it stands (TOKEN.free or TOKEN.held.LEASE). "
+            $"The folder {_path} of the lock {name} has no state file (TOKEN.free or TOKEN.held.LEASE). "
             + $"Somebody deleted it; "
                 +
             "put it back with a token no smaller than the newest that was given, or delete the folder if what the lock "

@@ -152,7 +152,7 @@ internal static class TypedValue
         {
             // Of an unknown number Orleans makes a fraction, by its bits; the only fraction that it writes like this is a Half.
             if (field.WireType == WireType.VarInt && own.Shape.Kind is ValueKind.Single or ValueKind.Double or ValueKind.Decimal)
-                throw new InvalidCastException("it is a whole number or a truth value.");
+                throw new InvalidCastException("it is an integer or a boolean.");
         }
         else if (!shapes.SequenceEqual(own.Bytes))
         {

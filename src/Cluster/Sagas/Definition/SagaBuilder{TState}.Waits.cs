@@ -144,7 +144,7 @@ public sealed partial class SagaBuilder<TState>
         if (_pivot is not null && timeout is not null && timedOut is null)
         {
             throw new ArgumentException(
-                $"Saga '{_name}': '{name}' stands after the pivot, where a time-out cannot turn the saga back. Give it timedOut.",
+                $"Saga '{_name}': '{name}' comes after the pivot, where a timeout cannot undo the saga. Give it timedOut.",
                 nameof(timedOut));
         }
 

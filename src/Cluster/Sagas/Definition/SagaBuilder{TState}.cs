@@ -87,7 +87,7 @@ public sealed partial class SagaBuilder<TState>
     {
         if (_pivot is not null && compensate is not null)
             throw new ArgumentException(
-                $"Saga '{_name}': '{name}' stands after the pivot, where nothing is undone any more: it takes no compensation.",
+                $"Saga '{_name}': '{name}' comes after the pivot, where nothing is undone, so it cannot have a compensation.",
                 nameof(compensate));
         _steps.Add(Defined(stage, name, name, SagaOperation.Run, run, compensate, configure));
     }
@@ -99,7 +99,7 @@ public sealed partial class SagaBuilder<TState>
         ArgumentNullException.ThrowIfNull(cancel);
         if (_pivot is not null)
             throw new ArgumentException(
-                $"Saga '{_name}': the branch '{name}' stands after the pivot, where nothing can be cancelled any more.", nameof(name));
+                $"Saga '{_name}': the branch '{name}' comes after the pivot, where nothing can be cancelled.", nameof(name));
         _steps.Add(Defined(stage, name, name, SagaOperation.Run, attempt, cancel, configure));
         _confirmations.Add(Defined(stage, $"{name}.confirm", name, SagaOperation.Confirm, confirm, null, configure));
     }

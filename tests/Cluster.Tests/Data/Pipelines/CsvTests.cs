@@ -99,7 +99,7 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
     [InlineData(
         "Id,City,Quantity,Price,Day\n1,\"a\nb\",x,1,2024-12-31\n1,a,x,1,2024-12-31\n", "in line 2, column 'Quantity': 'x' is no int.")]
     [InlineData("Id,Town,Quantity,Price,Day\n1,a,3,1,2024-12-31\n",
-        "no row at its beginning has a title for City. The titles are: Id, Town, Quantity, Price, Day.")]
+        "none of its first rows has a header for City. The headers are: Id, Town, Quantity, Price, Day.")]
     [InlineData("Id,City,Quantity,Price,Day\n1,5\" pipe,3,1,2024-12-31\n2,7\" pipe,3,1,2024-12-31\n",
         "in line 2: a value has a quotation mark in its middle")]
     public async Task Value_ThatDoesNotFit_NamesFileLineAndColumn(string content, string message)

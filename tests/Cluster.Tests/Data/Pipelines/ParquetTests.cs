@@ -26,7 +26,7 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
 
     /// <summary>Files of this version are rare. What is not read of them must not pass for values.</summary>
     [Theory]
-    [InlineData("arrow-pages2-zstd", "column 'Ok' holds truth values in the encoding RLE, which is not read.")]
+    [InlineData("arrow-pages2-zstd", "column 'Ok' holds booleans in the RLE encoding, which is not supported.")]
     [InlineData("duckdb-pages2-zstd", "column 'Price', cannot be read as Parquet")]
     public async Task File_WithPagesOfVersion2_IsReadRightly_OrRefused(string name, string refusal)
     {

@@ -73,7 +73,7 @@ public sealed class BadRecordTests : IDisposable
         Write("a.csv", "id,title\n1,a\n");
         await using var run = _folder.Records<Item>("a.csv");
 
-        Assert.Contains("has a title for Name", (await Assert.ThrowsAsync<InputException>(() => _folder.ReadAsync(run))).Message);
+        Assert.Contains("has a header for Name", (await Assert.ThrowsAsync<InputException>(() => _folder.ReadAsync(run))).Message);
     }
 
     [Theory]

@@ -25,7 +25,7 @@ internal sealed class RegisterMetrics : IDisposable
 
     public void ObservePromises(Func<int> standing) => _meter.CreateObservableGauge(
         "cluster.registers.promises", standing, "{register}",
-            "Registers of this silo's replicas in which a transaction has made a promise that stands.");
+            "Registers on this silo that hold the promise of an unfinished transaction.");
 
     public void ObserveSpace(Func<long> used, long quota)
     {
