@@ -57,7 +57,7 @@ internal sealed partial class JobGrain
             await SaveAsync(_job with { Breakdowns = breakdowns });
             if (breakdowns >= MaxBreakdowns)
             {
-                var written = _isCommitting && _job.Spec.Output is { } output ? $" The result may or may not have been written to {output}." : "";
+                var written = _isCommitting && _job.Spec.Output is { } output ? $" The result may or may not be in {output}." : "";
                 await EndAsync(
                     JobState.Failed,
                     $"The job's driver broke off {breakdowns} times, the last time with {failure.GetType().Name}: "
