@@ -4,7 +4,7 @@ using Xunit.v3;
 namespace Cluster;
 
 /// <summary>
-/// A test that a plain <c>dotnet test</c> skips, to end within four minutes on two cores. Continuous integration runs it.
+/// A test that a plain <c>dotnet test</c> skips, to keep the default run short. Continuous integration runs it.
 /// </summary>
 internal sealed class LongFactAttribute : FactAttribute
 {

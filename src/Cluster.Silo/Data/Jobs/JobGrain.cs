@@ -6,6 +6,7 @@ using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Planning;
 using Cluster.Silo.Data.Uploads;
+using Cluster.Silo.Messaging;
 using Cluster.Silo.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -123,7 +124,7 @@ internal sealed partial class JobGrain(
     {
         if (_job is null)
         {
-            DeactivateOnIdle();
+            DeactivateIfUnknown();
             return null;
         }
 
@@ -139,7 +140,7 @@ internal sealed partial class JobGrain(
     {
         if (_job is null)
         {
-            DeactivateOnIdle();
+            DeactivateIfUnknown();
         }
 
         return Task.FromResult(_job is null ? null : JobSpecs.OptionsOf(_job.Spec));
@@ -179,9 +180,11 @@ internal sealed partial class JobGrain(
 
         if (_job is null)
         {
-            DeactivateOnIdle();
+            DeactivateIfUnknown();
         }
     }
+
+    private void DeactivateIfUnknown() => this.DeactivateSoon(() => _job is null && _submitting.CurrentCount > 0);
 
     private JobStatus Status()
     {

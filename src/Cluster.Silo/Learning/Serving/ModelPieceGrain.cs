@@ -1,4 +1,5 @@
 using Cluster.Learning.Protocol;
+using Cluster.Silo.Messaging;
 
 namespace Cluster.Learning.Serving;
 
@@ -16,7 +17,7 @@ internal sealed class ModelPieceGrain([PersistentState("piece", "Default")] IPer
     public Task<byte[]?> ReadAsync(CancellationToken cancellationToken)
     {
         // Silos that use the model have it in memory.
-        DeactivateOnIdle();
+        this.DeactivateSoon(() => true);
         return Task.FromResult(storage.State.Bytes);
     }
 

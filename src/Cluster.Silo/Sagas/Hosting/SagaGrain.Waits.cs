@@ -68,7 +68,7 @@ internal sealed partial class SagaGrain
             Pump();
             if ((_driver?.Wanted ?? Known) is not { } record)
             {
-                DeactivateOnIdle();
+                DeactivateIfUnknown();
                 throw new SagaNotFoundException($"The cluster knows no saga {Id}.");
             }
 

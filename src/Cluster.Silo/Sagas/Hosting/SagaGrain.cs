@@ -3,6 +3,7 @@ using Cluster.Registers;
 using Cluster.Registers.Protocol;
 using Cluster.Registers.Typing;
 using Cluster.Sagas;
+using Cluster.Silo.Messaging;
 using Cluster.Silo.Sagas.Protocol;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
@@ -103,8 +104,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         await LoadAsync(cancellationToken);
         if (Known is not { } record)
         {
-            if (_driver is null)
-                DeactivateOnIdle();
+            DeactivateIfUnknown();
             return null;
         }
 
@@ -125,8 +125,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         await LoadAsync(cancellationToken);
         if (Known is not { } record)
         {
-            if (_driver is null)
-                DeactivateOnIdle();
+            DeactivateIfUnknown();
             return null;
         }
 
@@ -205,6 +204,8 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             _loading.Release();
         }
     }
+
+    private void DeactivateIfUnknown() => this.DeactivateSoon(() => _driver is null && _loaded is null);
 
     private void Accept(SagaStart start)
     {

@@ -1,4 +1,5 @@
 using Cluster.Silo.Data.Uploads;
+using Cluster.Silo.Messaging;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Inputs.Files;
 using Cluster.Streams;
@@ -85,9 +86,9 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, IC
 
     public Task<StreamStatus?> GetStatusAsync(CancellationToken cancellationToken)
     {
-        if (_stream is null && _changing.CurrentCount > 0)
+        if (_stream is null)
         {
-            DeactivateOnIdle();
+            this.DeactivateSoon(() => _stream is null && _changing.CurrentCount > 0);
         }
 
         return Task.FromResult(Current is { } stream ? StreamStatuses.Of(stream, IsRunning ? _cluster : null) : null);
