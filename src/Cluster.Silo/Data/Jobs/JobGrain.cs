@@ -180,7 +180,8 @@ internal sealed partial class JobGrain(
 
         if (_job is null)
         {
-            DeactivateIfUnknown();
+            // At once: a new job with this ID must not inherit the old job's cancellation.
+            DeactivateOnIdle();
         }
     }
 
