@@ -102,9 +102,10 @@ public sealed class NeuralNetTests : IDisposable
     }
 
     [LongestTheory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Training_WhenASiloDies_GoesOnFromItsStep_ToTheSameBits(bool isDriver)
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    public async Task Training_WhenASiloDies_GoesOnFromItsStep_ToTheSameBits(bool isDriver, bool isGraceful)
     {
         await using var cluster = await Networks.StartAsync(3, losesASilo: true);
         var table = await ReadAsync(cluster, "digits");
@@ -117,7 +118,10 @@ public sealed class NeuralNetTests : IDisposable
             if (rounds.Count == 0 && now.Round < 20)
                 return;
             if (rounds.Count == 0)
-                killing = cluster.Silos.KillSiloAsync(cluster.Silos.Silos.First(silo => silo == cluster.Driver == isDriver), Token);
+            {
+                var victim = cluster.Silos.Silos.First(silo => silo == cluster.Driver == isDriver);
+                killing = isGraceful ? cluster.Silos.StopSiloAsync(victim, Token) : cluster.Silos.KillSiloAsync(victim, Token);
+            }
             rounds.Add(now.Round);
         }), Token);
         await killing;

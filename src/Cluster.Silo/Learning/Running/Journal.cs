@@ -18,6 +18,7 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
     private readonly HashSet<SiloAddress> _holders = [];
     private SiloAddress? _holder;
     private int _known;
+    private bool _isHandedOver;
     private Task _sending = Task.CompletedTask;
 
     /// <summary>Finds out how far the driver before this one came.</summary>
@@ -74,9 +75,14 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
         Note(step);
     }
 
+    /// <summary>Leaves the notes for the next driver, instead of deleting them at the end.</summary>
+    public void HandOver() => _isHandedOver = true;
+
     public async ValueTask DisposeAsync()
     {
         await _sending;
+        if (_isHandedOver)
+            return;
         await Task.WhenAll(_holders.Where(services.Hosts.IsActive).Select(silo => services.Hosts.At(silo).ForgetNotesAsync(task)))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -15,6 +15,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
     private readonly CancellationTokenSource _stop = new();
     private ITimer? _abandonment;
     private IGrainTimer? _leaving;
+    private Journal? _journal;
     private LearningAnswer? _answer;
     private byte[]? _upload;
     private int _uploaded;
@@ -77,11 +78,13 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
         DeactivateOnIdle();
     }
 
-    /// <summary>The grain is gone, and with it the task.</summary>
+    /// <summary>Stops the task. Unless it was cancelled or abandoned, its next activation resumes it.</summary>
     public void Dispose()
     {
         _abandonment?.Dispose();
         _leaving?.Dispose();
+        if (!_stop.IsCancellationRequested)
+            _journal?.HandOver();
         _stop.Cancel();
     }
 
@@ -94,7 +97,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
             services.Trainings.Begin(id, fit);
         try
         {
-            await using var journal = new Journal(services, this.GetPrimaryKey());
+            await using var journal = _journal = new Journal(services, this.GetPrimaryKey());
             if (isRepeated)
                 await journal.RestoreAsync();
             var learner = new Learner(services, journal, TellProgress, _stop.Token);
@@ -114,6 +117,10 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
         {
             // Nobody waits for the answer of this activation.
             services.Trainings.End(id, "Cancelled.");
+        }
+        finally
+        {
+            _journal = null;
         }
 
         void TellProgress(TrainingProgress progress)
