@@ -260,6 +260,20 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
     }
 
     [Fact]
+    public async Task Job_WithTheIdOfACancelledAndForgottenJob_RunsToItsEnd()
+    {
+        var gate = Write("gate", "");
+        var cancelled = await cluster.Data.StartAsync(Gated(gate, PathOf("counts.tsv")), Ended);
+        await cancelled.CancelAsync(Ended);
+        File.Delete(gate);
+        await cluster.Silos.Client.GetGrain<IJobGrain>(cancelled.Id).ForgetAsync(Ended);
+
+        var next = await cluster.Data.StartAsync(cancelled.Id, new WordCountOptions { Paths = [Write("next.txt", "one two")] }, Ended);
+
+        Assert.Equal(2, (await next.WaitAsync(Ended)).Total);
+    }
+
+    [Fact]
     public async Task WordCount_WhoseCallerCancels_CancelsTheJob()
     {
         using var cancel = new CancellationTokenSource();
