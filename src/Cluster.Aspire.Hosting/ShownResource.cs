@@ -19,6 +19,7 @@ internal sealed class ShownResource
 {
     private readonly LogStore _logs;
     private bool _wasHealthy;
+    private bool _isLaunched;
     private bool _hasEverBeenHealthy;
     private int _deaths;
 
@@ -51,7 +52,7 @@ internal sealed class ShownResource
     public bool IsDown { get; private set; } = true;
 
     /// <summary>True while it waits for another resource: it cannot be stopped, for it has no process.</summary>
-    public bool IsWaiting => Shown.Type == "project" && Status.ProcessId is null;
+    public bool IsWaiting => Shown.Type == "project" && (IsDown || !_isLaunched);
 
     /// <summary>How often it was started again after it had died.</summary>
     public int Restarts { get; set; }
@@ -77,6 +78,8 @@ internal sealed class ShownResource
         }
 
         var (told, reason) = Tell(state, snapshot);
+        var processId = snapshot.Properties.FirstOrDefault(property => property.Name == "executable.pid")?.Value as int?;
+        _isLaunched = processId is not null;
         Status = Status with
         {
             State = told,
@@ -85,7 +88,8 @@ internal sealed class ShownResource
                 ? Status.Endpoints
                 : [.. snapshot.Urls.Where(url => !url.IsInternal && !url.Name!.StartsWith("orleans-", StringComparison.Ordinal))
                     .Select(url => url.Url)],
-            ProcessId = IsDown ? null : snapshot.Properties.FirstOrDefault(property => property.Name == "executable.pid")?.Value as int?,
+            // Until the process runs, Aspire reports 0 or the ID of the previous process. Neither is safe to pass to kill.
+            ProcessId = processId > 0 && (state == KnownResourceStates.Running || told == ResourceState.Stopping) ? processId : null,
             StartedAt = snapshot.StartTimeStamp is { } started ? new DateTimeOffset(started.ToUniversalTime()) : null,
             Restarts = Restarts,
             ExitCode = IsDown ? snapshot.ExitCode : null,
