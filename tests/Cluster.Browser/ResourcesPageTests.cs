@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using Cluster.LocalHosting.Control;
+using Microsoft.Data.Sqlite;
 using Microsoft.Playwright;
+using Orleans.Runtime;
 
 namespace Cluster.Browser;
 
@@ -82,9 +84,64 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
 
         await Expect(tab.Page.Locator(".banner")).ToContainTextAsync("silo-2", new() { Timeout = Patience.Milliseconds });
         await tab.ShootAsync("silo-killed");
-        await Expect(tab.Page.Locator(".banner")).ToHaveCountAsync(0, new() { Timeout = Patience.Milliseconds });
         await cluster.HealthyAsync();
+        await Expect(tab.Page.Locator(".banner")).ToHaveCountAsync(0, new() { Timeout = Patience.Milliseconds });
         Assert.True((await cluster.ResourceAsync("silo-2")).Restarts > silo.Restarts);
+    }
+
+    [LongestFact]
+    public async Task Silo_ThatKeepsDying_IsReportedWhileItWaitsForItsRestart()
+    {
+        await cluster.HealthyAsync();
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync("/");
+
+        // The pause doubles with each death. Membership evicts the silo long before the last pause ends.
+        ResourceStatus silo;
+        do
+        {
+            silo = await Patience.UntilAsync(() => cluster.ResourceAsync("silo-2"), now => now.ProcessId is not null, "silo-2 to start");
+            Assert.InRange(silo.ProcessId!.Value, 1, int.MaxValue);
+            using var process = Process.GetProcessById(silo.ProcessId.Value);
+            process.Kill();
+            silo = await Patience.UntilAsync(() => cluster.ResourceAsync("silo-2"), now => now.ProcessId != process.Id, "silo-2 to end");
+        }
+        while (silo.Reason?.EndsWith("after 30 s", StringComparison.Ordinal) != true);
+
+        await Expect(tab.Page.Locator(".banner")).ToContainTextAsync("silo-2 died and is waiting for its restart");
+        await cluster.Control.RestartAsync("silo-2", TestContext.Current.CancellationToken);
+        await cluster.HealthyAsync();
+    }
+
+    // A restarted silo may join before its predecessor has been evicted.
+    [LongFact]
+    public async Task Pages_WithTwoMembersOfOneName_KeepUpdating()
+    {
+        await cluster.HealthyAsync();
+        await using var overview = await chromium.OpenAsync(cluster.Url);
+        await using var silos = await chromium.OpenAsync(cluster.Url);
+        await overview.GoAsync("/");
+        await silos.GoAsync("/silos");
+        var address = $"127.0.0.1:{AnotherDashboard.FreePort()}@1";
+
+        foreach (var (status, members) in new[] { (SiloStatus.Joining, 4), (SiloStatus.Dead, 3) })
+        {
+            await using var table = new SqliteConnection($"Data Source={Path.Combine(cluster.Folder, "data", "cluster.db")};Pooling=False");
+            await table.OpenAsync(TestContext.Current.CancellationToken);
+            await using var write = table.CreateCommand();
+            write.CommandText = """
+                BEGIN IMMEDIATE;
+                INSERT OR REPLACE INTO ClusterMember
+                SELECT ClusterId, $address, 0, $status, 0, 'localhost', 'silo-2', NULL, 0, 0, '[]', $now, $now FROM ClusterVersion;
+                UPDATE ClusterVersion SET Version = Version + 1;
+                COMMIT;
+                """;
+            write.Parameters.AddRange([new("$address", address), new("$status", (int)status), new("$now", DateTime.UtcNow.Ticks)]);
+            await write.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
+
+            await Expect(overview.Page.Locator(".constellation .node")).ToHaveCountAsync(members);
+            await Expect(silos.Page.Locator(".card.silo")).ToHaveCountAsync(members);
+        }
     }
 
     [LongFact]

@@ -54,6 +54,10 @@ internal sealed record Glance(
             {
                 yield return $"{resource.Name} {resource.State.Words()}{because}";
             }
+            else if (resource.State == ResourceState.Waiting && because.Contains("; starts again after", StringComparison.Ordinal))
+            {
+                yield return $"{resource.Name} died and is waiting for its restart{because}";
+            }
             else if (restarts.IsComingBack(resource))
             {
                 yield return $"{resource.Name} died and is starting again.";
