@@ -24,7 +24,7 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
         Id,
         "A function of a pipeline uses what cannot be sent to the silos",
         "{0} cannot be sent to the silos, where this function runs: {1}. "
-            + "Put what you need of it into a local variable before, and use that.",
+            + "Copy the value that you need into a local variable first, and use that.",
         "Usage",
         DiagnosticSeverity.Error,
         isEnabledByDefault: true);

@@ -102,7 +102,7 @@ internal sealed partial class LocalApplication : IControlledApplication
         {
             _ = Named(group);
             throw new RequestRefusedException(
-                400, $"'{group}' has no replicas. Those that have: {string.Join(", ", _groups.Select(silos => silos.Name))}.");
+                400, $"'{group}' has no replicas. These groups have: {string.Join(", ", _groups.Select(silos => silos.Name))}.");
         }
 
         if (scalable.Refuse(count) is { } reason)

@@ -96,7 +96,7 @@ internal sealed class LocalLifetime(
         if (_feed is not null)
         {
             await _feed.ExpectNothingAsync();
-            _console!.WriteLine("Stopping; silos drain first. Once more Ctrl+C stops at once.");
+            _console!.WriteLine("Stopping; silos drain first. Press Ctrl+C again to stop immediately.");
         }
 
         var clients = model.Resources.OfType<ClusterResource>().SelectMany(cluster => cluster.Clients).Distinct();

@@ -90,7 +90,7 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
 
         return _failure is { } cause ? KafkaClients.Failure(_brokers, Title, cause)
             : _isAtEnd && _consumer.GetWatermarkOffsets(_partition).High.Value > _next
-                ? $"{Title} has messages from offset {_next} on that Kafka has not delivered yet, as behind a producer's open transaction."
+                ? $"{Title} has messages from offset {_next} on that Kafka has not delivered yet, perhaps due to an open transaction."
             : null;
     }
 

@@ -36,8 +36,8 @@ internal static class CsvDetection
             row.Fields.Length >= width && row.Fields[1..width].Append(row.Fields[width - 1]).Count(field => field.Length > 0) > width / 2);
         if (first < 0)
             throw new TableException(
-                $"{path} is no table: no row has a value in most of its {width} columns. "
-                + $"Give the separator if it is another than {Name(separator)}.");
+                $"{path} is not a table: no row has a value in most of its {width} columns. "
+                + $"Give the separator if it is not {Name(separator)}.");
 
         var data = rows[(first + 1)..];
         var hasHeader = settings.HasHeader ?? HasHeader(rows[first].Fields, data, settings);

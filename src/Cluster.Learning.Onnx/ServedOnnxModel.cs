@@ -25,7 +25,7 @@ internal sealed class ServedOnnxModel : ServedModel
         _labels = options.Classes.Count > 0 ? FindLabels(file) : null;
         var inputs = session.InputMetadata;
         if (inputs.FirstOrDefault(input => !input.Value.IsTensor).Key is { } other)
-            throw new LearningFailedException($"The model's input '{other}' is no tensor, and cannot be given as a row.");
+            throw new LearningFailedException($"The model's input '{other}' is not a tensor, and cannot be given as a row.");
         _takesManyRows = inputs.All(input => input.Value.Dimensions is [< 0, ..]);
         if (options.Columns.Count > 0 && inputs.Count > 1)
             throw new LearningFailedException(
@@ -124,7 +124,7 @@ internal sealed class ServedOnnxModel : ServedModel
         if (numbers is not null)
             labels = [.. numbers.Select(Name)];
         if (labels is null && scores is null)
-            throw new LearningFailedException("The model gives neither numbers nor texts.");
+            throw new LearningFailedException("The model gives neither numbers nor strings.");
         if (labels?.Length != rows.Length)
             labels = null;
         return [.. Enumerable.Range(0, rows.Length).Select(row => Predicted(labels?[row], scores?[row] ?? []))];
@@ -169,7 +169,7 @@ internal sealed class ServedOnnxModel : ServedModel
         if (row.ValueKind != JsonValueKind.Object)
         {
             if (_session.InputMetadata.Count > 1)
-                throw new LearningFailedException($"Row {number + 1} is no object with the model's inputs by name: {Names}.");
+                throw new LearningFailedException($"Row {number + 1} is not an object with the model's inputs by name: {Names}.");
             Flatten(row, values);
             return values;
         }
@@ -235,7 +235,7 @@ internal sealed class ServedOnnxModel : ServedModel
         T.TryParse(value.ToString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var integer)
             ? integer
             : throw new LearningFailedException(
-                $"'{name}' takes integers from {T.MinValue} to {T.MaxValue}, and {value.GetRawText()} is none.");
+                $"'{name}' takes integers from {T.MinValue} to {T.MaxValue}, not {value.GetRawText()}.");
 
     private static bool Boolean(string name, JsonElement value) => Number(name, value) is var number and not double.NaN
         ? number != 0
@@ -247,6 +247,6 @@ internal sealed class ServedOnnxModel : ServedModel
         JsonValueKind.Null => double.NaN,
         JsonValueKind.String when double.TryParse(value.GetString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
             => number,
-        _ => throw new LearningFailedException($"'{name}' takes numbers, and {value.GetRawText()} is none."),
+        _ => throw new LearningFailedException($"'{name}' takes numbers, not {value.GetRawText()}."),
     };
 }

@@ -68,7 +68,7 @@ internal static class EngineProgram
         }
 
         await (feed?.ExpectNothingAsync() ?? Task.CompletedTask);
-        console.WriteLine("Stopping; once more Ctrl+C to stop at once.");
+        console.WriteLine("Stopping; press Ctrl+C again to stop immediately.");
         await engine.DisposeAsync();
         await (feed?.DisposeAsync() ?? ValueTask.CompletedTask);
         console.WriteLine("Stopped.");

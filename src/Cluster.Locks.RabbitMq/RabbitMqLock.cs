@@ -76,7 +76,7 @@ internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns 
             // It may have taken longer than the lease, with this process stopped in between, say.
             if (Time.GetElapsedTime(served) < channel.Heartbeat)
                 handle = new RabbitMqLockHandle(locks, channel, Name, turn, served);
-            return handle ?? throw new TimeoutException($"The turn for the lock {Name} came and went by.");
+            return handle ?? throw new TimeoutException($"This waiter missed its turn for the lock {Name}.");
         }
         finally
         {
@@ -132,7 +132,7 @@ internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns 
         var reason = locks.Broker.Publisher.BlockedBecause is { } blocked ? $"It takes no messages at the moment: {blocked}."
             : why is null ? $"It hangs, or the nodes of the queue {Queue} are down."
             : why is PublishException { IsReturn: false } ? $"The queue {Queue} takes no messages. A majority of its nodes must be up. "
-                + $"If they are, the broker lost the queue in a crash: delete it, and the lock begins anew with token 1."
+                + $"If they are, the broker lost the queue in a crash: delete it, and the lock starts again with token 1."
             : why.GetBaseException().Message;
         return new(
             $"The broker {locks.BrokerName} did not answer whether the lock {Name} is free. It is not held, and the request is withdrawn. "

@@ -76,7 +76,7 @@ internal static partial class FileGrants
         if (Address().IsMatch(name))
         {
             throw new QueryException(
-                $"{name} is no file, and silos download nothing. Copy the data to files that the silos can read.");
+                $"{name} is not a file, and silos download nothing. Copy the data to files that the silos can read.");
         }
 
         var (path, before) = (Resolve(name), Version);

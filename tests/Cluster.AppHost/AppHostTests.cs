@@ -88,7 +88,7 @@ public sealed class AppHostTests(RunningApplication running) : IClassFixture<Run
         var replicas = await Assert.ThrowsAsync<ControlException>(() => running.Control.ScaleAsync("dashboard", 2, Cancelled));
         var unknown = await Assert.ThrowsAsync<ControlException>(() => running.Control.StopAsync("silo-99", Cancelled));
 
-        Assert.Equal("'dashboard' has no replicas. Those that have: silo.", replicas.Message);
+        Assert.Equal("'dashboard' has no replicas. These groups have: silo.", replicas.Message);
         Assert.StartsWith("There is no resource 'silo-99'. There are: sqlite,", unknown.Message, StringComparison.Ordinal);
     }
 

@@ -122,7 +122,7 @@ public sealed class ApiTests(RunningCluster cluster)
     [Theory]
     [InlineData("api/jobs?state=lost", "state is 'lost'; it must be one of Planning, Running, Succeeded, Failed, Cancelled")]
     [InlineData("api/jobs?from=yesterday", "from is 'yesterday'; it must be a time")]
-    [InlineData("api/locks?limit=many", "limit is 'many'; it must be a whole number")]
+    [InlineData("api/locks?limit=many", "limit is 'many'; it must be an integer")]
     [InlineData("api/locks?contended=maybe", "contended is 'maybe'; it must be true or false")]
     public async Task List_WithABadFilter_IsRefusedWithWhatWouldBeRight(string url, string says) =>
         Assert.Contains(

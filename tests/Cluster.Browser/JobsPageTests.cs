@@ -164,7 +164,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await tab.Page.GetByText("Encoding, result file and splitting").ClickAsync();
         await tab.Page.GetByLabel("Write the whole result to").FillAsync(Path.Combine(cluster.Folder, "no-such-folder", "counts.tsv"));
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
-        await Expect(tab.Page.GetByText("Make it first.")).ToBeVisibleAsync();
+        await Expect(tab.Page.GetByText("Create it first.")).ToBeVisibleAsync();
     }
 
     [LongFact]

@@ -34,8 +34,8 @@ public sealed class OidcTests(IdentityProvider provider, Chromium chromium) : IC
     [Fact]
     public async Task BearerToken_ThatIsNotValid_IsRefusedWithItsCause()
     {
-        await RefusedAsync(await provider.TokenAsync("ada", audience: "billing"), "another audience");
-        await RefusedAsync(await provider.TokenAsync("ada", host: "127.0.0.1"), "another issuer");
+        await RefusedAsync(await provider.TokenAsync("ada", audience: "billing"), "an audience other than");
+        await RefusedAsync(await provider.TokenAsync("ada", host: "127.0.0.1"), "an issuer other than");
         await RefusedAsync(await provider.TokenAsync("ada", hoursAgo: 2), "has expired");
         var (ada, vic) = ((await provider.TokenAsync("ada")).Split('.'), (await provider.TokenAsync("vic")).Split('.'));
         await RefusedAsync($"{ada[0]}.{ada[1]}.{vic[2]}", "has signed");

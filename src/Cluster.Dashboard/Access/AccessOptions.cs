@@ -90,7 +90,7 @@ internal sealed class AccessOptionsValidator : IValidateOptions<AccessOptions>
             else if (settings.Token == options.Token
                 || options.Users.Any(other => other.Key != user && other.Value.Token == settings.Token))
             {
-                problems.Add($"{key}:Token is another user's, too. Give each user a token of its own.");
+                problems.Add($"{key}:Token is also another user's token. Give each user a different token.");
             }
 
             if (AccessRoles.Split(settings.Roles).Except(AccessRoles.All, StringComparer.Ordinal).FirstOrDefault() is { } unknown)

@@ -69,8 +69,8 @@ internal static partial class Oidc
     public static string Explain(Exception? failure) => failure switch
     {
         SecurityTokenExpiredException => "The bearer token has expired. Get a new one from the provider.",
-        SecurityTokenInvalidAudienceException => $"The bearer token is for another audience than {OidcOptions.Section}:Audience.",
-        SecurityTokenInvalidIssuerException => $"The bearer token is from another issuer than {OidcOptions.Section}:Authority.",
+        SecurityTokenInvalidAudienceException => $"The bearer token has an audience other than {OidcOptions.Section}:Audience.",
+        SecurityTokenInvalidIssuerException => $"The bearer token has an issuer other than {OidcOptions.Section}:Authority.",
         _ => $"The bearer token is not a user's, nor a JWT that {OidcOptions.Section}:Authority has signed, "
             + "or the dashboard cannot reach that provider. The dashboard's log has details.",
     };

@@ -73,7 +73,7 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         {
             { IsEnum: true } values => $"one of {string.Join(", ", Enum.GetNames(values))}",
             { } plain when plain == typeof(bool) => "true or false",
-            { } plain when plain == typeof(int) => "a whole number",
+            { } plain when plain == typeof(int) => "an integer",
             { } plain when plain == typeof(DateTimeOffset) => "a time, such as 2026-01-31T08:00:00Z",
             _ => null,
         };

@@ -19,9 +19,9 @@ internal static class StreamEndpoints
             .WithSummary("The streams that were started and not forgotten, by their names");
         var stream = streams.MapGroup("/{name}").ProducesProblem(StatusCodes.Status400BadRequest)
             .ProducesProblem(StatusCodes.Status404NotFound);
-        stream.MapGet("/", GetAsync).WithName("GetStream").WithSummary("How far a stream is, and what keeps it from going on");
+        stream.MapGet("/", GetAsync).WithName("GetStream").WithSummary("A stream's progress, and what blocks it");
         stream.MapPost("/stop", StopAsync).WithName("StopStream")
-            .WithSummary("Stop a stream behind what it has read; started again, it goes on from there");
+            .WithSummary("Stop a stream after it publishes what it has read; a restart resumes from there");
         stream.MapPost("/skip", SkipAsync).WithName("SkipEvent").WithSummary("Set aside the one bad event that holds a stream up")
             .ProducesProblem(StatusCodes.Status409Conflict);
         stream.MapPost("/rewind", RewindAsync).WithName("RewindStream")

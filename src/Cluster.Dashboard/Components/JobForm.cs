@@ -93,7 +93,7 @@ internal sealed class JobForm
     private static string? ClassProblem(string? name, string kind, string example) => (name ?? "").Trim() switch
     {
         "" => $"Give the full name of a public class that derives from Cluster.Data.{kind}, such as {example}.",
-        var text when text.Any(char.IsWhiteSpace) => $"'{text}' is no name of a class. Give namespace and name, such as {example}.",
+        var text when text.Any(char.IsWhiteSpace) => $"'{text}' is not a class name. Give the namespace and the name, such as {example}.",
         _ => null,
     };
 

@@ -62,7 +62,7 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
             merged.CheckAll();
             if (!merged.Target.IsWhole || merged.Target.Smallest < 0 || merged.Target.Largest > HighestClass)
                 throw new InvalidOperationException(
-                    $"The target of a classifier must hold class numbers: whole numbers from 0 to {HighestClass}.");
+                    $"The target of a classifier must hold class numbers: integers from 0 to {HighestClass}.");
             return new MomentPass(Options, merged);
         }
     }

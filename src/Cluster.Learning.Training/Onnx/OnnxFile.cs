@@ -29,7 +29,7 @@ internal sealed class OnnxFile
             if (field.Number == 14)
                 file.Metadata[field.TextOf(1)] = field.TextOf(2);
         }
-        return isModel ? file : throw new InvalidDataException("This is no ONNX file: it has no model.");
+        return isModel ? file : throw new InvalidDataException("This is not an ONNX file: it has no model.");
     }
 
     /// <summary>The numbers of a constant that was added with a name.</summary>

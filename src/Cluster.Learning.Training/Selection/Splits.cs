@@ -112,7 +112,7 @@ internal static class Splits
 
     private static int Size(int rows, double size, Func<double, double> round, string name) =>
         !(size > 0) || (size >= 1 && (size != Math.Floor(size) || size > rows))
-            ? throw new ArgumentOutOfRangeException(name, size, $"Give a share between 0 and 1, or a whole number of rows up to {rows}.")
+            ? throw new ArgumentOutOfRangeException(name, size, $"Give a share between 0 and 1, or an integer count of rows up to {rows}.")
             : (int)(size < 1 ? round(size * rows) : size);
 
     private static RowSplit Shuffled(MersenneTwister random, int rows, int train, int test)

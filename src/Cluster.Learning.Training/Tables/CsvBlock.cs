@@ -52,5 +52,5 @@ internal sealed record CsvBlock(Stream Text, string Path, CsvDialect Dialect, Cs
 
     private CsvTokenizer Open() => new(Text, Dialect.Separator, FirstLine, Path);
 
-    private TableException Changed() => new($"{Path} is not what it was when the table was read. Read it again.");
+    private TableException Changed() => new($"{Path} has changed since the table was read. Read it again.");
 }

@@ -114,7 +114,7 @@ internal sealed class SourceColumns
 
         var isRare = profile.Values?.Count is >= ManyCategories and var count && count * 2 > all.Numbers + all.Dates + all.Texts;
         return Categories(name, profile, !isRare ? null
-            : $"Column '{name}' has another text in most rows, and each is a category of its own. A model learns little from that: "
+            : $"Column '{name}' has a different string in most rows, and each is a category of its own. A model learns little from that: "
                 + "drop the column, or write its values as numbers.");
 
         SourceColumn Numbers(string? warning)

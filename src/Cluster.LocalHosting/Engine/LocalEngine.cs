@@ -211,7 +211,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         ThrowIfStopping();
         if (Named(group)[0].Status is not { Group: Silo } silo || silo.Name == group)
         {
-            throw new RequestRefusedException(400, $"'{group}' has no replicas. Those that have: {Silo}.");
+            throw new RequestRefusedException(400, $"'{group}' has no replicas. These groups have: {Silo}.");
         }
 
         _silos = count is >= 1 and <= MostSilos

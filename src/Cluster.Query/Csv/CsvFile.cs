@@ -83,7 +83,7 @@ internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed)
                 $"{doubt.Describe(saved.Path, name)} Say which: {call}, decimal_separator = ',', thousands = '.'), or the other way round.",
             { Kind: DoubtKind.DateOrder } doubt => $"{doubt.Describe(saved.Path, name)} Give the format: {call}, dateformat = '%d/%m/%Y').",
             { } doubt when IsLateStray(column) =>
-                $"{saved.Path}, line {doubt.Line}: column {name} holds numbers or dates of one form, and '{doubt.Value}' is none. "
+                $"{saved.Path}, line {doubt.Line}: column {name} holds numbers or dates of one form, and '{doubt.Value}' does not fit. "
                 + $"Correct it, or read the column as text: {call}, types = {{{Database.Quoted(name)}: 'VARCHAR'}}).",
             _ => null,
         };

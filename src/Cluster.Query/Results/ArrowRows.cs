@@ -47,7 +47,7 @@ internal static class ArrowRows
         catch (Exception e) when (e is NotSupportedException or InvalidDataException or NotImplementedException)
         {
             throw new QueryException(
-                $"A column has a type that Arrow for .NET has not ({e.Message}). Give it as text, with column::VARCHAR.");
+                $"A column has a type that Arrow for .NET lacks ({e.Message}). Give it as text, with column::VARCHAR.");
         }
     }
 

@@ -90,7 +90,7 @@ internal sealed class BackupGrain(BackupSource source, RestoreSeed seed, Message
     public void Dispose() => _ending.Dispose();
 
     private static ClusterException Interrupted() => new(
-        $"The transfer was interrupted: its silo has ended, or heard nothing for {Patience.TotalSeconds:0} s. Try again.");
+        $"The transfer was interrupted: its silo has ended, or received nothing for {Patience.TotalSeconds:0} s. Try again.");
 
     /// <summary>The pipe lets the silo write only a little ahead of what the client has taken, and passes a failure on.</summary>
     private Stream BeginBackup()

@@ -72,7 +72,7 @@ internal sealed class FrozenReplicas(
     public byte[] Read(Guid id, int shard, bool isHolder, int offset)
     {
         if (_cuts.GetValueOrDefault(id) is not { Shards: { } shards } cut)
-            throw new ClusterException($"{local.Name} has lost touch with the silo that reads its registers. Try again.");
+            throw new ClusterException($"{local.Name} has lost contact with the silo that reads its registers. Try again.");
         if (offset == 0)
             cut.Encoded = ShardContent.Encode(isHolder ? shards[shard] : shards[shard] with { Registers = [], Floor = 0 });
         return cut.Encoded.Slice(offset, Math.Min(cut.Encoded.Length - offset, limit.PieceBytes)).ToArray();

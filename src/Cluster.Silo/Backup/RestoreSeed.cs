@@ -77,7 +77,7 @@ internal sealed class RestoreSeed(
 
         var floor = await BuildAsync(staged, time.GetUtcNow(), tokensAbove, cancellationToken);
         if (!await cut.LeaveHeldAsync(HoldUntilStopped))
-            throw new ClusterException("A silo has gone on serving while its registers were read. Nothing was changed; try again.");
+            throw new ClusterException("A silo kept serving while its registers were read. Nothing was changed; try again.");
         await OrderAsync(new(id, local.Name, floor, IsRecovery: true) { Convergent = staged.Convergent }, cancellationToken);
     }
 

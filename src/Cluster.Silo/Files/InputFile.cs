@@ -110,12 +110,13 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
         {
             throw new InputException(
                 $"The input file {Path} changed while the job ran: it had {Length:N0} bytes and has {now.Length:N0} now. "
-                + $"Run the job again once the file rests.");
+                + $"Run the job again once the file stops changing.");
         }
 
         if (now.Length == Length && now.ModifiedTicks != Math.Abs(ModifiedTicks))
         {
-            throw new InputException($"The input file {Path} was written to while the job ran. Run the job again once the file rests.");
+            throw new InputException(
+                $"The input file {Path} was written to while the job ran. Run the job again once the file stops changing.");
         }
     }
 
@@ -162,7 +163,7 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
     {
         FileNotFoundException or DirectoryNotFoundException => new InputException($"The input file {path} does not exist any more.", e),
         UnauthorizedAccessException =>
-            new InputException($"The input file {path} cannot be read: the silo lacks the permission, or it is no file.", e),
+            new InputException($"The input file {path} cannot be read: the silo lacks the permission, or it is not a file.", e),
         _ => new InputException($"The input file {path} cannot be read: {e.Message}", e),
     };
 }

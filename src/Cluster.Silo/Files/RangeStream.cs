@@ -185,7 +185,7 @@ internal sealed class RangeStream : ReadStream
             {
                 throw new InputException(
                     $"The input file {_file.Path} became shorter while the job ran: it had {_file.Length:N0} bytes. "
-                    + $"Run the job again once the file rests.");
+                    + $"Run the job again once the file stops changing.");
             }
 
             filled += read;

@@ -48,7 +48,7 @@ internal static class TextInspection
             var all = string.Join(
                 " ", refused.Take(MostNamed).Select(file => $"The input file {file.File.Path} is {file.Name}. {file.Remedy}"));
             throw new InputException(
-                refused.Count > MostNamed ? $"{all} {refused.Count - MostNamed:N0} more files are no text either." : all);
+                refused.Count > MostNamed ? $"{all} {refused.Count - MostNamed:N0} more files are not text either." : all);
         }
 
         return [.. inspected.OrderBy(file => file.Format is { CanSplit: false })];

@@ -48,7 +48,7 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
         if (known.Length == 0)
         {
             _calmSince = at;
-            return Advise("No silo told its load.");
+            return Advise("No silo reported its load.");
         }
 
         _window.Enqueue((at, known.Average(silo => silo.CpuPercent ?? 0)));

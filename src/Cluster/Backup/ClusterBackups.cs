@@ -126,7 +126,7 @@ public sealed class ClusterBackups
         }
         catch (OrleansException stopping)
         {
-            throw new ClusterUnreachableException($"No silo can tell how far the restore is: {stopping.Message}", stopping);
+            throw new ClusterUnreachableException($"No silo can report the restore's progress: {stopping.Message}", stopping);
         }
     }
 

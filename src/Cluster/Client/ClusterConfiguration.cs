@@ -88,7 +88,7 @@ internal sealed class ClusterConfiguration
 
         if (string.IsNullOrEmpty(Settings[ClusterIdKey]))
         {
-            throw new ClusterException($"{Source} sets {ProviderTypeKey} but not {ClusterIdKey}, the identity of the cluster to join.");
+            throw new ClusterException($"{Source} sets {ProviderTypeKey} but not {ClusterIdKey}, the ID of the cluster to join.");
         }
 
         var isOwn = provider is "Redis" or "Sqlite";

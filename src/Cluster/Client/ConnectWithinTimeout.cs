@@ -38,7 +38,7 @@ internal sealed partial class ConnectWithinTimeout(
             throw new ClusterUnreachableException(
                 $"No silo of cluster '{_clusterId}' (named by {clustering.Source}) could be reached " +
                 $"within {options.Value.ConnectTimeout}. " +
-                $"Is it running? `cluster status` tells. "
+                $"Check with `cluster status` that it is running. "
                 + $"{(tls is null ? $"If its silos require TLS, set {TlsSettings.SectionName}. " : "")}The last attempt failed with: "
                 + $"{exception.Message}",
                 exception);

@@ -81,7 +81,7 @@ public sealed class LearningTable
         if (!(testSize > 0) || (testSize >= 1 && testSize != Math.Floor(testSize)))
         {
             throw new ArgumentOutOfRangeException(
-                nameof(testSize), testSize, "Give a share of the rows between 0 and 1, or a whole number of rows.");
+                nameof(testSize), testSize, "Give a share of the rows between 0 and 1, or an integer count of rows.");
         }
 
         var test = testSize < 1 ? (long)Math.Ceiling(testSize * Rows) : (long)testSize;

@@ -84,7 +84,7 @@ public sealed partial class ClusterRegisters
         if (needsMajority && needs.GoesOnWithoutMajority)
         {
             throw new ArgumentException(
-                "No level sees what others wrote, or bounds how old it is, and goes on without a majority: give up one of the two. "
+                "No level sees what others wrote, or bounds how old it is, and works without a majority: give up one of the two. "
                     + "A counter, set or map whose replicas merge may do instead.",
                 nameof(needs));
         }
@@ -341,7 +341,7 @@ public sealed partial class ClusterRegisters
                     + $"The write may have happened, may yet, or never will: read before you repeat it. {reply.Reason}".TrimEnd(),
                 mayHaveTakenEffect: true),
             _ => throw new OutcomeUnknownException(
-                $"What became of the write to register '{name}' is not known: "
+                $"The outcome of the write to register '{name}' is unknown: "
                 + $"the silo that carried it out was lost, or another writer came between. Read before you repeat it."),
         };
     }

@@ -80,7 +80,7 @@ public readonly record struct RegisterVersion : IComparable<RegisterVersion>
             && Hexadecimal(parts.ElementAtOrDefault(5) ?? "0", out var actor)
             ? new RegisterVersion(time, writer, step) { Physical = physical, Logical = (int)logical, Actor = actor }
             : throw new FormatException(
-                $"'{text}' is no version of a register; one looks like 0.0.12 or 0.0.12.638995000000000000.0.9f86d081.");
+                $"'{text}' is not a register version. A version looks like 0.0.12 or 0.0.12.638995000000000000.0.9f86d081.");
     }
 
     /// <inheritdoc/>

@@ -52,7 +52,7 @@ internal sealed record TlsSettings(
         var siloName = Find(nameof(SiloName)) ?? DefaultSiloName;
         return Uri.CheckHostName(siloName) != UriHostNameType.Dns
             ? throw new ClusterException(
-                $"{SectionName}:{nameof(SiloName)} is '{siloName}', which is no DNS name. "
+                $"{SectionName}:{nameof(SiloName)} is '{siloName}', which is not a DNS name. "
                 + $"Set it to the name in the certificates of the silos.")
             : new TlsSettings(
                 mode,

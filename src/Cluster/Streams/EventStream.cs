@@ -96,7 +96,7 @@ public sealed class EventStream<T>
         return TimeZoneInfo.TryFindSystemTimeZoneById(zone.Id, out _)
             ? Window(Sliding(size, every) with { Zone = zone.Id })
             : throw new ArgumentException(
-                $"The silos find a zone by its id, and '{zone.Id}' is none. Use one such as Europe/Berlin.", nameof(zone));
+                $"The silos find a zone by its id, and '{zone.Id}' is not one. Use one such as Europe/Berlin.", nameof(zone));
     }
 
     /// <summary>Groups the events of each key into sessions that are separated by gaps of inactivity.</summary>
@@ -177,7 +177,7 @@ public sealed class EventStream<T>
 
     private WindowedStream<T> Window(WindowSettings settings) => EventTime.IsKnown(Node)
         ? new(Node, settings)
-        : throw new InvalidOperationException("Windows need to know when events happened. Call WithTime before.");
+        : throw new InvalidOperationException("Windows need to know when events happened. Call WithTime first.");
 
     private EventStream<T> Timed<TTime>(Func<T, TTime> selector, TimeSettings settings)
     {

@@ -111,7 +111,7 @@ public sealed class StreamJob
     {
         if ((await GetStatusAsync(cancellationToken).ConfigureAwait(false)).State == StreamState.Running)
         {
-            throw new InvalidOperationException($"The stream {Name} runs. Stop it before.");
+            throw new InvalidOperationException($"The stream {Name} is running. Stop it first.");
         }
 
         await Grain.ForgetAsync(cancellationToken).ConfigureAwait(false);

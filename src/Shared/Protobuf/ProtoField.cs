@@ -83,5 +83,5 @@ internal readonly record struct ProtoField(int Number, long Value, ReadOnlyMemor
         throw Damaged();
     }
 
-    private static InvalidDataException Damaged() => new("This is no ONNX file, or it is damaged.");
+    private static InvalidDataException Damaged() => new("This is not an ONNX file, or it is damaged.");
 }

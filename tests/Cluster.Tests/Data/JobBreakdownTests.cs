@@ -26,7 +26,7 @@ public sealed class JobBreakdownTests
             () => data.WordCountAsync(
                 new WordCountOptions { Paths = [Golden.TextFolder] }, cancellationToken: TestContext.Current.CancellationToken));
 
-        Assert.Contains("The job's driver broke off 5 times", error.Message, StringComparison.Ordinal);
+        Assert.Contains("The job's driver failed 5 times", error.Message, StringComparison.Ordinal);
         Assert.Contains($"NotSupportedException: {BreakableMembership.Fault}", error.Message, StringComparison.Ordinal);
     }
 }

@@ -93,7 +93,7 @@ public sealed class JobListTests(DataCluster cluster) : IDisposable
         await AssertAsync("Output", "does not exist", good with { Output = Path.Combine(_folder, "nowhere", "out.tsv") });
         await AssertAsync("Mapper", "No class No.Mapper", own with { Mapper = "No.Mapper" });
         await AssertAsync("Reducer", "No class No.Reducer", own with { Reducer = "No.Reducer" });
-        await AssertAsync("Assembly", "alone is allowed", own with { Assembly = "/no.dll" });
+        await AssertAsync("Assembly", "the only allowed folder", own with { Assembly = "/no.dll" });
         await AssertAsync(
             "Settings", "refused the job's settings", own with { Settings = new Dictionary<string, string> { ["words"] = "none" } });
         await Assert.ThrowsAsync<ArgumentException>(() => cluster.Data.CheckAsync(good with { Top = -1 }, Ended));

@@ -109,8 +109,8 @@ public sealed class MapReduceTests(DataCluster cluster) : IDisposable
     [Theory]
     [InlineData("No.Such.Mapper", null, "No class No.Such.Mapper is found")]
     [InlineData("Cluster.Data.WordCountReducer", null, "must be a public class that derives from Cluster.Data.Mapper")]
-    [InlineData("Cluster.Data.WordCountMapper", "/etc/hostname", "does not lie in the folder")]
-    [InlineData("Cluster.Data.WordCountMapper", "../escape.dll", "does not lie in the folder")]
+    [InlineData("Cluster.Data.WordCountMapper", "/etc/hostname", "is outside the only allowed folder")]
+    [InlineData("Cluster.Data.WordCountMapper", "../escape.dll", "is outside the only allowed folder")]
     [InlineData("Cluster.Data.WordCountMapper", "missing.dll", "does not exist on this silo")]
     [InlineData("Cluster.Data.WordCountMapper", "text.dll", "cannot be loaded")]
     public async Task Job_WhoseClassesCannotBeHad_Fails_SayingWhy(string mapper, string? assembly, string message)
@@ -145,7 +145,7 @@ public sealed class MapReduceTests(DataCluster cluster) : IDisposable
             Assembly = link,
         }));
 
-        Assert.Contains("does not lie in the folder", error.Message, StringComparison.Ordinal);
+        Assert.Contains("is outside the only allowed folder", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -47,8 +47,9 @@ public sealed class ColumnTransformerTests(SharedLearningCluster shared)
     [Fact]
     public async Task Entries_ThatDoNotFit_SayWhatHelps()
     {
-        Assert.Contains("names 'bill', which is no feature. The features are species, island", await FailureAsync(new() { ["bill"] = [] }));
-        Assert.Contains("names 'year', which is no feature", await FailureAsync(new() { ["year"] = [] }));
+        Assert.Contains(
+            "names 'bill', which is not a feature. The features are species, island", await FailureAsync(new() { ["bill"] = [] }));
+        Assert.Contains("names 'year', which is not a feature", await FailureAsync(new() { ["year"] = [] }));
         Assert.Contains("names column 'island' twice", await FailureAsync(new() { ["island"] = [], ["Island"] = [] }));
         Assert.Contains("TableOptions.Categories", await FailureAsync(new() { ["body_mass_g"] = [new OneHotEncoder()] }));
         Assert.Contains("cannot be scaled", await FailureAsync(new() { [Columns.Categories] = [new StandardScaler()] }));

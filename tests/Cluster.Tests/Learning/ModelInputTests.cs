@@ -98,7 +98,7 @@ public sealed class ModelInputTests(SharedLearningCluster shared) : IDisposable
 
         var error = await FailureAsync(new DecisionTreeClassifier().FitAsync(table, "price", null, Token));
 
-        Assert.Contains("Column 'price' has numbers such as 114.75, which are no classes. Use a regression", error);
+        Assert.Contains("Column 'price' has numbers such as 114.75, which are not classes. Use a regression", error);
     }
 
     [Fact]

@@ -117,7 +117,7 @@ public sealed class ModelsTests(SharedLearningCluster shared) : IDisposable
         Assert.Contains("no column 'bill'. Its columns are bill_length_mm, island", await FailureAsync(new { bill = 1 }));
         Assert.Contains("Row 1 has no value in column 'island'", await FailureAsync(new { bill_length_mm = 40 }));
         Assert.Contains("'Texel' did not occur in column 'island'", await FailureAsync(new { bill_length_mm = 40, island = "Texel" }));
-        Assert.Contains("holds numbers, and \"long\" is none", await FailureAsync(new { bill_length_mm = "long", island = "Dream" }));
+        Assert.Contains("holds numbers, not \"long\"", await FailureAsync(new { bill_length_mm = "long", island = "Dream" }));
         Assert.Contains(
             "cannot be the name of a model",
             (await Assert.ThrowsAsync<ArgumentException>(() => Cluster.Models.PublishAsync("a b", model, Token))).Message);
@@ -125,7 +125,7 @@ public sealed class ModelsTests(SharedLearningCluster shared) : IDisposable
         var text = _folder.File("text.onnx");
         await File.WriteAllTextAsync(text, "no model", Token);
         Assert.Contains(
-            "no ONNX file",
+            "not an ONNX file",
             (await Assert.ThrowsAsync<LearningFailedException>(() => Cluster.Models.PublishAsync("strict", text, cancellationToken: Token)))
                 .Message);
 

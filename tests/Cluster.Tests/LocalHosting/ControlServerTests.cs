@@ -36,7 +36,7 @@ public sealed class ControlServerTests
     [InlineData("PUT", "silo/replicas", "{\"count\": 0}", 400, "'silo' cannot have 0 replicas. Use 1 to 32.")]
     [InlineData("PUT", "silo/replicas", "{\"count\": 33}", 400, "'silo' cannot have 33 replicas. Use 1 to 32.")]
     [InlineData("PUT", "silo/replicas", "{}", 400, "The body has no count. Send {\"count\": 5}.")]
-    [InlineData("PUT", "dashboard/replicas", "{\"count\": 2}", 400, "'dashboard' has no replicas. Those that have: silo.")]
+    [InlineData("PUT", "dashboard/replicas", "{\"count\": 2}", 400, "'dashboard' has no replicas. These groups have: silo.")]
     [InlineData(
         "PUT", "other/replicas", "{\"count\": 2}", 404, "There is no resource 'other'. There are: redis, pg, grains, silo-1, dashboard.")]
     [InlineData("DELETE", "silo", null, 404, "The control API has no DELETE /api/resources/silo.")]

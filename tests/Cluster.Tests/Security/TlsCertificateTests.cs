@@ -20,7 +20,7 @@ public sealed class TlsCertificateTests : IDisposable
     [InlineData("Mode", "3", "Cluster:Tls:Mode is '3'.")]
     [InlineData("CertificateFile", "", "Cluster:Tls:CertificateFile is not set.")]
     [InlineData("TrustedIssuers", "", "Cluster:Tls:TrustedIssuers is not set.")]
-    [InlineData("SiloName", "10.0.0.1", "Cluster:Tls:SiloName is '10.0.0.1', which is no DNS name.")]
+    [InlineData("SiloName", "10.0.0.1", "Cluster:Tls:SiloName is '10.0.0.1', which is not a DNS name.")]
     [InlineData("SiloName", "node", "a silo needs a certificate for the DNS name 'node'")]
     [InlineData("CertificateFile", "/nowhere/silo.pem", "Cluster:Tls:CertificateFile: Could not find")]
     [InlineData("KeyFile", "/nowhere/silo.key", "Cluster:Tls:KeyFile: Could not find")]

@@ -31,7 +31,7 @@ public sealed class QueryWorkersTests : IDisposable
     [InlineData("SELECT *\nFORM x", "syntax error at or near \"x\"", "LINE 2: FORM x\n             ^")]
     [InlineData("SELECT cty FROM (SELECT 1 AS city)", "\"cty\" not found", "LINE 1: SELECT cty FROM")]
     [InlineData("SELECT * FROM 'absent.csv'", "No files found that match the pattern \"absent.csv\"", "")]
-    [InlineData("SELECT * FROM 'bad.csv'", "bad.csv, line 30002:", "'x' is none")]
+    [InlineData("SELECT * FROM 'bad.csv'", "bad.csv, line 30002:", "'x' does not fit")]
     [InlineData("SELECT * FROM 'bad.jsonl'", "bad.jsonl, line 4: unexpected character", "")]
     [InlineData("SELECT sum(a) FROM 'mixed.jsonl'", "mixed.jsonl, line 30001:", "\"text\"")]
     [InlineData("SELECT DATE '12000-01-01' AS far", "Column far has a value that no .NET type holds", "far::VARCHAR")]

@@ -26,7 +26,7 @@ internal static class JobEndpoints
 
         var job = jobs.MapGroup("/{id}").ProducesProblem(StatusCodes.Status404NotFound);
         job.MapGet("/", GetAsync).WithName("GetJob").WithSummary("A job with its stages and partitions");
-        job.MapGet("/watch", Watch).WithName("WatchJob").WithSummary("A job now and at each change to its end, one JSON object a line")
+        job.MapGet("/watch", Watch).WithName("WatchJob").WithSummary("Watch a job until it ends, one JSON object per line")
             .Produces<JobStatus>(StatusCodes.Status200OK, NdJson<JobStatus>.ContentType);
         job.MapGet("/result", GetResultAsync).WithName("GetResult").WithSummary("The result of a job that succeeded")
             .ProducesProblem(StatusCodes.Status409Conflict);

@@ -85,7 +85,7 @@ internal static class LockEndpoints
 
     private static async Task<Ok<IReadOnlyList<LockInUse>>> ListAsync(
         ClusterConnection cluster,
-        [Description("Only locks whose names begin so.")] string prefix = "",
+        [Description("Only locks whose names start with this.")] string prefix = "",
         [Description("At most how many, 1 to 10,000.")] int limit = 1000,
         [Description("Only locks with this text in their name, or in the process or owner of a holder or waiter.")] string? search = null,
         [Description("Only semaphores (true) or only locks (false).")] bool? semaphore = null,

@@ -14,7 +14,7 @@ internal static partial class RegisterEndpoints
     private static void MapDiscovery(IEndpointRouteBuilder api, RouteGroupBuilder registers)
     {
         registers.MapPost("/{name}/lease", LeaseAsync).WithName("LeaseRegister")
-            .WithSummary("Write a register that ends unless its lease is renewed; with If-None-Match: * only if it is absent")
+            .WithSummary("Write a register that expires unless its lease is renewed; with If-None-Match: * only if it is absent")
             .ProducesProblem(StatusCodes.Status412PreconditionFailed).ProducesProblem(StatusCodes.Status504GatewayTimeout);
         registers.MapPut("/{name}/lease/{lease}", RenewAsync).WithName("RenewRegisterLease").WithSummary("Renew a register's lease")
             .ProducesProblem(StatusCodes.Status410Gone).ProducesProblem(StatusCodes.Status504GatewayTimeout);
@@ -79,7 +79,7 @@ internal static partial class RegisterEndpoints
     private static async Task<ServerSentEventsResult<RegisterEvent>> WatchPrefixAsync(
         HttpContext context,
         ClusterConnection cluster,
-        [Description("How the names begin; all registers by default.")] string prefix = "",
+        [Description("The prefix of the names; all registers by default.")] string prefix = "",
         CancellationToken cancellationToken = default)
     {
         var changes = cluster.Client.Registers.WatchPrefixAsync<AnyValue>(prefix, cancellationToken: cancellationToken)

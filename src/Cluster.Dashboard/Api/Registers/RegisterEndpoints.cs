@@ -24,7 +24,7 @@ internal static partial class RegisterEndpoints
 
     private const string LevelIs =
         "What the operation promises: strong (the default), bounded:SECONDS, session, eventual, weak or replicas:READ,WRITE. "
-        + "The header Register-Level says the same.";
+        + "The Register-Level header does the same.";
 
     public static void MapRegisters(this IEndpointRouteBuilder api)
     {
@@ -44,7 +44,7 @@ internal static partial class RegisterEndpoints
             .ProducesProblem(StatusCodes.Status412PreconditionFailed).ProducesProblem(StatusCodes.Status504GatewayTimeout);
         registers.MapGet("/{name}/watch", Watch).WithName("WatchRegister")
             .WithSummary(
-                "What a register holds and then each newer value, as server-sent events; Last-Event-ID goes on behind that version")
+                "A register's value and then each newer one, as server-sent events; Last-Event-ID resumes after that version")
             .Produces<RegisterRead>(StatusCodes.Status200OK, "text/event-stream");
         registers.MapGet("/{name}/replicas", ReplicasAsync)
             .WithName("DescribeRegister")
@@ -56,18 +56,18 @@ internal static partial class RegisterEndpoints
             .WithSummary("What each level has cost and how stale it was, since the silos started")
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
         api.MapPost("/register-drill", StartDrillAsync).WithTags("Registers").WithName("StartRegisterDrill")
-            .WithSummary("Cut silos off from the others for registers, for a while, and see what becomes of operations on both sides")
+            .WithSummary("Simulate a temporary network partition for registers, and report how operations fare on both sides")
             .ProducesProblem(StatusCodes.Status400BadRequest)
             .ProducesProblem(StatusCodes.Status409Conflict)
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
         api.MapGet("/register-drill", GetDrillAsync).WithTags("Registers").WithName("GetRegisterDrill")
-            .WithSummary("The last drill, as far as it has come")
+            .WithSummary("The progress of the last drill")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
     }
 
     private static async Task<Ok<IReadOnlyList<RegisterInUse>>> ListAsync(
         ClusterConnection cluster,
-        [Description("Only registers whose names begin so.")] string prefix = "",
+        [Description("Only registers whose names start with this.")] string prefix = "",
         [Description("At most how many, 1 to 10,000.")] int limit = 1000,
         CancellationToken cancellationToken = default)
     {
@@ -161,7 +161,7 @@ internal static partial class RegisterEndpoints
         [Description(NameIs)] string name,
         HttpContext context,
         ClusterConnection cluster,
-        [Description("Begin with what is newer than this version; the header Last-Event-ID says the same.")] string? after = null,
+        [Description("Start after this version; the Last-Event-ID header does the same.")] string? after = null,
         CancellationToken cancellationToken = default)
     {
         var known = (after ?? context.Request.Headers["Last-Event-ID"].ToString()) is { Length: > 0 } version
@@ -207,7 +207,7 @@ internal static partial class RegisterEndpoints
         name = NameOf(context, name);
         return await cluster.Client.Registers.DescribeAsync(name, type, cancellationToken) is { } status
             ? TypedResults.Ok(RegisterInUse.From(status))
-            : TypedResults.Problem($"No replica has heard of a register {name} of type {type}.", statusCode: StatusCodes.Status404NotFound);
+            : TypedResults.Problem($"No replica has a register {name} of type {type}.", statusCode: StatusCodes.Status404NotFound);
     }
 
     private static async Task<Ok<RegisterFigures>> StatisticsAsync(ClusterConnection cluster, CancellationToken cancellationToken) =>
@@ -243,7 +243,7 @@ internal static partial class RegisterEndpoints
         catch (FormatException e)
         {
             throw new ArgumentException(
-                $"The header {SessionHeader} is no session: "
+                $"The header {SessionHeader} is not a session token: "
                     + $"{e.Message} Send what an earlier answer had in this header, or leave it out to begin a session.",
                 e);
         }

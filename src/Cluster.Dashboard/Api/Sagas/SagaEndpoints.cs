@@ -20,20 +20,20 @@ internal static class SagaEndpoints
         sagas.MapGet("/", ListAsync).WithName("ListSagas").WithSummary("Sagas: those that have not ended first, then the newest")
             .ProducesProblem(StatusCodes.Status400BadRequest);
         sagas.MapGet("/kinds", ListKindsAsync).WithName("ListSagaKinds").WithSummary("The sagas that can be started");
-        sagas.MapPost("/", StartAsync).WithName("StartSaga").WithSummary("Start a saga; under an id that there is, nothing is started")
+        sagas.MapPost("/", StartAsync).WithName("StartSaga").WithSummary("Start a saga; if the ID exists, nothing is started")
             .ProducesProblem(StatusCodes.Status400BadRequest);
 
         var saga = sagas.MapGroup("/{id}").ProducesProblem(StatusCodes.Status404NotFound);
         saga.MapGet("/", GetAsync).WithName("GetSaga").WithSummary("A saga with its steps, its state and what operators did");
         saga.MapGet("/history", GetHistoryAsync).WithName("GetSagaHistory")
             .WithSummary("How a saga's steps and compensations went: input, output, errors, attempts and times");
-        saga.MapGet("/watch", Watch).WithName("WatchSaga").WithSummary("A saga now and at each change to its end, one JSON object a line")
+        saga.MapGet("/watch", Watch).WithName("WatchSaga").WithSummary("Watch a saga until it ends, one JSON object per line")
             .Produces<SagaStatus>(StatusCodes.Status200OK, NdJson<SagaStatus>.ContentType);
-        saga.MapPost("/retry", RetryAsync).WithName("RetrySaga").WithSummary("Try now what waits for its next attempt")
+        saga.MapPost("/retry", RetryAsync).WithName("RetrySaga").WithSummary("Retry the waiting steps now")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
-        saga.MapPost("/skip", SkipAsync).WithName("SkipSagaStep").WithSummary("Take a step, or its compensation, as carried out")
+        saga.MapPost("/skip", SkipAsync).WithName("SkipSagaStep").WithSummary("Mark a step, or its compensation, as done")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
-        saga.MapPost("/cancel", CancelAsync).WithName("CancelSaga").WithSummary("Turn a saga back: what may have happened is compensated")
+        saga.MapPost("/cancel", CancelAsync).WithName("CancelSaga").WithSummary("Cancel a saga and compensate the steps that may have run")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
         saga.MapPost("/signal", SignalAsync).WithName("SignalSaga").WithSummary("Send a saga a signal; a repetition changes nothing")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
@@ -51,7 +51,7 @@ internal static class SagaEndpoints
         [Description("Only those that an operator should look at.")] bool attention = false,
         [Description("Only those that were started at this time or later.")] DateTimeOffset? from = null,
         [Description("Only those that were started before this time.")] DateTimeOffset? to = null,
-        [Description("At most how many, 1 to 1,000. The header Total-Count tells how many there are.")] int limit = 100,
+        [Description("At most how many, 1 to 1,000. The Total-Count header has the total.")] int limit = 100,
         CancellationToken cancellationToken = default)
     {
         ListParameters.CheckLimit(limit, MostListed);

@@ -9,9 +9,9 @@ internal sealed record StartSaga
     [Description("The saga's name, see /api/sagas/kinds.")]
     public required string Kind { get; init; }
 
-    [Description("Its identity; under one that there is, nothing is started. A new one by default.")]
+    [Description("The saga's ID; a new one by default. If the ID exists, nothing is started.")]
     public string? Id { get; init; }
 
-    [Description("Its first state, as its class has it; an empty object by default.")]
+    [Description("The initial state, in the shape of the saga's state class; an empty object by default.")]
     public JsonElement State { get; init; }
 }

@@ -14,7 +14,7 @@ internal static class ResourceEndpoints
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
 
         resources.MapGet("/", ListAsync).WithName("ListResources").WithSummary("All resources, replicas by number");
-        resources.MapGet("/{name}/logs", Logs).WithName("ReadLogs").WithSummary("A resource's or a group's log, one JSON object a line")
+        resources.MapGet("/{name}/logs", Logs).WithName("ReadLogs").WithSummary("A resource's or a group's log, one JSON object per line")
             .Produces<LogLine>(StatusCodes.Status200OK, NdJson<LogLine>.ContentType);
         resources.MapPost("/{name}/start", StartAsync).WithName("StartResource").WithSummary("Start a stopped resource")
             .ProducesProblem(StatusCodes.Status409Conflict);
@@ -33,7 +33,7 @@ internal static class ResourceEndpoints
         [Description("The resource or group.")] string name,
         LocalEngine engine,
         [Description("How many of the last lines to begin with.")] int tail = 200,
-        [Description("Whether to go on with the lines that come.")] bool follow = false,
+        [Description("Whether to keep streaming new lines.")] bool follow = false,
         CancellationToken cancellationToken = default) =>
         new(Control(engine).GetLogsAsync(name, tail, follow, cancellationToken));
 

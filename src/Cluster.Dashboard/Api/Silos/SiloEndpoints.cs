@@ -13,7 +13,7 @@ internal static class SiloEndpoints
             .WithSummary("The silos as membership and the silos themselves report them")
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
         api.MapGet("/scaling", AdviseScalingAsync).WithTags("Silos").WithName("AdviseScaling")
-            .WithSummary("How many silos the load asks for, and why; for an autoscaler that asks every 15 s or so")
+            .WithSummary("How many silos the load needs, and why; for an autoscaler that polls every 15 s or so")
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
     }
 

@@ -47,7 +47,7 @@ internal sealed record RunSql
         JsonValueKind.Number => value.TryGetInt64(out var whole) ? whole : value.GetDouble(),
         JsonValueKind.Array => List([.. value.EnumerateArray().Select(item => Value(name, item))]),
         _ => throw new ArgumentException(
-            $"parameters.{name} is an object; it must be null, true, false, a number, a text or a list of these."),
+            $"parameters.{name} is an object; it must be null, true, false, a number, a string or a list of these."),
     };
 
     /// <summary>JSON has one type of number, and a list in SQL has one type of element: 1 beside 2.5 is 1.0.</summary>

@@ -11,7 +11,7 @@ internal static class SqlEndpoints
     // A POST, though it changes nothing: addresses are logged on their way, and a query may have secrets.
     public static void MapSql(this IEndpointRouteBuilder api) => api.MapPost("/sql", RunAsync).WithTags("SQL").WithName("RunSql")
         .WithSummary(
-            "Run a query over files; its rows come as one JSON object a line, as CSV or as Arrow. It is cancelled when the caller leaves")
+            "Run a query over files; its rows come as one JSON object per line, as CSV or as Arrow. It is cancelled when the caller leaves")
         .Produces<Dictionary<string, JsonElement>>(
             StatusCodes.Status200OK, NdJson<object>.ContentType, SqlRowsResult.Csv, SqlArrowResult.ContentType)
         .ProducesProblem(StatusCodes.Status400BadRequest)

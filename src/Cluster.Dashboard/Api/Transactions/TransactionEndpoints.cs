@@ -9,7 +9,7 @@ namespace Cluster.Dashboard.Api;
 internal static class TransactionEndpoints
 {
     private const int MostListed = 10_000;
-    private const string NameIs = "The attempt's name, as the list, exceptions and commands tell it.";
+    private const string NameIs = "The attempt's name, as shown in the list, in exceptions and by the CLI.";
 
     public static void MapTransactions(this IEndpointRouteBuilder api)
     {
@@ -26,7 +26,7 @@ internal static class TransactionEndpoints
             .WithSummary("Let the participants of an undecided transaction finish it now; forces no outcome")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         api.MapGet("/transaction-statistics", StatisticsAsync).WithTags("Transactions").WithName("GetTransactionStatistics")
-            .WithSummary("How transactions go: commits, aborts by cause, latency, and how many are in doubt now")
+            .WithSummary("Transaction statistics: commits, aborts by cause, latency, and how many are in doubt now")
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
     }
 
@@ -35,10 +35,10 @@ internal static class TransactionEndpoints
         HttpResponse response,
         [Description("Only those in this state.")] TransactionState? state = null,
         [Description("Only those with this text in their name, or in that of a participant.")] string? search = null,
-        [Description("Only those in which such a thing took part.")] TransactionParticipantKind? kind = null,
+        [Description("Only those with this kind of participant.")] TransactionParticipantKind? kind = null,
         [Description("Only those that began at this time or later.")] DateTimeOffset? from = null,
         [Description("Only those that began before this time.")] DateTimeOffset? to = null,
-        [Description("At most how many, 1 to 10,000. The header Total-Count tells how many there are.")] int limit = 100,
+        [Description("At most how many, 1 to 10,000. The Total-Count header has the total.")] int limit = 100,
         CancellationToken cancellationToken = default)
     {
         ListParameters.CheckLimit(limit, MostListed);

@@ -64,7 +64,7 @@ internal abstract class JobCode(JobSpec spec, AssemblyLoadContext? context) : ID
         if (!path.StartsWith(Path.TrimEndingDirectorySeparator(allowed) + Path.DirectorySeparatorChar, StringComparison.Ordinal))
         {
             throw new JobCodeException(nameof(JobSpec.Assembly),
-                $"The assembly {file} is refused: it does not lie in the folder {allowed}, which alone is allowed.");
+                $"The assembly {file} is refused: it is outside the only allowed folder, {allowed}.");
         }
 
         return File.Exists(path)

@@ -60,7 +60,7 @@ internal sealed partial class JobGrain
                 var written = _isCommitting && _job.Spec.Output is { } output ? $" The result may or may not be in {output}." : "";
                 await EndAsync(
                     JobState.Failed,
-                    $"The job's driver broke off {breakdowns} times, the last time with {failure.GetType().Name}: "
+                    $"The job's driver failed {breakdowns} times, the last time with {failure.GetType().Name}: "
                         + $"{failure.Message}{written} The silos' logs have the whole error.",
                     null);
             }

@@ -108,7 +108,7 @@ internal sealed partial class JobGrain(
             if (!_job.Spec.SameAs(spec))
             {
                 throw new ArgumentException(
-                    $"The job {Id} exists and has other options. Choose another identity, or ask for that job.", nameof(options));
+                    $"The job {Id} exists and has other options. Choose another ID, or get the existing job.", nameof(options));
             }
 
             // Said again: the first time may have ended between the record and the index.

@@ -90,7 +90,7 @@ internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard
 
         if (!Directory.Exists(Path.GetDirectoryName(output)))
         {
-            throw new ResultException($"The folder of the output {output} does not exist. Make it first.");
+            throw new ResultException($"The folder of the output {output} does not exist. Create it first.");
         }
     }
 }

@@ -39,7 +39,7 @@ internal static class JobSpecs
             Assembly = own.Assembly,
             Settings = own.Settings,
         },
-        _ => throw new ArgumentException($"{options.GetType()} is no kind of job.", nameof(options)),
+        _ => throw new ArgumentException($"{options.GetType()} is not a kind of job.", nameof(options)),
     };
 
     /// <summary>The options that a spec was made of.</summary>

@@ -106,7 +106,7 @@ internal sealed class PipelineCode
         if (_origins.Count == MostOrigins)
         {
             throw new InvalidOperationException(
-                $"It has more than {MostOrigins} sources and shuffles. Write an intermediate result to a file, and go on from there.");
+                $"It has more than {MostOrigins} sources and shuffles. Write an intermediate result to a file, and continue from there.");
         }
 
         _origins.Add(node, (byte)_origins.Count);

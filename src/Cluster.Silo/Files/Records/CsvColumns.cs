@@ -140,7 +140,7 @@ internal static class CsvColumns
             var isNeeded = new CsvNumbers(null, row.Layout.Separator).IsAmbiguous(text);
             comma = row.DecimalComma(member, isNeeded) ?? (isNeeded
                 ? throw new CsvValueException(
-                    member, $"'{text}' may be meant with a decimal comma or with a decimal point. Set DecimalComma in CsvOptions.")
+                    member, $"'{text}' could have a decimal comma or a decimal point. Set DecimalComma in CsvOptions.")
                 : false);
         }
 
@@ -171,12 +171,13 @@ internal static class CsvColumns
         {
             var reason = row.Options.DayFirst is null ? "other dates of the file have" : "DayFirst in CsvOptions says that dates have";
             throw new CsvValueException(
-                member, $"'{text}' is no date, since {reason} the {(isDayFirst ? "day" : "month")} first. Write all dates in one order.");
+                member,
+                $"'{text}' is not a date, since {reason} the {(isDayFirst ? "day" : "month")} first. Write all dates in one order.");
         }
 
         return DateText.IsAmbiguous(text)
             ? throw new CsvValueException(
-                member, $"'{text}' may be meant with the day or with the month first. Set DayFirst in CsvOptions.")
+                member, $"'{text}' could have the day or the month first. Set DayFirst in CsvOptions.")
             : null;
     }
 
@@ -195,7 +196,7 @@ internal static class CsvColumns
         var hint = isDate ? " Dates are read as 2024-12-31, 31.12.2024, 12/31/2024 and 31 Dec 2024; read others as text." : "";
         return MissingValues.Contains(text)
             ? false
-            : throw new CsvValueException(index, $"'{text}' is no {TypeNames.Of(typeof(T))}.{hint}");
+            : throw new CsvValueException(index, $"'{text}' is not a valid {TypeNames.Of(typeof(T))}.{hint}");
     }
 
     /// <summary>A property's column.</summary>

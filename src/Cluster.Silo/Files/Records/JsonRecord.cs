@@ -134,7 +134,7 @@ internal sealed class JsonRecord
 
     /// <summary>A date as CSV files have it. DuckDB, for one, writes a space before the time.</summary>
     private static DateText OtherDate(ref Utf8JsonReader reader) => DateText.Parse(reader.GetString(), dayFirst: null)
-        ?? throw new JsonException($"'{reader.GetString()}' is no date, or is ambiguous. Write it as 2024-12-31, or read it as text.");
+        ?? throw new JsonException($"'{reader.GetString()}' is not a date, or is ambiguous. Write it as 2024-12-31, or read it as text.");
 
     /// <summary>The serializer's own converter turns a time with an offset into the silo's local time.</summary>
     private sealed class UtcDateTime : JsonConverter<DateTime>

@@ -148,7 +148,7 @@ internal sealed class ParquetColumn<TStored, T>(DataField column, Func<TStored, 
         catch (Exception e) when (e is OverflowException or FormatException)
         {
             throw new ParquetValueException(
-                column.Name, $"'{Convert.ToString(_values[row], CultureInfo.InvariantCulture)}' is no {TypeNames.Of(typeof(T))}.");
+                column.Name, $"'{Convert.ToString(_values[row], CultureInfo.InvariantCulture)}' is not a valid {TypeNames.Of(typeof(T))}.");
         }
     }
 }

@@ -75,7 +75,7 @@ internal static class ParquetFiles
         if (MarkAt(file, 0) is not Mark and var mark)
         {
             throw new InputException(
-                $"The input file {file.Path} is no Parquet file{(mark == "PARE" ? " that can be read: it is encrypted" : "")}. "
+                $"The input file {file.Path} is not a Parquet file{(mark == "PARE" ? " that can be read: it is encrypted" : "")}. "
                 + $"Read text with ReadText, ReadCsv or ReadJson.");
         }
     }

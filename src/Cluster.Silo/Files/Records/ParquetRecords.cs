@@ -109,7 +109,7 @@ internal sealed class ParquetRecords<T> : RecordReader
         {
             property.Use(schema.Fields[index] is DataField { IsArray: false } column
                 ? column
-                : throw Unfit($"its column '{names[index]}' holds lists or records, which are not read. Take them apart with SQL before."));
+                : throw Unfit($"its column '{names[index]}' holds lists or records, which are not read. Flatten them with SQL first."));
             return;
         }
 

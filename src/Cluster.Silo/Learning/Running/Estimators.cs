@@ -75,6 +75,6 @@ internal static class Estimators
             : double.IsPositiveInfinity(features) ? MaxFeatures.All
             : features < 1 ? MaxFeatures.Share(features)
             : features == Math.Floor(features) && features <= int.MaxValue ? MaxFeatures.Exactly((int)features)
-            : throw new TableException($"MaxFeatures is {features}. Give a whole number of features, or a share of them up to 1.0."),
+            : throw new TableException($"MaxFeatures is {features}. Give an integer count of features, or a share of them up to 1.0."),
     };
 }

@@ -62,7 +62,7 @@ internal sealed class JsonText(Func<Stream> open, string path, string[] names) :
         {
             yield return values.Current.ValueKind == JsonValueKind.Object
                 ? values.Current
-                : throw new TableException($"Value {number} of {path} is no JSON object. Write one object for each row.");
+                : throw new TableException($"Value {number} of {path} is not a JSON object. Write one object for each row.");
         }
     }
 
@@ -74,7 +74,7 @@ internal sealed class JsonText(Func<Stream> open, string path, string[] names) :
         }
         catch (JsonException e)
         {
-            throw new TableException($"Line {e.LineNumber + 1} of {path} is no valid JSON. Correct or remove it.", e);
+            throw new TableException($"Line {e.LineNumber + 1} of {path} is not valid JSON. Correct or remove it.", e);
         }
     }
 

@@ -314,14 +314,14 @@ internal sealed class Learner(
         var column = source.Columns[index];
         if (column.Kind is not (SourceColumnKind.Number or SourceColumnKind.Category))
             throw new TableException(column.Kind == SourceColumnKind.Text
-                ? $"Column '{column.Name}' has more than {ColumnProfile.MostCategories:N0} different texts and cannot be predicted."
+                ? $"Column '{column.Name}' has more than {ColumnProfile.MostCategories:N0} different strings and cannot be predicted."
                 : $"Column '{column.Name}' has no values and cannot be predicted.");
         if (!isClassifier)
         {
             return column.Kind == SourceColumnKind.Number
                 ? (new TargetColumn(index, null, null, 0), [])
                 : throw new TableException(
-                    $"Column '{column.Name}' holds texts, and this estimator predicts numbers. "
+                    $"Column '{column.Name}' holds strings, and this estimator predicts numbers. "
                     + $"Use a classifier, such as LogisticRegression or RandomForestClassifier.");
         }
         if (column.Kind == SourceColumnKind.Category)
@@ -339,7 +339,7 @@ internal sealed class Learner(
         if (Array.FindIndex(values, value => !double.IsInteger(value)) is var fraction and >= 0)
         {
             throw new TableException(
-                $"Column '{column.Name}' has numbers such as {Scores.Text(values[fraction])}, which are no classes. Use a regression, "
+                $"Column '{column.Name}' has numbers such as {Scores.Text(values[fraction])}, which are not classes. Use a regression, "
                 + "such as Ridge or RandomForestRegressor, or name the column in TableOptions.Categories (--category).");
         }
         return (new TargetColumn(index, values, null, values.Length), [.. values.Select(Scores.Text)]);

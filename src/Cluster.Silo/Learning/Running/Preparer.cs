@@ -25,7 +25,7 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
             if (OfKind(columns, SourceColumnKind.Text) is [var text, ..])
                 throw new TableException(
                     $"Column '{source.Columns[text].Name}' holds neither numbers nor up to {ColumnProfile.MostCategories:N0} different "
-                    + $"texts, and cannot be a feature. Drop this column.");
+                    + $"strings, and cannot be a feature. Drop this column.");
             if (OfKind(columns, SourceColumnKind.Number) is [_, ..] some)
                 numbers.Add(await FitNumbersAsync(some, own));
             if (OfKind(columns, SourceColumnKind.Category) is [_, ..] others)
@@ -76,7 +76,7 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
                     + $"To encode it, name it in TableOptions.Categories when you read the table.");
             if (entry.Steps.Any(step => step is StandardScaler) && OfKind(columns, SourceColumnKind.Category) is [var category, ..])
                 throw new TableException(
-                    $"Column '{source.Columns[category].Name}' holds texts, which cannot be scaled. "
+                    $"Column '{source.Columns[category].Name}' holds strings, which cannot be scaled. "
                     + $"Give it an entry without a StandardScaler.");
             return (columns, (IReadOnlyList<PipelineStep>)entry.Steps);
         })];
@@ -84,7 +84,7 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
         int Find(string name) => source.IndexOf(name) is var index && offered.Contains(index)
             ? index
             : throw new TableException(
-                $"The ColumnTransformer names '{name}', which is no feature. "
+                $"The ColumnTransformer names '{name}', which is not a feature. "
                 + $"The features are {string.Join(", ", offered.Select(column => source.Columns[column].Name))}.");
     }
 
@@ -109,7 +109,7 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
     {
         var encoder = steps.OfType<OneHotEncoder>().FirstOrDefault()
             ?? throw new TableException(
-                $"Column '{source.Columns[columns[0]].Name}' holds texts. Put a OneHotEncoder into the pipeline, or drop the column.");
+                $"Column '{source.Columns[columns[0]].Name}' holds strings. Put a OneHotEncoder into the pipeline, or drop the column.");
         var categories = new Preparation([], Array.ConvertAll(columns, column => new CategoryColumn(column)));
         if (steps.Any(step => step is SimpleImputer))
             categories = await FillAsync(categories, ImputerStrategy.MostFrequent);

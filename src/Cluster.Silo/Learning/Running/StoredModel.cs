@@ -53,7 +53,7 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
         return source.Columns[index].Kind is not (SourceColumnKind.Text or SourceColumnKind.RowNames)
             ? index
             : throw new TableException(
-                $"Column '{name}' holds neither numbers nor up to {ColumnProfile.MostCategories:N0} different texts in this table.");
+                $"Column '{name}' holds neither numbers nor up to {ColumnProfile.MostCategories:N0} different strings in this table.");
     }
 
     // The number that each category of a column is; null for a column of another kind.

@@ -174,7 +174,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
 
         throw new TableException(
             $"{other.File.Path} has other columns than {first.File.Path}: "
-            + $"{string.Join(", ", other.Names)} in place of {string.Join(", ", first.Names)}. Read them as two tables.");
+            + $"{string.Join(", ", other.Names)} instead of {string.Join(", ", first.Names)}. Read them as two tables.");
     }
 }
 

@@ -56,7 +56,7 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
     {
         var column = invalid.Column is { } feature ? Features.SourceOf(feature) : Target!.Index;
         var place = Source.PlaceOf(selected is null ? invalid.Row : selected[invalid.Row]);
-        var remedy = invalid.Column is null || !invalid.IsMissing ? "Take away such rows." : FillThem;
+        var remedy = invalid.Column is null || !invalid.IsMissing ? "Remove such rows." : FillThem;
         return new TableException(
             $"Column '{Source.Columns[column].Name}' has {(invalid.IsMissing ? "no value" : "an infinite value")} in {place}. {remedy}",
             invalid);

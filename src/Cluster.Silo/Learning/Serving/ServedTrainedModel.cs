@@ -65,7 +65,7 @@ internal sealed class ServedTrainedModel : ServedModel
         {
             if (rows[row].ValueKind != JsonValueKind.Object)
                 throw new LearningFailedException(
-                    $"Row {row + 1} is no object with the model's columns by name: "
+                    $"Row {row + 1} is not an object with the model's columns by name: "
                     + $"{string.Join(", ", Description.Inputs.Select(input => input.Name))}.");
             foreach (var field in rows[row].EnumerateObject())
             {
@@ -135,7 +135,7 @@ internal sealed class ServedTrainedModel : ServedModel
         JsonValueKind.String when field.Value.GetString() is "" => double.NaN,
         JsonValueKind.String when double.TryParse(field.Value.GetString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
             || FeatureText.TryNumber(field.Value.GetString()!, out number) => number,
-        _ => throw new LearningFailedException($"Column '{field.Name}' holds numbers, and {field.Value.GetRawText()} is none."),
+        _ => throw new LearningFailedException($"Column '{field.Name}' holds numbers, not {field.Value.GetRawText()}."),
     };
 
     private double Category(JsonProperty field, int index, ref List<string>? warnings)
@@ -148,7 +148,7 @@ internal sealed class ServedTrainedModel : ServedModel
         var unknown = $"'{text}' did not occur in column '{field.Name}' during the training.";
         if (_model.Features.Encoder!.IgnoreUnknown)
         {
-            (warnings ??= []).Add($"{unknown} The prediction takes it for none of the known categories.");
+            (warnings ??= []).Add($"{unknown} The prediction treats it as none of the known categories.");
             return -1;
         }
         var names = Description.Inputs[_model.Names.Numbers.Length + index].Categories;

@@ -154,7 +154,7 @@ internal sealed partial class RegisterMaster(
             .Select(RegisterMap.Parse).ToList();
         if (kept.Count < newest.Count)
             return MapVerdict.Wait(
-                $"One of the silos {string.Join(", ", newest)} does not tell which map of registers it has kept.", isLasting: false);
+                $"One of the silos {string.Join(", ", newest)} does not report which map of registers it has kept.", isLasting: false);
         var givenUp = GivenUp(options.Value);
         return new MapSettlement(map, present, kept, FindMissing(present, givenUp), givenUp).Settle();
     }

@@ -160,7 +160,7 @@ internal sealed class PartitionRun(
         {
             if (Now - _healedAt > AgreeWithin)
                 throw new TimeoutException(
-                    $"The silos did not come to read the same within {AgreeWithin.TotalSeconds:0} s of the healing.");
+                    $"The silos did not converge within {AgreeWithin.TotalSeconds:0} s of the healing.");
             await Task.Delay(Pace / 5, time, stopping);
         }
     }

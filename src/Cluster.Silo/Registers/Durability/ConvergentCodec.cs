@@ -242,7 +242,7 @@ internal static class ConvergentCodec
             var result = read(reader);
             return stream.Position == stream.Length
                 ? result
-                : throw new FormatException("There are bytes behind the end of a convergent state.");
+                : throw new FormatException("There are bytes after the end of a convergent state.");
         }
         catch (EndOfStreamException exception)
         {

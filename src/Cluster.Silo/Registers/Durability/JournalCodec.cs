@@ -98,7 +98,7 @@ internal static class JournalCodec
             Kind.Forgotten => new ForgottenEntry(reader.ReadString()),
             _ => throw new FormatException($"The journal entry has the kind {(byte)kind}, which this version does not know."),
         };
-        return reader.IsAtEnd ? (shard, entry) : throw new FormatException("The journal entry has bytes behind its end.");
+        return reader.IsAtEnd ? (shard, entry) : throw new FormatException("The journal entry has bytes after its end.");
     }
 
     /// <summary>Writes the record of an entry of any kind behind what was written.</summary>

@@ -34,7 +34,7 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
     public int ReadCompactInt32()
     {
         var value = ReadCompactInt64();
-        return value is >= 0 and <= uint.MaxValue ? (int)(uint)value : throw new FormatException($"{value} is no number of 32 bits.");
+        return value is >= 0 and <= uint.MaxValue ? (int)(uint)value : throw new FormatException($"{value} is not a 32-bit number.");
     }
 
     public string ReadString() => Encoding.UTF8.GetString(Take(ReadCompactInt32()));

@@ -58,7 +58,7 @@ internal sealed class RegisterInspector(
         if (!configurations.Serving.IsCompleted)
         {
             throw new QuorumUnreachableException(
-                $"Registers cannot be looked at now. {configurations.Problem?.Reason ?? "It is not known yet which silos hold them."}",
+                $"Registers cannot be inspected now. {configurations.Problem?.Reason ?? "It is not known yet which silos hold them."}",
                 mayHaveTakenEffect: false);
         }
     }

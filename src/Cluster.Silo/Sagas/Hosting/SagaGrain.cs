@@ -84,7 +84,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
                 if (known.Kind != start.Kind)
                 {
                     throw new ArgumentException(
-                        $"The saga {Id} exists and is a '{known.Kind}'. Choose another identity.", nameof(start));
+                        $"The saga {Id} exists and is a '{known.Kind}'. Choose another ID.", nameof(start));
                 }
 
                 if (!_isListed && !known.IsSettled)
@@ -140,7 +140,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         if (_driver is null)
             throw new SagaInterventionException(_problem is null
                 ? $"The saga {Id} has ended: it is {Known!.State.ToString().ToLowerInvariant()}."
-                : $"The saga {Id} does not go on: {_problem}");
+                : $"The saga {Id} cannot continue: {_problem}");
         if (_driver.Durable is null)
             await DurableAsync(cancellationToken);
         var driver = _driver
@@ -159,7 +159,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         Pump();
         if (!await DurableAsync(driver, write, cancellationToken))
             throw new OutcomeUnknownException(
-                $"Another silo took over the saga {Id} meanwhile. Whether it was done is to be seen from its interventions.");
+                $"Another silo took over the saga {Id} meanwhile. Its interventions show whether the request took effect.");
     }
 
     public async Task<DateTimeOffset?> ResumeAsync(CancellationToken cancellationToken)

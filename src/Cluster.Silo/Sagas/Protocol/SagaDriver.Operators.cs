@@ -57,7 +57,7 @@ internal sealed partial class SagaDriver
         {
             if (_plan.MustSucceed(step) && _wanted.Steps[step].State != SagaStepState.Waiting)
                 return $"The saga has passed its point of no return ('{_plan.Steps[step].Name}' may have happened and cannot be undone): "
-                    + $"it can only go on. Skip the steps that cannot succeed.";
+                    + $"it can only continue. Skip the steps that cannot succeed.";
         }
 
         _wanted = _wanted with { State = SagaState.Compensating, Failure = $"Cancelled by {by}: {reason}" };

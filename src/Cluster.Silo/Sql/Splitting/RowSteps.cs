@@ -132,7 +132,7 @@ internal sealed class RowSteps
         }
         else if (_isDistinct)
         {
-            return "it sorts distinct rows by something else than a name or place of its columns";
+            return "it sorts distinct rows by something other than a name or position of its columns";
         }
         else
         {

@@ -46,7 +46,7 @@ internal sealed class SameEverywhere(QueryAnalysis query)
     {
         "TABLE_FUNCTION" => OfTableFunction(node, node["function"].Text("function_name")!),
         "BASE_TABLE" when node[QueryAnalysis.Files] is null && !ClearNames.IsNamedQuery(node) =>
-            $"reads {node.Text("table_name")}, which is no file",
+            $"reads {node.Text("table_name")}, which is not a file",
         "JOIN" when node["using_columns"]!.AsArray().FirstOrDefault(name => Columns.Contains((string)name!)) is { } name => $"uses {name}",
         "LIMIT_MODIFIER" when node.Parent!.Parent != query.Query => "has a subquery with LIMIT, which may choose other rows each time",
         _ => null,
@@ -56,7 +56,7 @@ internal sealed class SameEverywhere(QueryAnalysis query)
     {
         if (!SafeFunctions.Tables.Contains(name))
         {
-            return $"reads {name}, which is no file";
+            return $"reads {name}, which is not a file";
         }
 
         // Without a name it is an argument of range or the like.

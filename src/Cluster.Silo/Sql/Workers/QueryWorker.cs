@@ -94,7 +94,7 @@ internal sealed class QueryWorker : IDisposable
 
             throw new WorkerFailedException(
                 $"The query ended its worker process (exit code {_process.ExitCode}), most likely for lack of memory on the silo's "
-                    + $"machine. Other queries and the silo go on.",
+                    + $"machine. Other queries and the silo keep running.",
                 e);
         }
     }

@@ -77,7 +77,7 @@ internal abstract class FileSink<T>(string path, Func<ItemFormat<T>> createForma
         {
             // The properties of the user's type may throw anything, and leave the format in the middle of a line.
             _format = createFormat();
-            return item is null ? "It is null." : e is EncoderFallbackException ? "It has a lone surrogate, which is no text." : e.Message;
+            return item is null ? "It is null." : e is EncoderFallbackException ? "It has an unpaired surrogate character." : e.Message;
         }
     }
 

@@ -62,7 +62,8 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         {
             if (new FileInfo(path) is { Exists: true, Length: > 0 })
             {
-                throw new ResultException($"The output {path} exists, and is none of this stream's. Move it away, or name another file.");
+                throw new ResultException(
+                    $"The output {path} exists, and does not belong to this stream. Move it away, or name another file.");
             }
 
             // Two streams that start at once both find no mark. Each looks again after it has made its own, so at most one stays.
@@ -118,7 +119,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         var length when length >= _mark!.Length => HasHole(file),
         var length => throw new ResultException(
             $"The output {path} has {length:N0} bytes, and {_mark.Length:N0} were written to it: somebody has changed it. "
-            + "Move it away, and the stream goes on in a new one."),
+            + "Move it away, and the stream continues in a new file."),
     };
 
     /// <summary>A write just after a truncation leaves a hole where the last line feed stood.</summary>

@@ -55,7 +55,7 @@ internal sealed partial class ParticipantHost
             case SessionEndedReply ended:
                 scope.Doom(ended.Cause);
                 throw new TransactionAbortedException(
-                    $"Transaction {scope.Context.Id.Name} can't go on: at {name} it {ClusterTransactions.Tell(ended.Cause)}.",
+                    $"Transaction {scope.Context.Id.Name} can't continue: at {name} it {ClusterTransactions.Tell(ended.Cause)}.",
                     ClusterTransactions.Public(ended.Cause));
             default:
                 throw new InvalidOperationException($"An operation was answered with {reply.GetType().Name}.");
@@ -95,7 +95,7 @@ internal sealed partial class ParticipantHost
                 : (AbortCause.SessionLost, "is being activated elsewhere");
             scope.Doom(cause);
             throw new TransactionAbortedException(
-                $"Transaction {scope.Context.Id.Name} can't go on: {name} {why}.", ClusterTransactions.Public(cause));
+                $"Transaction {scope.Context.Id.Name} can't continue: {name} {why}.", ClusterTransactions.Public(cause));
         }
 
         scope.Observed(new ObservedItem(name, services.Silo, item, read.Version));

@@ -62,7 +62,7 @@ internal static class JobOptionsValidation
                 break;
             default:
                 throw new ArgumentException(
-                    $"{options.GetType()} is no kind of job; use {nameof(WordCountOptions)} or {nameof(MapReduceOptions)}.",
+                    $"{options.GetType()} is not a kind of job; use {nameof(WordCountOptions)} or {nameof(MapReduceOptions)}.",
                     nameof(options));
         }
     }

@@ -19,7 +19,7 @@ internal sealed class LocalAssembly
         using var file = new PEReader(File.OpenRead(path));
         if (!file.HasMetadata || file.GetMetadataReader() is not { IsAssembly: true } metadata)
         {
-            throw new BadImageFormatException($"{path} is no .NET assembly.");
+            throw new BadImageFormatException($"{path} is not a .NET assembly.");
         }
 
         var definition = metadata.GetAssemblyDefinition();

@@ -35,7 +35,7 @@ public sealed partial class SqlFence
     {
         if (!PlainName().IsMatch(table))
             throw new ArgumentException(
-                $"'{table}' is no name of a table that is made of letters, digits and underscores, with at most one dot.", nameof(table));
+                $"'{table}' is not a valid table name. Use letters, digits and underscores, with at most one dot.", nameof(table));
         CreateStatement = $"CREATE TABLE IF NOT EXISTS {table} (resource text PRIMARY KEY, token bigint NOT NULL)";
         EnterStatement =
             $"INSERT INTO {table} AS fence (resource, token) VALUES (@resource, @token) "

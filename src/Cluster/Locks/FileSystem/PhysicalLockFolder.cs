@@ -39,7 +39,7 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
             + $"Somebody deleted it; "
                 +
             "put it back with a token no smaller than the newest that was given, or delete the folder if what the lock "
-            + "guards may begin anew.");
+            + "guards may start over.");
     }
 
     public bool TryReplace(FileLockState from, FileLockState to)

@@ -11,7 +11,7 @@ internal static class LockErrors
             + $"All users of a semaphore must agree on its limit."),
         LockReason.Deadlock => new DeadlockException(
             $"{Subject(terms)} was not granted, because that would complete a deadlock: {detail}. "
-            + $"Release the locks that are held, and begin anew."),
+            + $"Release the locks that you hold, and start over."),
         _ => new LockRefusedException($"The lock {terms.Name} was refused: {reason}. {detail}"),
     };
 

@@ -96,8 +96,8 @@ internal sealed class SharedMemorySession : IDisposable
                 || !long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out epoch))
             {
                 throw new ClusterException(
-                    $"{path} should hold a number and the identity of a start of the machine. "
-                    + $"Put a number there that is greater than the one before, or delete the whole folder if tokens may begin anew.");
+                    $"{path} should hold a number and the machine's boot ID. "
+                    + $"Put a number there that is greater than the one before, or delete the whole folder if tokens may start over.");
             }
 
             if (of == boot)

@@ -74,7 +74,7 @@ internal static class DecisionRegisters
     private static int PlaceOf(ReadOnlySpan<byte> table, RegisterPromise promise)
     {
         if (table.Length % EntryBytes != 0)
-            throw new FormatException($"A decision register holds {table.Length} bytes, which is no multiple of {EntryBytes}.");
+            throw new FormatException($"A decision register holds {table.Length} bytes, which is not a multiple of {EntryBytes}.");
         Span<byte> name = stackalloc byte[NameBytes];
         WriteName(name, promise);
         for (var place = 0; place < table.Length; place += EntryBytes)

@@ -91,7 +91,7 @@ internal sealed class SessionToken
 
             return reader.BaseStream.Position == reader.BaseStream.Length
                 ? new SessionToken(seen.ToImmutable(), newest)
-                : throw new FormatException("The session token has bytes behind its end.");
+                : throw new FormatException("The session token has bytes after its end.");
         }
         catch (EndOfStreamException exception)
         {

@@ -41,7 +41,7 @@ public sealed partial class SagaBuilder<TState>
         ArgumentNullException.ThrowIfNull(stage);
         stage(new SagaStage<TState>(this, _stages));
         if (!_steps.Any(step => step.Stage == _stages))
-            throw new ArgumentException($"Saga '{_name}': a stage needs a step at least.", nameof(stage));
+            throw new ArgumentException($"Saga '{_name}': a stage needs at least one step.", nameof(stage));
         _stages++;
         return this;
     }
@@ -107,7 +107,7 @@ public sealed partial class SagaBuilder<TState>
     internal SagaDefinition Build()
     {
         if (!SagaNames.IsKind(_name))
-            throw new ArgumentException($"'{_name}' is no name of a saga: it has 1 to 64 letters, digits, '-', '_' or '.'.");
+            throw new ArgumentException($"'{_name}' is not a valid saga name. Use 1 to 64 letters, digits, '-', '_' or '.'.");
         if (_version < 1)
             throw new ArgumentException($"Saga '{_name}': its version is {_version}; it must be 1 or more.");
         if (_steps.Count == 0)
@@ -145,7 +145,7 @@ public sealed partial class SagaBuilder<TState>
         ArgumentNullException.ThrowIfNull(run);
         if (!SagaNames.IsStep(branch))
             throw new ArgumentException(
-                $"Saga '{_name}': '{branch}' is no name of a step: it has 1 to 64 letters, digits, '-' or '_'.", nameof(name));
+                $"Saga '{_name}': '{branch}' is not a valid step name. Use 1 to 64 letters, digits, '-' or '_'.", nameof(name));
         if (_steps.Concat(_confirmations).Any(step => step.Name == name))
             throw new ArgumentException($"Saga '{_name}' has two steps named '{name}'.", nameof(name));
         var options = new SagaStepOptions();

@@ -18,7 +18,7 @@ internal static partial class SagaNames
         return IsId(id)
             ? id
             : throw new ArgumentException(
-                $"'{id}' is no identity of a saga: it has 1 to 128 letters, digits, '-', '_', '.', ':' or '@'.", nameof(id));
+                $"'{id}' is not a valid saga ID. Use 1 to 128 letters, digits, '-', '_', '.', ':' or '@'.", nameof(id));
     }
 
     [GeneratedRegex(@"\A[A-Za-z0-9._-]{1,64}\z")]

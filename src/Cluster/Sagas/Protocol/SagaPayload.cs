@@ -19,7 +19,7 @@ internal static class SagaPayload
     public static string Write(object? payload)
     {
         if (payload is CancellationToken)
-            throw new ArgumentException("A cancellation token is no payload. Pass it as cancellationToken.", nameof(payload));
+            throw new ArgumentException("A cancellation token is not a payload. Pass it as cancellationToken.", nameof(payload));
         try
         {
             return JsonSerializer.Serialize(payload, Options);

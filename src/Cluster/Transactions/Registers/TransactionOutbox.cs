@@ -50,6 +50,6 @@ internal sealed class TransactionOutbox(ClusterRegisters registers)
 
         return new ClusterException(
             $"The transaction has messages to send, but {Tries} outboxes are full of messages that nobody has taken: "
-            + $"look whether the silos' outbox handlers fail. Nothing was changed.");
+            + $"check whether the silos' outbox handlers fail. Nothing was changed.");
     }
 }

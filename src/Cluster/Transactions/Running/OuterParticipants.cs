@@ -202,7 +202,7 @@ internal sealed class OuterParticipants(
         if (_isClosed)
             throw new InvalidOperationException(
                 "The transaction is being committed, or is over: nothing can take part in it any more. "
-                + "Await all that is done in a transaction.");
+                + "Await every operation in a transaction.");
         if (participant is not IInnerParticipant && _all.Exists(other => other is not IInnerParticipant && other.Name == participant.Name))
             throw new ArgumentException(
                 $"Transaction {transaction} has a participant named '{participant.Name}' already.", nameof(participant));

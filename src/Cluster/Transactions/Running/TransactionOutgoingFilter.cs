@@ -56,7 +56,7 @@ internal sealed class TransactionOutgoingFilter(ILogger<TransactionRunner> logge
         {
             _ = AbandonLateAsync(scope, context, call);
             throw new TransactionAbortedException(
-                $"Transaction {scope.Context.Id.Name} can't go on: a silo has died while it waited for "
+                $"Transaction {scope.Context.Id.Name} can't continue: a silo has died while it waited for "
                     + $"{context.InterfaceName}.{context.MethodName} of {context.TargetId}, which may be lost.",
                 TransactionAbortCause.ParticipantLost);
         }

@@ -132,8 +132,8 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
             if (_isClosed)
             {
                 throw new InvalidOperationException(
-                    $"Transaction {context.Id.Name} is used by code that goes on after its call has returned: "
-                    + $"await all that is done in a transaction.");
+                    $"Transaction {context.Id.Name} is used by code that keeps running after its call has returned: "
+                    + $"await every operation in a transaction.");
             }
         }
     }

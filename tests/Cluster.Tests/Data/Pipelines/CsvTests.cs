@@ -89,15 +89,18 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
 
     [Theory]
     [InlineData(
-        "Id,City,Quantity,Price,Day\n1,a,3,1,2024-12-31\n2,b,many,1,2024-12-31\n", "in line 3, column 'Quantity': 'many' is no int.")]
+        "Id,City,Quantity,Price,Day\n1,a,3,1,2024-12-31\n2,b,many,1,2024-12-31\n",
+        "in line 3, column 'Quantity': 'many' is not a valid int.")]
     [InlineData("Id,City,Quantity,Price,Day\n1,a,3,,2024-12-31\n",
         "in line 2, column 'Price': the value is missing. Make the property decimal? if it may be.")]
     [InlineData("Id;City;Quantity;Price;Day\n1;a;3;1.234;2024-12-31\n",
-        "in line 2, column 'Price': '1.234' may be meant with a decimal comma or with a decimal point. Set DecimalComma in CsvOptions.")]
-    [InlineData("Id,City,Quantity,Price,Day\n1,a,3,1,01/02/2024\n", "column 'Day': '01/02/2024' may be meant with the day")]
-    [InlineData("Id,City,Quantity,Price,Day\n1,a,3,1,soon\n", "column 'Day': 'soon' is no DateTime. Dates are read as 2024-12-31,")]
+        "in line 2, column 'Price': '1.234' could have a decimal comma or a decimal point. Set DecimalComma in CsvOptions.")]
+    [InlineData("Id,City,Quantity,Price,Day\n1,a,3,1,01/02/2024\n", "column 'Day': '01/02/2024' could have the day")]
     [InlineData(
-        "Id,City,Quantity,Price,Day\n1,\"a\nb\",x,1,2024-12-31\n1,a,x,1,2024-12-31\n", "in line 2, column 'Quantity': 'x' is no int.")]
+        "Id,City,Quantity,Price,Day\n1,a,3,1,soon\n", "column 'Day': 'soon' is not a valid DateTime. Dates are read as 2024-12-31,")]
+    [InlineData(
+        "Id,City,Quantity,Price,Day\n1,\"a\nb\",x,1,2024-12-31\n1,a,x,1,2024-12-31\n",
+        "in line 2, column 'Quantity': 'x' is not a valid int.")]
     [InlineData("Id,Town,Quantity,Price,Day\n1,a,3,1,2024-12-31\n",
         "none of its first rows has a header for City. The headers are: Id, Town, Quantity, Price, Day.")]
     [InlineData("Id,City,Quantity,Price,Day\n1,5\" pipe,3,1,2024-12-31\n2,7\" pipe,3,1,2024-12-31\n",
@@ -118,7 +121,7 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
         var path = Write("Value\n\"1.234\"\n\"(1,234)\"\n");
 
         Assert.Contains(
-            "'(1,234)' may be meant",
+            "'(1,234)' could have",
             (await Assert.ThrowsAsync<JobFailedException>(() => cluster.Data.ReadCsv<Number>(path).ToListAsync(Ended))).Message,
             StringComparison.Ordinal);
         Assert.Equal([1234m, -1.234m], await Read(true));
@@ -150,7 +153,7 @@ public sealed class CsvTests(DataCluster cluster) : IDisposable
         await File.AppendAllTextAsync(path, "1,\"a\nb\",1,1,2024-12-31\n", Ended);
         var broken = await Assert.ThrowsAsync<JobFailedException>(() => data.Where(sale => sale.Id < 0).CountAsync(Ended));
 
-        Assert.Contains($"in line {Lines + 2:N0}, column 'Id': 'x' is no int.", wrong.Message, StringComparison.Ordinal);
+        Assert.Contains($"in line {Lines + 2:N0}, column 'Id': 'x' is not a valid int.", wrong.Message, StringComparison.Ordinal);
         Assert.Contains("Set HasLineBreaks in CsvOptions", broken.Message, StringComparison.Ordinal);
     }
 

@@ -77,7 +77,7 @@ public sealed class JsonRecordTests
     public void Date_InAnotherForm_IsReadUnlessAmbiguous()
     {
         Assert.Equal("08:00Z", $"{Parse<DateTime>("\"2024-06-01 10:00:00+02\""):HH:mmK}");
-        Assert.Contains("'01/02/2024' is no date, or is ambiguous.", Refusal<DateTimeOffset>("\"01/02/2024\""));
+        Assert.Contains("'01/02/2024' is not a date, or is ambiguous.", Refusal<DateTimeOffset>("\"01/02/2024\""));
     }
 
     [Fact]

@@ -92,13 +92,13 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
         var path = PathOf("duckdb-snappy");
         await FailsAsync<WrongType>("column 'City' holds text, which cannot be read as int.");
         await FailsAsync<NotNull>("in row 4, column 'Count': the value is missing. Make the property long? if it may be.");
-        await FailsAsync<TooSmall>("in row 257, column 'Id': '256' is no byte.");
+        await FailsAsync<TooSmall>("in row 257, column 'Id': '256' is not a valid byte.");
         await FailsAsync<NoColumn>("it has no column for Colour. Its columns are: Id, Small, City,");
         await FailsAsync<Fraction>("column 'Price' holds decimals with 2 places, which cannot be read as int.");
 
         path = Path.Combine(_folder, "a.parquet");
         await File.WriteAllTextAsync(path, "id,city\n1,Bern\n", Ended);
-        await FailsAsync<NoColumn>("is no Parquet file. Read text with ReadText, ReadCsv or ReadJson.");
+        await FailsAsync<NoColumn>("is not a Parquet file. Read text with ReadText, ReadCsv or ReadJson.");
         var damaged = await File.ReadAllBytesAsync(PathOf("duckdb-snappy"), Ended);
         await File.WriteAllBytesAsync(path, damaged[..^100], Ended);
         await FailsAsync<NoColumn>("cannot be read as Parquet");

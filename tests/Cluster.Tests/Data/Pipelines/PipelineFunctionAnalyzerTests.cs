@@ -38,7 +38,7 @@ public sealed class PipelineFunctionAnalyzerTests
     [InlineData("lines.Where(line => { lock (lockObject) { return true; } })", "The variable 'lockObject' cannot be sent")]
     [InlineData("lines.Where(line => filter(line))", "The variable 'filter' cannot be sent")]
     [InlineData("lines.GroupBy(line => line.Length).Select(g => new { g.Key, N = g.Count(x => x.Length > _least) })",
-        "Put what you need of it into a local variable before")]
+        "Copy the value that you need into a local variable first")]
     [InlineData("lines.Where(line => Local(line)); bool Local(string line) => stream.CanRead", "The variable 'stream' cannot be sent")]
     [InlineData("lines.Where(Local); bool Local(string line) => stream.CanRead", "The variable 'stream' cannot be sent")]
     [InlineData(

@@ -27,7 +27,7 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
             "The variable 'log' (MemoryStream), which a function of the pipeline uses, cannot be sent to the silos",
             error.Message,
             StringComparison.Ordinal);
-        Assert.Contains("Put what you need of it into a local variable before, and use that.", error.Message, StringComparison.Ordinal);
+        Assert.Contains("Copy the value that you need into a local variable first, and use that.", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
 
         Assert.Equal(
             "A function in PipelineRefusalTests uses 'this', which cannot be sent to the silos. "
-                + "Put what you need of it into a local variable before, and use that.",
+                + "Copy the value that you need into a local variable first, and use that.",
             alone.Message);
         Assert.Equal(alone.Message, besideOthers.Message);
     }

@@ -22,11 +22,11 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
     [InlineData("id,amount,text\n1,1,\"big sale\n2,1,\"next\n3,1,last\n", "Line 2 of {0} has a quote that is not closed.")]
     [InlineData("id,amount,text\n1,1,ok\n2,1,\"cut o", "Line 3 of {0} has a quote that is not closed.")]
     [InlineData("id,amount,\"text\n1,1,ok\n", "Line 1 of {0} has a quote that is not closed.")]
-    [InlineData("id;amount\n1;1.234\n2;2.500\n3;750\n", "in line 2, column 'amount': '1.234' may be meant with a decimal comma or")]
+    [InlineData("id;amount\n1;1.234\n2;2.500\n3;750\n", "in line 2, column 'amount': '1.234' could have a decimal comma or")]
     [InlineData("id,amount\n1,$5\n2,\u20AC5\n", "in line 3, column 'amount': '\u20AC5' has another unit")]
     [InlineData("id,amount\n1,12%\n2,12\n", "in line 3, column 'amount': '12' has another unit")]
     [InlineData("id,amount,AMOUNT\n1,2,3\n", "its columns 'amount' and 'AMOUNT' may both be meant by Amount.")]
-    [InlineData("id,amount\n1,2\nTotal,2\n", "in line 3, column 'id': 'Total' is no int. The row looks like totals")]
+    [InlineData("id,amount\n1,2\nTotal,2\n", "in line 3, column 'id': 'Total' is not a valid int. The row looks like totals")]
     public async Task Csv_WhoseMeaningIsUnclear_IsRefused(string content, string message)
     {
         var path = Write("in.csv", content);
@@ -70,9 +70,9 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
         Assert.Equal(
             new DateTime(2024, 1, 2), (await cluster.Data.ReadCsv<Visit>(unclear, new() { DayFirst = false }).ToListAsync(Ended))[0].At);
         await FailsAsync(
-            cluster.Data.ReadCsv<Visit>(unclear), "'01/02/2024' may be meant with the day or with the month first. Set DayFirst");
+            cluster.Data.ReadCsv<Visit>(unclear), "'01/02/2024' could have the day or the month first. Set DayFirst");
         await FailsAsync(
-            cluster.Data.ReadCsv<Visit>(large, new() { DayFirst = false }), "in line 20,002, column 'at': '15/01/2024' is no date");
+            cluster.Data.ReadCsv<Visit>(large, new() { DayFirst = false }), "in line 20,002, column 'at': '15/01/2024' is not a date");
         await FailsAsync(
             cluster.Data.ReadCsv<Visit>(Write("mixed.csv", "id,at\n1,15/01/2024\n2,01/15/2024\n3,01/02/2024\n")), "Set DayFirst");
     }
@@ -140,7 +140,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
         Assert.Equal(
             expected, await cluster.Data.ReadParquet<Yearly>(_folder.File("**/*.parquet")).Where(row => row.Id == 0).ToListAsync(Ended));
         await FailsAsync(
-            cluster.Data.ReadJson<Yearly>(Write("year=soon/b.json", """{"id":0}""")), "in its folder year=: 'soon' is no int.");
+            cluster.Data.ReadJson<Yearly>(Write("year=soon/b.json", """{"id":0}""")), "in its folder year=: 'soon' is not a valid int.");
     }
 
     [LongFact]

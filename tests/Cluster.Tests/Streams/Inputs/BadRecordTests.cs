@@ -15,10 +15,10 @@ public sealed class BadRecordTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [InlineData("a.csv", "x,a", "'x' is no")]
-    [InlineData("a.csv.gz", "x,a", "'x' is no")]
+    [InlineData("a.csv", "x,a", "'x' is not a valid")]
+    [InlineData("a.csv.gz", "x,a", "'x' is not a valid")]
     [InlineData("a.csv", "3", "has 1 field")]
-    [InlineData("a.csv", "x,\"two\nlines\"", "'x' is no")]
+    [InlineData("a.csv", "x,\"two\nlines\"", "'x' is not a valid")]
     [InlineData("a.csv", "3,24\" screen", "quotation mark in its middle")]
     [InlineData("a.csv", "3,\"open", "quote that is not closed")]
     [InlineData("a.csv", "-3,a", "negative")]

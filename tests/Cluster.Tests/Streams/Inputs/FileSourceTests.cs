@@ -157,7 +157,7 @@ public sealed class FileSourceTests : IDisposable
 
         File.WriteAllText(Log, "starting\nthree\n");
         Assert.Equal(["starting", "three"], await ReadAsync(run));
-        Assert.Contains(_log.Lines, line => line.Contains($"{Log} was truncated or written anew after 17 bytes"));
+        Assert.Contains(_log.Lines, line => line.Contains($"{Log} was truncated or rewritten after 17 bytes"));
     }
 
     [Fact]
@@ -220,7 +220,7 @@ public sealed class FileSourceTests : IDisposable
 
         File.AppendAllText(file, "Hof;4;7\r\nUlm;4;cheap\r\n");
         Assert.Equal([new Sale(4, "Hof", 7)], await ReadAsync(run));
-        Assert.Equal($"The input file {file} does not fit Sale in line 8, column 'Price': 'cheap' is no decimal.", run.Bad?.Error);
+        Assert.Equal($"The input file {file} does not fit Sale in line 8, column 'Price': 'cheap' is not a valid decimal.", run.Bad?.Error);
     }
 
     [Fact]

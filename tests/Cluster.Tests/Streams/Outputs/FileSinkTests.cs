@@ -87,7 +87,8 @@ public sealed class FileSinkTests : IDisposable
     {
         File.WriteAllText(Path, "mine");
         Assert.Equal(
-            $"The output {Path} exists, and is none of this stream's. Move it away, or name another file.", await RefusalAsync(Csv()));
+            $"The output {Path} exists, and does not belong to this stream. Move it away, or name another file.",
+            await RefusalAsync(Csv()));
         File.Delete(Path);
 
         await Csv().PublishAsync(1, [new("a", 1)]);

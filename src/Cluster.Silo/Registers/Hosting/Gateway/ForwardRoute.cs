@@ -87,5 +87,5 @@ internal sealed class ForwardRoute : IRegisterRoute
             call.End(new RegisterReply(RegisterReplyKind.NoQuorumUnknown));
     }
 
-    private IReplicaHost Host() => _hosts.Find(_silo) ?? throw new SiloUnavailableException($"{_silo} is no member of the cluster now.");
+    private IReplicaHost Host() => _hosts.Find(_silo) ?? throw new SiloUnavailableException($"{_silo} is not a member of the cluster now.");
 }

@@ -24,7 +24,7 @@ internal sealed class RegisterHealthCheck(
                 ? new HealthCheckResult(context.Registration.FailureStatus, problem.Reason)
                 : HealthCheckResult.Degraded(problem.Reason);
         if (configurations.Latest is not { } map)
-            return HealthCheckResult.Degraded("Nobody has told yet which registers this silo holds.");
+            return HealthCheckResult.Degraded("This silo does not know yet which registers it holds.");
         if (!storage.IsOpen)
             return HealthCheckResult.Degraded("The log of registers is not open.");
         if (storage.Replicas.IsFull || storage.Map.Latest?.Revision < map.Revision)

@@ -29,7 +29,7 @@ internal sealed class KeptMap
         catch (Exception damage) when (damage is JsonException or FormatException)
         {
             throw new ClusterException(
-                $"{file} is damaged: {damage.Message} Delete it: the silo gets it anew from the cluster, whose registers it holds.",
+                $"{file} is damaged: {damage.Message} Delete it: the silo fetches it again from the cluster, whose registers it holds.",
                 damage);
         }
     }

@@ -66,7 +66,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
 
     public void PassBad()
     {
-        (_stopped ?? throw new InvalidOperationException("The last read met no bad record.")).Pass();
+        (_stopped ?? throw new InvalidOperationException("The last read found no bad record.")).Pass();
         _stopped = null;
     }
 
@@ -227,7 +227,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
         }
         else if (isInPlace)
         {
-            Report($"The file {path} was truncated or written anew after {progress.At:N0} bytes of it had been read, "
+            Report($"The file {path} was truncated or rewritten after {progress.At:N0} bytes of it had been read, "
                 + "and no copy of what it had is beside it. It is read from its beginning.");
             file.Disown();
         }

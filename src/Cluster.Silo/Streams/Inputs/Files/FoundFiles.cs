@@ -72,7 +72,7 @@ internal sealed class FoundFiles(
     public DateTimeOffset StreamStartedAt { get; set; } = DateTimeOffset.MaxValue;
 
     public static string Unfinished(string file, long line) =>
-        $"Line {line} of {file} has no line feed yet. It is read once it has one, or once the file has rested for a minute.";
+        $"Line {line} of {file} has no line feed yet. It is read once it has one, or once the file is unchanged for a minute.";
 
     /// <exception cref="InputException">The file is gone, cannot or may not be read, or is no text.</exception>
     public TextFile Open(string file)
@@ -281,7 +281,7 @@ internal sealed class FoundFiles(
         var isFull = head.Length == HeadBytes;
         if (isFull && !head.ContainsAnyExcept((byte)0))
         {
-            Warn($"The file {text.Path} begins with a hole: it was truncated while a program wrote on behind its old end. "
+            Warn($"The file {text.Path} begins with a hole: it was truncated while a program kept writing after its old end. "
                 + "It is left out. Let the program open it for appending.");
             return null;
         }

@@ -78,7 +78,7 @@ internal sealed partial class TextFile : IDisposable
             }
 
             var key = FileKey.Of(file)
-                ?? throw new InputException($"The input file {path} cannot be told from others: its file system gives no status.");
+                ?? throw new InputException($"The input file {path} cannot be distinguished from others: its file system gives no status.");
             return new TextFile(path, file, key, format.With(encoding, markBytes));
         }
         catch

@@ -6,7 +6,7 @@ namespace Cluster.Data.Pipelines;
 /// <param name="names">What may be named.</param>
 internal sealed class PlanWriter(PlanNames? names = null)
 {
-    private const string Remedy = "Put what you need of it into a local variable before, and use that.";
+    private const string Remedy = "Copy the value that you need into a local variable first, and use that.";
     private readonly PlanNames _names = names ?? PlanNames.Datasets;
     private readonly CodecSet _rows = new(forKeys: false);
     private readonly List<Assembly> _assemblies = [];
@@ -61,7 +61,7 @@ internal sealed class PlanWriter(PlanNames? names = null)
         if (method.DeclaringType is not { } declaring || IsPlatform(declaring.Assembly))
         {
             throw new ArgumentException(
-                $"{NameOf(method)} cannot be sent to the silos, since it is no method of your own. Write it as a lambda: "
+                $"{NameOf(method)} cannot be sent to the silos, since it is not a method of your own. Write it as a lambda: "
                 + $"x => {NameOf(method)}(x).");
         }
 
