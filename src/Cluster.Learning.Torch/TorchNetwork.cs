@@ -99,9 +99,14 @@ internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<
         module.Module.train(isTraining);
 
         // The trial comes before the state is written, since it changes running statistics.
-        var draws = _draws.GetOrAdd(isTraining, _ => TorchRuntime.Draws(() => Call()));
-        Write(module, state);
-        var outputs = draws ? TorchRuntime.WithSeed(seed, Call) : Call();
+        var draws = _draws.GetOrAdd(isTraining, _ => TorchRuntime.Confirm(() => TorchRuntime.Draws(() => Call()), _ => []));
+        var outputs = TorchRuntime.Confirm(
+            () =>
+            {
+                Write(module, state);
+                return draws ? TorchRuntime.WithSeed(seed, Call) : Call();
+            },
+            result => FlatModule.ToArray([result, .. module.Buffers]));
         return outputs.shape.SequenceEqual([rows, Outputs])
             ? outputs
             : throw new TableException(

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Cluster.Formats;
 using Cluster.Learning.Training;
 using static TorchSharp.torch;
@@ -7,6 +8,8 @@ namespace Cluster.Learning.Torch;
 /// <summary>What libtorch has once in a process: its native code, its threads and its random generator.</summary>
 internal static class TorchRuntime
 {
+    private const int MostRuns = 6;
+
     private static readonly Lock RandomGate = new();
     private static readonly Lazy<string?> Loading = new(Load);
 
@@ -46,6 +49,38 @@ internal static class TorchRuntime
             using var next = rand(1, float64);
             return next.item<double>();
         });
+    }
+
+    /// <summary>
+    /// Runs repeatable code, and repeats it if a garbage collection ran meanwhile. TorchSharp does not keep a <c>Scalar</c> alive during a
+    /// native call, so libtorch may read one that was just finalized, and then fail or compute with another number.
+    /// </summary>
+    /// <param name="code">The code.</param>
+    /// <param name="numbers">The numbers of a result. Two runs that agree on them are accepted.</param>
+    public static T Confirm<T>(Func<T> code, Func<T, float[]> numbers)
+    {
+        float[]? previous = null;
+        for (var run = 1; run < MostRuns; run++)
+        {
+            var collections = GC.CollectionCount(0);
+            try
+            {
+                var result = code();
+                if (GC.CollectionCount(0) == collections)
+                    return result;
+                var current = numbers(result);
+                if (previous is not null && current.SequenceEqual(previous))
+                    return result;
+                previous = current;
+            }
+            catch (ExternalException) when (GC.CollectionCount(0) != collections)
+            {
+                // A real failure comes again.
+            }
+        }
+
+        // The code fails every time, or has randomness of its own.
+        return code();
     }
 
     private static string? Load()

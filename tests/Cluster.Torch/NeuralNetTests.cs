@@ -2,6 +2,8 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Cluster.Learning;
+using Cluster.Learning.Torch;
+using Cluster.Learning.Training;
 using Cluster.Tests.Learning;
 using TorchSharp.PyBridge;
 using static TorchSharp.torch;
@@ -171,6 +173,28 @@ public sealed class NeuralNetTests : IDisposable
         Assert.Contains("Give a changed network a new name", await FailureAsync(ServeAsync(changed, model, rows)));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void ForwardPass_SpoiledDuringAGarbageCollection_IsRepeated(bool fails)
+    {
+        Assert.SkipWhen(TorchRuntime.Problem is not null, TorchRuntime.Problem ?? "");
+        var spoils = false;
+        using var network = new TorchNetwork(new NetworkShape("spoiled", 1, 0), (_, _) => new Function(input =>
+        {
+            if (!spoils)
+                return input * 2;
+            spoils = false;
+            GC.Collect(0);
+            return fails ? input.reshape(7) : input * 3;
+        }));
+        var state = network.Create(1, default);
+        network.Predict(state, [1]);
+        spoils = true;
+
+        Assert.Equal([10f], network.Predict(state, [5]));
+    }
+
     [Fact]
     public async Task Fit_WhatDoesNotFit_SaysWhatHelps()
     {
@@ -316,5 +340,10 @@ public sealed class NeuralNetTests : IDisposable
     {
         await model.SaveOnnxAsync(_folder.File("model.onnx"), Token);
         return Convert.ToHexString(SHA256.HashData(await File.ReadAllBytesAsync(_folder.File("model.onnx"), Token)));
+    }
+
+    private sealed class Function(Func<Tensor, Tensor> compute) : nn.Module<Tensor, Tensor>(nameof(Function))
+    {
+        public override Tensor forward(Tensor input) => compute(input);
     }
 }
