@@ -147,7 +147,7 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
         var id = await RunAsync("saga", "show", "no id");
 
         Assert.Equal(ExitCode.Usage, id.ExitCode);
-        Assert.StartsWith("error: ID: 'no id' is not a valid saga ID", id.Error, StringComparison.Ordinal);
+        Assert.StartsWith("error: 'no id' is not a valid saga ID", id.Error, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Failed, unknown.ExitCode);
         Assert.Contains("'cluster saga list'", unknown.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("ListAsync", unknown.Error, StringComparison.Ordinal);

@@ -17,7 +17,7 @@ public sealed class TypedWordsTests
             Thrown(() => ArgumentException.ThrowIfNullOrWhiteSpace(" ", "reason")),
             "error: --reason: The value cannot be"
         },
-        { "saga show x", new ArgumentException("'x y' is not a valid saga ID.", "sagaId"), "error: ID: 'x y' is not a valid saga ID." },
+        { "saga show x", new ArgumentException("'x y' contains a space.", "sagaId"), "error: ID: 'x y' contains a space." },
         {
             "register set a b",
             new ArgumentException("A time to live is positive; this one is 0.", "timeToLive"),
