@@ -124,7 +124,8 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         await silos.GoAsync("/silos");
         var address = $"127.0.0.1:{AnotherDashboard.FreePort()}@1";
 
-        foreach (var (status, members) in new[] { (SiloStatus.Joining, 4), (SiloStatus.Dead, 3) })
+        // Not Joining: the silos would probe it, and might evict it before the dashboard has seen it.
+        foreach (var (status, members) in new[] { (SiloStatus.Created, 4), (SiloStatus.Dead, 3) })
         {
             await using var table = new SqliteConnection($"Data Source={Path.Combine(cluster.Folder, "data", "cluster.db")};Pooling=False");
             await table.OpenAsync(TestContext.Current.CancellationToken);

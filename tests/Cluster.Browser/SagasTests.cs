@@ -67,6 +67,8 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync($"/sagas/{place}");
         var flight = tab.Page.Locator(".saga-step", new() { Has = tab.Page.GetByText("flight", new() { Exact = true }) });
+        // A retry is refused in the moment between the step's last attempt and its compensation.
+        await Expect(flight).ToContainTextAsync("being undone");
         await Expect(flight.Locator(".saga-error")).ToBeVisibleAsync();
         await StylesAreLoadedAsync(tab);
         await tab.ShootAsync("saga-failing-1280");

@@ -15,6 +15,7 @@ public sealed class Tab : IAsyncDisposable
 
     private readonly IBrowserContext _context;
     private readonly ConcurrentQueue<string> _sins = new();
+    private volatile TaskCompletionSource? _networkChanged;
 
     internal Tab(IBrowserContext context, IPage page, string origin)
     {
@@ -27,6 +28,13 @@ public sealed class Tab : IAsyncDisposable
             if (new Uri(request.Url) is { Scheme: "http" or "https" or "ws" or "wss" } url && url.Authority != authority)
             {
                 _sins.Enqueue($"loaded from outside: {url}");
+            }
+        };
+        page.RequestFailed += (_, request) =>
+        {
+            if (request.Failure == "net::ERR_NETWORK_CHANGED")
+            {
+                _networkChanged?.TrySetResult();
             }
         };
         page.Console += (_, message) =>
@@ -43,13 +51,17 @@ public sealed class Tab : IAsyncDisposable
     /// <summary>Goes to a page and waits until it is live, not only painted.</summary>
     public async Task GoAsync(string path)
     {
-        var live = Page.WaitForWebSocketAsync(
-            new PageWaitForWebSocketOptions { Predicate = socket => socket.Url.Contains("/_blazor", StringComparison.Ordinal) });
-        await Page.GotoAsync(path);
-        await live;
-        // What the server rendered first has no event handlers, and a click on it would be lost; the first batch of the live page has.
-        await Page.Locator("main[aria-busy=false] h1").First.WaitForAsync();
-        await Page.WaitForLoadStateAsync(LoadState.NetworkIdle);
+        // Chromium aborts its requests when an address of the machine changes, as it does when another test makes a network.
+        Task loading;
+        do
+        {
+            _networkChanged = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            loading = LoadAsync(path);
+            await Task.WhenAny(loading, _networkChanged.Task);
+        }
+        while (_networkChanged.Task.IsCompleted);
+
+        await loading;
     }
 
     /// <summary>
@@ -75,4 +87,15 @@ public sealed class Tab : IAsyncDisposable
     public Task GoOnlineAsync() => _context.SetOfflineAsync(false);
 
     public async ValueTask DisposeAsync() => await _context.DisposeAsync();
+
+    private async Task LoadAsync(string path)
+    {
+        var live = Page.WaitForWebSocketAsync(
+            new PageWaitForWebSocketOptions { Predicate = socket => socket.Url.Contains("/_blazor", StringComparison.Ordinal) });
+        await Page.GotoAsync(path);
+        await live;
+        // What the server rendered first has no event handlers, and a click on it would be lost; the first batch of the live page has.
+        await Page.Locator("main[aria-busy=false] h1").First.WaitForAsync();
+        await Page.WaitForLoadStateAsync(LoadState.NetworkIdle);
+    }
 }
