@@ -96,6 +96,11 @@ internal static class QueryRun
             return new WorkerFrame(WorkerFrameKind.Stored, JsonSerializer.SerializeToUtf8Bytes(stored.Store(database, command, text)));
         }
 
+        if (request.Output.Length > 0)
+        {
+            return new WorkerFrame(WorkerFrameKind.Table, OutputWriter.Write(database, command, text, request, stored));
+        }
+
         command.CommandText = text;
         if (request.AsArrow)
         {

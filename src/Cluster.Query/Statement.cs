@@ -73,7 +73,7 @@ internal static partial class Statement
     private static string NoQuery(string text) => Pivot().IsMatch(text)
         ? "PIVOT needs the list of its values here: PIVOT ... ON column IN ('a', 'b') USING ..."
         : "Only queries are answered: SELECT, FROM, WITH ... SELECT, VALUES, DESCRIBE and SUMMARIZE. "
-            + "Statements that write, load, attach or set something are not run.";
+            + "A query cannot write, load, attach or set anything.";
 
     private static string SyntaxError(JsonElement error, string text, int skipped)
     {

@@ -85,6 +85,7 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
         Silos = new ClusterSilos(grains);
         Sql = new ClusterSql(grains);
         Streams = new ClusterStreams(grains);
+        Tables = new ClusterTables(grains);
         Transactions = new ClusterTransactions(
             transactions ?? new TransactionRunner(grains, registers, null, TimeProvider.System, NullLogger.Instance, locks.Id));
     }
@@ -115,6 +116,9 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
 
     /// <summary>Gets the API for SQL queries over CSV, JSON, Parquet and Excel files.</summary>
     public ClusterSql Sql { get; }
+
+    /// <summary>Gets the API for listing tables and views.</summary>
+    public ClusterTables Tables { get; }
 
     /// <summary>Gets the API for streams: pipelines over unbounded inputs.</summary>
     public ClusterStreams Streams { get; }

@@ -30,7 +30,7 @@ internal sealed class SqlType
         }
     }
 
-    private enum Nesting
+    public enum Nesting
     {
         None,
         List,
@@ -39,6 +39,12 @@ internal sealed class SqlType
     }
 
     public string Text { get; }
+
+    public string Name => _name;
+
+    public Nesting Kind => _nesting;
+
+    public IReadOnlyList<SqlType> Children => _children;
 
     /// <summary>The innermost types, each with an expression for the list of its values in <paramref name="value"/>.</summary>
     public IEnumerable<(SqlType Leaf, string Values)> Leaves(string value) => _nesting switch
@@ -49,13 +55,13 @@ internal sealed class SqlType
             .Select(inner => (inner.Leaf, $"flatten(list_transform({Items(value)}, lambda item: {inner.Values}))")),
     };
 
-    /// <summary>The type with other innermost types.</summary>
-    public string With(Func<SqlType, string> leaf) => _nesting switch
+    /// <summary>The type with other innermost types, and optionally with other types for the keys of maps.</summary>
+    public string With(Func<SqlType, string> leaf, Func<string, string>? key = null) => _nesting switch
     {
         Nesting.None => leaf(this),
-        Nesting.List => $"{_children[0].With(leaf)}[]",
-        Nesting.Map => $"MAP({_children[0]._name}, {_children[0].With(leaf)})",
-        _ => $"STRUCT({string.Join(", ", _children.Select(field => $"{Database.Identifier(field._name)} {field.With(leaf)}"))})",
+        Nesting.List => $"{_children[0].With(leaf, key)}[]",
+        Nesting.Map => $"MAP({key?.Invoke(_children[0]._name) ?? _children[0]._name}, {_children[0].With(leaf, key)})",
+        _ => $"STRUCT({string.Join(", ", _children.Select(field => $"{Database.Identifier(field._name)} {field.With(leaf, key)}"))})",
     };
 
     /// <summary>A value of this type in JSON.</summary>

@@ -14,7 +14,6 @@ internal sealed class StoredRows : IDisposable
     private readonly WorkerRequest _request;
     private readonly string _given;
     private bool _isGiven;
-    private volatile bool _isCancelled;
 
     private StoredRows(WorkerRequest request, string spillFolder) =>
         (_request, Folder, _given) = (request, Path.Combine(spillFolder, WorkerRequest.StoredFolder), Path.Combine(
@@ -61,23 +60,13 @@ internal sealed class StoredRows : IDisposable
     /// <exception cref="QueryException">They are more than <see cref="WorkerRequest.StoreBytes"/>.</exception>
     public IReadOnlyList<string> Store(DuckDBConnection database, DuckDBCommand command, string text)
     {
-        var watch = new Timer(_ => CancelWhenTooLarge(command), null, SizeChecks, SizeChecks);
-        try
-        {
-            var rows = $"SELECT * FROM ({text}) AS query({string.Join(", ", _request.StoreAs.Select(Database.Identifier))})";
-            var files = _request.Buckets == 1 ? [Write(database, command, rows, areMany: false)] : Divide(database, command, rows);
-            _isGiven = !IsTooLarge();
-            return _isGiven ? files : throw TooLarge();
-        }
-        catch (Exception failure) when (_isCancelled && failure is OperationCanceledException or DuckDBException)
-        {
-            throw TooLarge();
-        }
-        finally
-        {
-            // Also waits for a check that runs: the files are about to go to the silo.
-            watch.DisposeAsync().AsTask().GetAwaiter().GetResult();
-        }
+        var limit = new FolderLimit(_given, _request.StoreBytes, SizeChecks,
+            $"A part of the query gives more than {_request.StoreBytes >> 20:N0} MiB (Cluster:Sql:SpillBytes or MaxResultBytes).");
+        var rows = $"SELECT * FROM ({text}) AS query({string.Join(", ", _request.StoreAs.Select(Database.Identifier))})";
+        var files = limit.Run(
+            command, () => _request.Buckets == 1 ? [Write(database, command, rows, areMany: false)] : Divide(database, command, rows));
+        _isGiven = true;
+        return files;
     }
 
     public void Dispose()
@@ -110,21 +99,4 @@ internal sealed class StoredRows : IDisposable
             database, command, rows, ResultColumns.Of(database, rows, command.Parameters.Cast<DuckDBParameter>()), path, areMany);
         return path;
     }
-
-    private void CancelWhenTooLarge(DuckDBCommand command)
-    {
-        if (IsTooLarge())
-        {
-            _isCancelled = true;
-            command.Cancel();
-        }
-    }
-
-    /// <summary>DuckDB removes files of its own at any moment: those count that are there when they are looked at.</summary>
-    private bool IsTooLarge() =>
-        new DirectoryInfo(_given) is { Exists: true } folder
-            && folder.EnumerateFiles().Where(file => file.Exists).Sum(file => file.Length) > _request.StoreBytes;
-
-    private QueryException TooLarge() =>
-        new($"A part of the query gives more than {_request.StoreBytes >> 20:N0} MiB (Cluster:Sql:SpillBytes or MaxResultBytes).");
 }

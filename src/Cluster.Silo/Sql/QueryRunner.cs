@@ -125,7 +125,8 @@ internal sealed class QueryRunner(
         }
 
         var frame = await workers.AskAsync(
-            question, request => request with { Text = sample.Query, IsTree = true, AsArrow = false, MaxRows = 1 }, cancellationToken)
+            question with { Output = null }, request => request with { Text = sample.Query, IsTree = true, AsArrow = false, MaxRows = 1 },
+            cancellationToken)
             .ConfigureAwait(false);
         var hasManyGroups = frame.Kind == WorkerFrameKind.Table && (long)SqlTable.Read(frame.Content).Rows[0][0]! >= sample.Many;
         return hasManyGroups && sample.Instead() is { } byKeys ? byKeys with { Types = split.Types } : split;

@@ -12,6 +12,7 @@ namespace Cluster.Sql;
 /// </code>
 /// A query over large files is split across silos if that is certain to give the same result; otherwise, one silo runs it.
 /// <see cref="SqlTable.Plan"/> reports the choice and the reason. Queries are read-only, so when a silo dies, other silos redo its work.
+/// Only <see cref="ExecuteAsync"/> runs statements that write.
 /// </summary>
 public sealed class ClusterSql
 {
@@ -28,6 +29,9 @@ public sealed class ClusterSql
     /// that run meanwhile get new grains, on any silo.
     /// </summary>
     private ISqlQueryGrain? _idle;
+
+    /// <summary>The same for statements that write.</summary>
+    private ISqlStatementGrain? _idleWriter;
 
     internal ClusterSql(IGrainFactory grains) => _grains = grains;
 
@@ -75,9 +79,67 @@ public sealed class ClusterSql
         return new SqlArrowTable(table, answer.Silo, answer.Duration, answer.Plan) { Warnings = answer.Warnings ?? [] };
     }
 
-    private async Task<(byte[] Table, SqlAnswer Answer)> RunAsync(SqlQuery query, bool asArrow, CancellationToken cancellationToken)
+    /// <summary>
+    /// Runs a statement that writes: <c>CREATE TABLE</c>, <c>INSERT</c>, <c>CREATE VIEW</c>, <c>DROP</c>, <c>COPY ... TO</c>,
+    /// <c>OPTIMIZE</c> or <c>VACUUM</c>. The statement takes effect once, even if its silo dies and another one repeats it.
+    /// </summary>
+    /// <param name="statement">An interpolated string. See <see cref="SqlQuery"/>. <see cref="SqlQuery.MaxRows"/> does not apply.</param>
+    /// <param name="cancellationToken">Cancels the statement, which then changes no rows, unless its commit has begun.</param>
+    /// <exception cref="SqlFailedException">The statement was rejected or failed, and changed no rows.</exception>
+    /// <exception cref="AccessDeniedException">The silos' access rules do not let this program write there.</exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds. The statement changed no rows.</exception>
+    /// <exception cref="OutcomeUnknownException">The commit was interrupted or canceled, and may have taken effect.</exception>
+    public async Task<SqlStatementResult> ExecuteAsync(SqlQuery statement, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(statement);
+        return (await WriteAsync(statement, StatementPurpose.Execute, cancellationToken).ConfigureAwait(false)).End.Result!;
+    }
+
+    /// <summary>Writes a query's result, of any size, to a temporary file that all silos can read.</summary>
+    internal Task<ExportedRows> ExportAsync(SqlQuery query, CancellationToken cancellationToken) =>
+        ExportAsync(query, repeatable: false, cancellationToken);
+
+    /// <summary>The same. If <paramref name="repeatable"/>, the rows are sorted by all columns unless the query sorts them.</summary>
+    internal async Task<ExportedRows> ExportAsync(SqlQuery query, bool repeatable, CancellationToken cancellationToken)
+    {
+        CheckQuery(query);
+        if (query.MaxRows is not null)
+        {
+            throw new ArgumentException("MaxRows does not apply to a query that is a source. Use LIMIT in the query.", nameof(query));
+        }
+
+        var purpose = repeatable ? StatementPurpose.ExportRepeatably : StatementPurpose.Export;
+        var (grain, end) = await WriteAsync(query, purpose, cancellationToken).ConfigureAwait(false);
+        return new ExportedRows(grain, end.Attempt, end.Result!);
+    }
+
+    private async Task<(ISqlStatementGrain Grain, StatementProgress End)> WriteAsync(
+        SqlQuery statement, StatementPurpose purpose, CancellationToken cancellationToken)
+    {
+        var grain = Interlocked.Exchange(ref _idleWriter, null) ?? _grains.GetGrain<ISqlStatementGrain>(Guid.NewGuid());
+        var order = new StatementOrder(Guid.NewGuid(), Question(statement) with { MaxRows = int.MaxValue }, purpose);
+        var end = await StatementCall.RunAsync(grain, order, cancellationToken).ConfigureAwait(false);
+        Volatile.Write(ref _idleWriter, grain);
+        return end.Result is null ? throw Failure(end.Error, statement.Text) : (grain, end);
+    }
+
+    /// <summary>The silos reject such a statement, too, but with a less helpful message.</summary>
+    private static void CheckQuery(SqlQuery query)
     {
         ArgumentNullException.ThrowIfNull(query);
+        if (query.Writes)
+        {
+            throw new SqlFailedException("Only queries are answered here. Run a statement that writes with Sql.ExecuteAsync.");
+        }
+    }
+
+    private SqlQuestion Question(SqlQuery query) => new(
+        query.Text, query.ParameterBytes(), query.Folder ?? Environment.CurrentDirectory, query.MaxRows ?? int.MaxValue,
+        TakesPieces: true, Number: Interlocked.Increment(ref _queries));
+
+    private async Task<(byte[] Table, SqlAnswer Answer)> RunAsync(SqlQuery query, bool asArrow, CancellationToken cancellationToken)
+    {
+        CheckQuery(query);
         if (query.MaxRows is { } rows)
         {
             ArgumentOutOfRangeException.ThrowIfNegative(rows, nameof(query));
@@ -85,9 +147,7 @@ public sealed class ClusterSql
 
         // The number is taken after the grain, so that it is above that of the grain's last query.
         var grain = Interlocked.Exchange(ref _idle, null) ?? _grains.GetGrain<ISqlQueryGrain>(Guid.NewGuid());
-        var question = new SqlQuestion(
-            query.Text, query.ParameterBytes(), query.Folder ?? Environment.CurrentDirectory, query.MaxRows ?? int.MaxValue,
-            TakesPieces: true, asArrow, Interlocked.Increment(ref _queries));
+        var question = Question(query) with { AsArrow = asArrow };
         try
         {
             var answer = await AskAsync(grain, question, cancellationToken).ConfigureAwait(false);
@@ -110,7 +170,15 @@ public sealed class ClusterSql
         return new SqlFailedException(error) { Line = place?.Line, Column = place?.Column };
     }
 
-    private static async Task<SqlAnswer> AskAsync(ISqlQueryGrain grain, SqlQuestion question, CancellationToken cancellationToken)
+    private static Task<SqlAnswer> AskAsync(ISqlQueryGrain grain, SqlQuestion question, CancellationToken cancellationToken) => PollAsync(
+        async wait => await grain.RunAsync(question, wait, cancellationToken).ConfigureAwait(false) is { } answer
+            ? await WholeAsync(grain, question.Number, answer, cancellationToken).ConfigureAwait(false)
+            : null,
+        cancellationToken);
+
+    /// <summary>Repeats a call, which waits for the given time on its silo, until it returns an answer.</summary>
+    internal static async Task<T> PollAsync<T>(Func<TimeSpan, Task<T?>> ask, CancellationToken cancellationToken)
+        where T : class
     {
         var answered = TimeProvider.System.GetTimestamp();
         while (true)
@@ -118,10 +186,9 @@ public sealed class ClusterSql
             cancellationToken.ThrowIfCancellationRequested();
             try
             {
-                if (await grain.RunAsync(question, Pace, cancellationToken).ConfigureAwait(false) is { } answer
-                    && await WholeAsync(grain, question.Number, answer, cancellationToken).ConfigureAwait(false) is { } whole)
+                if (await ask(Pace).ConfigureAwait(false) is { } answer)
                 {
-                    return whole;
+                    return answer;
                 }
 
                 answered = TimeProvider.System.GetTimestamp();

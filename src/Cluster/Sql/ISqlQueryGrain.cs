@@ -42,7 +42,12 @@ internal interface ISqlQueryGrain : IGrainWithGuidKey
 internal sealed record SqlQuestion(
     [property: Id(0)] string Text, [property: Id(1)] byte[] Parameters, [property: Id(2)] string Folder, [property: Id(3)] int MaxRows,
     [property: Id(4)] bool TakesPieces = false,
-    [property: Id(5)] bool AsArrow = false, [property: Id(6)] long Number = 0);
+    [property: Id(5)] bool AsArrow = false, [property: Id(6)] long Number = 0)
+{
+    /// <summary>See <see cref="Protocol.WorkerRequest.Output"/>. It never travels, so a client cannot make a query write.</summary>
+    [field: NonSerialized]
+    public string? Output { get; init; }
+}
 
 /// <summary>How a query ended: with a table or with an error.</summary>
 /// <param name="Table">What <see cref="SqlTable.Read"/> reads, or its first bytes.</param>

@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Text;
 using System.Text.RegularExpressions;
+using Cluster.Sql.Protocol;
 
 namespace Cluster.Sql;
 
@@ -36,6 +38,30 @@ internal static partial class MarkedPlace
         }
 
         return (line, Math.Min(column, text.Length) + 1);
+    }
+
+    /// <summary>Adds a mark under a character of the statement to a message.</summary>
+    public static string Add(string message, string statement, int position) =>
+        QueryPlace.Describe(message, statement, Encoding.UTF8.GetByteCount(statement.AsSpan(0, position)));
+
+    /// <summary>
+    /// Moves the mark of an error in a query to the statement that contains the query. Removes a mark in SQL that the user did not write.
+    /// </summary>
+    public static string Move(string message, string statement)
+    {
+        if (Mark().Match(message) is not { Success: true } mark)
+        {
+            return message;
+        }
+
+        var shown = mark.Groups["shown"].Value;
+        var part = shown.Trim('.', '\r');
+        var column = mark.Groups["before"].Length - mark.Groups["head"].Length - (shown.Length - shown.TrimStart('.').Length);
+        var start = statement.IndexOf(part, StringComparison.Ordinal);
+        var isCertain = start >= 0 && start == statement.LastIndexOf(part, StringComparison.Ordinal);
+        var text = message[..mark.Index].TrimEnd();
+        return (isCertain ? Add(text, statement, start + Math.Clamp(column, 0, part.Length)) : text)
+            + message[(mark.Index + mark.Length)..];
     }
 
     [GeneratedRegex(@"^(?<head>LINE (?<line>\d+): )(?<shown>.*)\n(?<before> *)\^", RegexOptions.Multiline)]

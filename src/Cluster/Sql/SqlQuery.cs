@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Cluster.Shared;
 using Cluster.Sql.Protocol;
 
 namespace Cluster.Sql;
@@ -15,6 +16,9 @@ namespace Cluster.Sql;
 [InterpolatedStringHandler]
 public sealed class SqlQuery
 {
+    private static readonly string[] WritingKeywords =
+        ["CREATE", "INSERT", "DROP", "COPY", "OPTIMIZE", "VACUUM", "UPDATE", "DELETE", "MERGE", "ALTER", "TRUNCATE"];
+
     private readonly StringBuilder _text;
     private readonly Dictionary<string, object?> _parameters = new(StringComparer.OrdinalIgnoreCase);
 
@@ -23,6 +27,12 @@ public sealed class SqlQuery
 
     /// <summary>Gets the SQL text, with <c>$name</c> in place of each interpolated value.</summary>
     public string Text => _text.ToString();
+
+    /// <summary>
+    /// Gets whether the text begins with a keyword such as <c>CREATE</c> or <c>INSERT</c>, and so needs
+    /// <see cref="ClusterSql.ExecuteAsync"/>.
+    /// </summary>
+    public bool Writes => SqlToken.Read(Text).Take(1).Any(first => Array.Exists(WritingKeywords, first.Is));
 
     /// <summary>Gets the parameter values, keyed by their names in <see cref="Text"/>.</summary>
     public IReadOnlyDictionary<string, object?> Parameters => _parameters;

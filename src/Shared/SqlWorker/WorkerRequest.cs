@@ -69,6 +69,9 @@ internal sealed record WorkerRequest
     /// <summary>Whether the table is wanted in Arrow's stream format, followed by a byte that is 1 if rows were left out.</summary>
     public bool AsArrow { get; init; }
 
+    /// <summary>A <see cref="QueryOutput"/> as JSON, if the result goes to files. The table is then <see cref="WrittenRows"/>.</summary>
+    public string Output { get; init; } = "";
+
     /// <summary>How many rows are wanted, at most.</summary>
     public required int MaxRows { get; init; }
 
@@ -114,6 +117,7 @@ internal sealed record WorkerRequest
         writer.Write(Parameters.Length);
         writer.Write(Parameters);
         writer.Write(AsArrow);
+        writer.Write(Output);
         writer.Write(MaxRows);
         writer.Write(MaxResultBytes);
         writer.Write(MemoryBytes);
@@ -147,6 +151,7 @@ internal sealed record WorkerRequest
             Folder = reader.ReadString(),
             Parameters = reader.ReadBytes(reader.ReadInt32()),
             AsArrow = reader.ReadBoolean(),
+            Output = reader.ReadString(),
             MaxRows = reader.ReadInt32(),
             MaxResultBytes = reader.ReadInt32(),
             MemoryBytes = reader.ReadInt64(),

@@ -121,6 +121,7 @@ internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProv
         Folder = question.Folder,
         Parameters = question.Parameters,
         AsArrow = question.AsArrow,
+        Output = question.Output ?? "",
         MaxRows = question.MaxRows,
         MaxResultBytes = question.TakesPieces ? _options.MaxResultBytes : Math.Min(_options.MaxResultBytes, MostInOneMessage),
         MemoryBytes = _options.MemoryBytes,

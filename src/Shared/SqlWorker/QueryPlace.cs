@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Cluster.Query;
+namespace Cluster.Sql.Protocol;
 
 /// <summary>Shows a place in the query as DuckDB does: the line, and a mark under the character.</summary>
 internal static class QueryPlace

@@ -1,0 +1,46 @@
+using DuckDB.NET.Data;
+
+namespace Cluster.Query;
+
+/// <summary>Stops a command that writes too much to a folder.</summary>
+/// <param name="folder">The folder, with its subfolders.</param>
+/// <param name="maxBytes">How much its files may take.</param>
+/// <param name="period">How often they are measured.</param>
+/// <param name="refusal">The error for the user.</param>
+internal sealed class FolderLimit(string folder, long maxBytes, TimeSpan period, string refusal)
+{
+    private volatile bool _isCancelled;
+
+    /// <exception cref="QueryException">The files exceed the limit.</exception>
+    public T Run<T>(DuckDBCommand command, Func<T> write)
+    {
+        var watch = new Timer(_ => CancelWhenExceeded(command), null, period, period);
+        try
+        {
+            var result = write();
+            return IsExceeded() ? throw new QueryException(refusal) : result;
+        }
+        catch (Exception failure) when (_isCancelled && failure is OperationCanceledException or DuckDBException)
+        {
+            throw new QueryException(refusal);
+        }
+        finally
+        {
+            // Also waits for a check that runs: the files are about to go to the silo.
+            watch.DisposeAsync().AsTask().GetAwaiter().GetResult();
+        }
+    }
+
+    private void CancelWhenExceeded(DuckDBCommand command)
+    {
+        if (IsExceeded())
+        {
+            _isCancelled = true;
+            command.Cancel();
+        }
+    }
+
+    /// <summary>DuckDB removes its own files at any moment, so only those count that still exist.</summary>
+    private bool IsExceeded() => new DirectoryInfo(folder) is { Exists: true } files
+        && files.EnumerateFiles("*", SearchOption.AllDirectories).Where(file => file.Exists).Sum(file => file.Length) > maxBytes;
+}

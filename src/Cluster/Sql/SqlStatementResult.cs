@@ -1,0 +1,37 @@
+namespace Cluster.Sql;
+
+/// <summary>The result of a statement that writes.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlStatementResult")]
+public sealed record SqlStatementResult
+{
+    /// <summary>
+    /// Gets the kind of statement: <c>CREATE TABLE</c>, <c>INSERT</c>, <c>CREATE VIEW</c>, <c>DROP TABLE</c>, <c>DROP VIEW</c>,
+    /// <c>COPY</c>, <c>OPTIMIZE</c> or <c>VACUUM</c>.
+    /// </summary>
+    [Id(0)]
+    public string Command { get; init; } = "";
+
+    /// <summary>Gets a sentence that tells a person what the statement did.</summary>
+    [Id(1)]
+    public string Message { get; init; } = "";
+
+    /// <summary>Gets the number of rows written, or null if the statement does not write rows.</summary>
+    [Id(2)]
+    public long? Rows { get; init; }
+
+    /// <summary>Gets the table version that <c>CREATE TABLE</c> or <c>INSERT</c> committed, or null.</summary>
+    [Id(3)]
+    public long? Version { get; init; }
+
+    /// <summary>Gets warnings about the files that were read and the values that were converted.</summary>
+    [Id(4)]
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>Gets the name of the silo that ran the statement.</summary>
+    [Id(5)]
+    public string Silo { get; init; } = "";
+
+    /// <summary>Gets how long the statement took on that silo.</summary>
+    [Id(6)]
+    public TimeSpan Duration { get; init; }
+}

@@ -1,0 +1,63 @@
+namespace Cluster.Sql;
+
+/// <summary>The client's side of <see cref="ISqlStatementGrain"/>: follows one statement over all its attempts.</summary>
+internal static class StatementCall
+{
+    /// <summary>Returns the attempt that has ended the statement: with a result, or with an error and no effect.</summary>
+    /// <exception cref="OutcomeUnknownException">An attempt had its permit, and its outcome could not be found out.</exception>
+    public static async Task<StatementProgress> RunAsync(
+        ISqlStatementGrain grain, StatementOrder order, CancellationToken cancellationToken)
+    {
+        var permitted = new HashSet<Guid>();
+        while (true)
+        {
+            var progress = await NextAsync(grain, order, cancellationToken).ConfigureAwait(false);
+            var hasRival = permitted.Any(attempt => attempt != progress.Attempt);
+            if (progress.Result is not null)
+            {
+                return progress;
+            }
+
+            if (progress.Error is { } error)
+            {
+                return hasRival || progress.IsInDoubt ? throw Unknown(error) : progress;
+            }
+
+            if (hasRival && !progress.IsIdempotent)
+            {
+                throw Unknown("Its silo was lost during the commit.");
+            }
+
+            permitted.Add(progress.Attempt);
+            order = order with { Permit = progress.Attempt };
+        }
+    }
+
+    private static async Task<StatementProgress> NextAsync(
+        ISqlStatementGrain grain, StatementOrder order, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ClusterSql.PollAsync(wait => grain.RunAsync(order, wait, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (Exception e) when (order.Permit is not null)
+        {
+            throw Unknown(e is OperationCanceledException ? "It was canceled during the commit." : e.Message, e);
+        }
+        catch (OutcomeUnknownException e)
+        {
+            throw new ClusterUnreachableException(
+                "No silo answers, and the statement has changed no rows. Run it again when the cluster is healthy.", e);
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            // A silo that is not reached stops by itself, and cannot commit without a permit.
+            await grain.CancelAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+    }
+
+    private static OutcomeUnknownException Unknown(string reason, Exception? cause = null) =>
+        new($"The statement may or may not have taken effect. Check its table or file before you run it again. {reason}", cause);
+}
