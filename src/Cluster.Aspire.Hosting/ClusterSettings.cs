@@ -6,7 +6,10 @@ namespace Cluster.AspireHosting;
 internal sealed record ClusterSettings(object ForClients, IReadOnlyDictionary<string, string?> ForSilos)
 {
     private static readonly string[] Shared =
-        ["Orleans__", "ConnectionStrings__", "Cluster__Sagas__", "Cluster__Data__JobAssemblies", "CLUSTER_DATA"];
+    [
+        "Orleans__", "ConnectionStrings__", "Cluster__Sagas__", "Cluster__Data__JobAssemblies", "Cluster__Files__MainFolder",
+        "Cluster__Stores__", "CLUSTER_DATA",
+    ];
 
     /// <summary>Each silo's own.</summary>
     private static readonly string[] Own = ["Orleans__Name", "Orleans__Endpoints__SiloPort", "Orleans__Endpoints__GatewayPort"];

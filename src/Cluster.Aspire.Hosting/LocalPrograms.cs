@@ -96,6 +96,7 @@ internal static class LocalPrograms
         variables[CommandText.Variable] = CommandText.OfAppHost(run.Folder.FolderPath);
         variables[RunRecord.Variable] = run.Folder.Run.Run;
         variables["Cluster__Data__JobAssemblies"] = Path.Combine(run.Folder.FolderPath, "jobs");
+        variables["Cluster__Files__MainFolder"] = Path.Combine(run.Folder.FolderPath, "files");
         variables["Cluster__Data__WorkFolder"] = Path.Combine(run.Folder.FolderPath, "work", name);
     }
 }

@@ -143,6 +143,7 @@ public sealed class LocalCluster : IAsyncDisposable
             ["Orleans:Endpoints:SiloPort"] = Ports.Take().ToString(CultureInfo.InvariantCulture),
             ["Orleans:Endpoints:GatewayPort"] = Ports.Take().ToString(CultureInfo.InvariantCulture),
             ["Cluster:Data:WorkFolder"] = Path.Combine(_folder, ".cluster", "work"),
+            ["Cluster:Files:MainFolder"] = Path.Combine(_folder, ".cluster", "files"),
 
             // The lambdas of pipelines are in the test's own assemblies.
             ["Cluster:Data:JobAssemblies"] = AppContext.BaseDirectory,

@@ -126,6 +126,7 @@ internal sealed class Topology(
         ["Orleans__GrainStorage__Default__ServiceKey"] = "grains",
         ["ConnectionStrings__grains"] = grains.ConnectionString,
         ["Cluster__Data__JobAssemblies"] = Path.Combine(control.DataFolder, "jobs"),
+        ["Cluster__Files__MainFolder"] = Path.Combine(control.DataFolder, "files"),
         ["CLUSTER_DATA"] = control.DataFolder,
     };
 }

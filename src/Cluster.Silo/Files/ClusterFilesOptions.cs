@@ -21,6 +21,19 @@ public sealed class ClusterFilesOptions
     /// </summary>
     public IList<string> WritableFolders { get; } = [];
 
+    /// <summary>
+    /// Gets or sets the folder of the store <c>main</c>, unless that store has a URL. A local cluster uses <c>files</c> in its data folder.
+    /// </summary>
+    public string? MainFolder { get; set; }
+
+    /// <summary>Gets or sets the folder for local copies of files in stores. The default is <c>Cluster:Data:WorkFolder</c>.</summary>
+    public string? CacheFolder { get; set; }
+
+    /// <summary>
+    /// Gets or sets the disk space for those copies, in bytes. The default is 20 GiB. Work that needs more at once on one silo fails.
+    /// </summary>
+    public long CacheBytes { get; set; } = 20L << 30;
+
     /// <summary>The silo's SQLite files that were named in code, not in its configuration.</summary>
     internal List<string> Databases { get; } = [];
 }

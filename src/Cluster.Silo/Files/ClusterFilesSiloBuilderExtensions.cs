@@ -33,13 +33,18 @@ public static class ClusterFilesSiloBuilderExtensions
             {
                 Bind(section.GetSection(nameof(files.Folders)), files.Folders);
                 Bind(section.GetSection(nameof(files.WritableFolders)), files.WritableFolders);
+                files.MainFolder ??= section[nameof(files.MainFolder)];
+                files.CacheFolder = section.GetValue(nameof(files.CacheFolder), files.CacheFolder);
+                files.CacheBytes = section.GetValue(nameof(files.CacheBytes), files.CacheBytes);
             })
+            .Validate(files => files.CacheBytes > 0, $"{ClusterFilesOptions.SectionName}:CacheBytes must be greater than 0.")
             .Validate(
                 files => !files.Folders.Concat(files.WritableFolders).Any(string.IsNullOrWhiteSpace),
                 $"{ClusterFilesOptions.SectionName}:Folders or WritableFolders has an empty entry. Name a folder there, or remove it.")
             .ValidateOnStart();
         builder.Services.AddSingleton(services => new FileGuard(
             services.GetRequiredService<IOptions<ClusterFilesOptions>>().Value, ProtectedPaths.Of(services, builder.Configuration)));
+        builder.AddStores();
         return builder;
     }
 

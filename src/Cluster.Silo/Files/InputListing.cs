@@ -203,7 +203,7 @@ internal static class InputListing
     }
 
     /// <summary>As in a shell, a leading dot is matched by a leading dot alone.</summary>
-    private static bool Matches(string segment, string name) =>
+    public static bool Matches(string segment, string name) =>
         name.StartsWith('.') == segment.StartsWith('.')
         && FileSystemName.MatchesSimpleExpression(segment.Replace("\\", "\\\\", StringComparison.Ordinal), name, ignoreCase: false);
 }

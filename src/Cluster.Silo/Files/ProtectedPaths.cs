@@ -3,6 +3,7 @@ using Cluster.Security;
 using Cluster.Shared;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Sql.Workers;
+using Cluster.Silo.Stores;
 using Cluster.Storage;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Configuration;
@@ -39,6 +40,7 @@ internal static class ProtectedPaths
             "/dev/std*",
             Path.Combine(Path.GetTempPath(), $"{QueryWorker.FolderPrefix}*"),
             services.GetRequiredService<IOptions<ClusterDataOptions>>().Value.WorkRoot(),
+            FileCache.RootOf(services),
             .. DataFolder(services.GetRequiredService<IOptions<ClusterRegistersOptions>>().Value, configuration),
             .. databases.SelectMany(file => new[] { file, $"{RealPath.Of(Path.GetFullPath(file))}-*" }),
             .. Certificates(configuration.GetSection(TlsSettings.SectionName)),

@@ -33,6 +33,7 @@ internal sealed class SiloProcesses : IAsyncDisposable
             ["ConnectionStrings__cluster"] = $"Data Source={Path.Combine(Folder, "cluster.db")}",
             ["Orleans__Endpoints__AdvertisedIPAddress"] = IPAddress.Loopback.ToString(),
             ["Cluster__Data__JobAssemblies"] = JobAssemblies,
+            ["Cluster__Files__MainFolder"] = Path.Combine(Folder, "files"),
         };
     }
 

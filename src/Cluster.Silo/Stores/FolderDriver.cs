@@ -1,0 +1,245 @@
+using System.Globalization;
+using System.IO.Hashing;
+using System.Text;
+using Cluster.Formats;
+using Cluster.Silo.Files;
+using Microsoft.Win32.SafeHandles;
+
+namespace Cluster.Silo.Stores;
+
+/// <summary>A store in a folder. A file is written in the reserved subfolder, flushed, and then moved to its name.</summary>
+internal sealed class FolderDriver : IStoreDriver
+{
+    private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
+    private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(7);
+
+    private readonly string _root;
+    private readonly string _staging;
+    private readonly PathRules _rules;
+    private readonly TimeProvider _time;
+
+    public FolderDriver(string root, IEnumerable<string> protectedPaths, TimeProvider time)
+    {
+        _root = Path.TrimEndingDirectorySeparator(RealPath.Of(Path.GetFullPath(root)));
+        _staging = Path.Combine(_root, StoreKeys.Reserved);
+        _time = time;
+
+        // The default store is inside the data folder, which is closed as a whole.
+        _rules = new PathRules(protectedPaths.Where(path => !IsBelow(_root, path)));
+    }
+
+    public IAsyncEnumerable<StoredFile> ListAsync(string prefix, bool recursive, CancellationToken cancellationToken) =>
+        List(prefix, recursive, cancellationToken).ToAsyncEnumerable();
+
+    public Task<StoredFile?> FindAsync(string key, CancellationToken cancellationToken) => Task.FromResult(Find(key, PathOf(key)));
+
+    public Task<Stream?> OpenAsync(StoredFile file, long offset, long length, CancellationToken cancellationToken)
+    {
+        var handle = TryOpen(PathOf(file.Key));
+        if (handle is not null && Describe(file.Key, handle).Version == file.Version)
+        {
+            return Task.FromResult<Stream?>(new VersionReader(handle, file, offset));
+        }
+
+        handle?.Dispose();
+        return Task.FromResult<Stream?>(null);
+    }
+
+    public Task<bool> PutAsync(string key, ReadOnlyMemory<byte> content, bool overwrite, CancellationToken cancellationToken) => Task.Run(
+        () =>
+        {
+            var id = Begin(key);
+            try
+            {
+                Write(key, id, 0, content.Span);
+                return AtomicFile.TryMove(Staged(key, id), PathOf(key), overwrite, _root);
+            }
+            finally
+            {
+                File.Delete(Staged(key, id));
+            }
+        },
+        cancellationToken);
+
+    public Task DeleteAsync(string key, CancellationToken cancellationToken) => Task.Run(
+        () => AtomicFile.Delete(PathOf(key), key.StartsWith($"{StoreKeys.Reserved}/", StringComparison.Ordinal) ? _staging : _root),
+        cancellationToken);
+
+    public Task<string> BeginAsync(string key, CancellationToken cancellationToken)
+    {
+        var id = Begin(key);
+        var abandoned = (_time.GetUtcNow() - AbandonedAfter).UtcDateTime;
+        foreach (var file in new DirectoryInfo(_staging).GetFiles().Where(file => file.Exists && file.LastWriteTimeUtc < abandoned))
+        {
+            file.Delete();
+        }
+
+        return Task.FromResult(id);
+    }
+
+    public async Task<string> PutPartAsync(
+        string key, string uploadId, int number, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
+    {
+        await Task.Run(() => Write(key, uploadId, (number - 1L) * FileStore.PartBytes, content.Span), cancellationToken)
+            .ConfigureAwait(false);
+        return Tag(number, content.Length);
+    }
+
+    public Task<bool> CompleteAsync(string key, string uploadId, IReadOnlyList<string> tags, CancellationToken cancellationToken) =>
+        Task.Run(() => Complete(key, uploadId, tags), cancellationToken);
+
+    public Task AbortAsync(string key, string uploadId, CancellationToken cancellationToken) =>
+        Task.Run(() => File.Delete(Staged(key, uploadId)), cancellationToken);
+
+    public Task<IReadOnlyList<string>> ListUploadsAsync(string key, CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<string>>([.. Directory.GetFiles(_staging, $"{Hash(key)}.*").Select(f => Path.GetExtension(f)[1..])]);
+
+    /// <summary>A reader ends early when its file changes. The retry then finds the new version.</summary>
+    public int? StatusOf(Exception failure) =>
+        failure is EndOfStreamException ? 0 : failure is IOException or UnauthorizedAccessException ? 400 : null;
+
+    private static string Hash(string key) => Convert.ToHexString(XxHash128.Hash(Encoding.UTF8.GetBytes(key)));
+
+    private static string Tag(int number, long length) => string.Create(CultureInfo.InvariantCulture, $"{number}:{length}");
+
+    /// <summary>
+    /// The time at which an upload began becomes the file's time. It is finer than the file system's clock, so it tells versions apart
+    /// that reuse an inode, and shows which upload wrote a file.
+    /// </summary>
+    private static DateTime TimeOf(string uploadId) => new(Convert.ToInt64(uploadId[..15], 16), DateTimeKind.Utc);
+
+    private static StoredFile Describe(string key, SafeFileHandle file)
+    {
+        var (length, modified) = (RandomAccess.GetLength(file), File.GetLastWriteTimeUtc(file));
+        return new(key, length, modified, $"{modified.Ticks:x}-{length:x}-{FileStatus.Of(file)?.Inode:x}");
+    }
+
+    private static bool IsBelow(string path, string folder) =>
+        path.StartsWith(folder.TrimEnd(Path.DirectorySeparatorChar) + Path.DirectorySeparatorChar, StringComparison.Ordinal);
+
+    private static StoredFile? Find(string key, string path)
+    {
+        using var handle = TryOpen(path);
+        return handle is null ? null : Describe(key, handle);
+    }
+
+    private static SafeFileHandle? TryOpen(string path)
+    {
+        try
+        {
+            // Opening a pipe would block.
+            return (FileStatus.Of(path)?.IsRegular ?? (OperatingSystem.IsLinux() || File.Exists(path)))
+                ? File.OpenHandle(path, share: Shared)
+                : null;
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
+        }
+    }
+
+    private static FileSystemInfo[] Entries(string folder)
+    {
+        try
+        {
+            return File.Exists(folder) || (OperatingSystem.IsWindows() && !Directory.Exists(folder))
+                ? []
+                : new DirectoryInfo(folder).GetFileSystemInfos();
+        }
+        catch (DirectoryNotFoundException)
+        {
+            return [];
+        }
+    }
+
+    private IEnumerable<StoredFile> List(string prefix, bool recursive, CancellationToken cancellationToken)
+    {
+        var folder = prefix[..(prefix.LastIndexOf('/') + 1)];
+        foreach (var entry in Entries(PathOf(folder)))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var key = folder + entry.Name;
+            if (!key.StartsWith(prefix, StringComparison.Ordinal) || key == StoreKeys.Reserved)
+            {
+                continue;
+            }
+
+            // As for local paths, links to folders are not followed, which rules out loops.
+            var found = entry is FileInfo ? Find(key, entry.FullName) is { } only ? [only] : []
+                : entry.LinkTarget is not null ? []
+                : recursive ? List(key + "/", recursive, cancellationToken)
+                : [StoredFile.Folder(key + "/")];
+            foreach (var file in found)
+            {
+                yield return file;
+            }
+        }
+    }
+
+    private string PathOf(string key)
+    {
+        var path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(Path.Join(_root, key)));
+        var real = RealPath.Of(path);
+        return (real == _root || IsBelow(real, _root) ? _rules.Refusal(real) : "a link leads out of the store's folder") is { } reason
+            ? throw new UnauthorizedAccessException(reason)
+            : path;
+    }
+
+    private string Staged(string key, string uploadId) => uploadId.Length == 47 && uploadId.All(char.IsAsciiHexDigit)
+        ? Path.Combine(_staging, $"{Hash(key)}.{uploadId}")
+        : throw new IOException("the upload ID is invalid");
+
+    private string Begin(string key)
+    {
+        Directory.CreateDirectory(_staging);
+        var id = $"{_time.GetUtcNow().UtcTicks:x15}{Guid.NewGuid():N}";
+        File.OpenHandle(Staged(key, id), FileMode.CreateNew, FileAccess.Write, Shared).Dispose();
+        return id;
+    }
+
+    private void Write(string key, string uploadId, long offset, ReadOnlySpan<byte> content)
+    {
+        using var file = File.OpenHandle(Staged(key, uploadId), FileMode.Open, FileAccess.Write, Shared);
+        RandomAccess.Write(file, content, offset);
+        File.SetLastWriteTimeUtc(file, TimeOf(uploadId));
+        RandomAccess.FlushToDisk(file);
+    }
+
+    private bool Complete(string key, string uploadId, IReadOnlyList<string> tags)
+    {
+        var (staged, path) = (Staged(key, uploadId), PathOf(key));
+        try
+        {
+            // A missing or short part would leave a hole of zeros.
+            var last = new FileInfo(staged).Length - ((tags.Count - 1L) * FileStore.PartBytes);
+            return tags.Count > 0 && tags.SequenceEqual(tags.Select((_, i) => Tag(i + 1, i + 1 < tags.Count ? FileStore.PartBytes : last)))
+                ? AtomicFile.TryMove(staged, path, overwrite: true, _root)
+                : throw new IOException("a part of the upload is missing or too short");
+        }
+        catch (FileNotFoundException)
+        {
+            AtomicFile.FlushFolders(path, _root);
+            return Find(key, path)?.Modified == TimeOf(uploadId);
+        }
+    }
+
+    /// <summary>Ends early if another program writes into the file.</summary>
+    private sealed class VersionReader(SafeFileHandle handle, StoredFile file, long position) : ReadStream
+    {
+        public override int Read(Span<byte> buffer)
+        {
+            var count = RandomAccess.Read(handle, buffer, position);
+            position += count;
+            return Describe(file.Key, handle).Version == file.Version ? count : 0;
+        }
+
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<int>(cancellationToken) : new(Read(buffer.Span));
+
+        protected override void Dispose(bool disposing)
+        {
+            handle.Dispose();
+            base.Dispose(disposing);
+        }
+    }
+}
