@@ -3,6 +3,7 @@ using System.CommandLine.Help;
 using Cluster.Cli.Backup;
 using Cluster.Cli.Certificates;
 using Cluster.Cli.Connection;
+using Cluster.Cli.Files;
 using Cluster.Cli.Jobs;
 using Cluster.Cli.Learning;
 using Cluster.Cli.Locks;
@@ -43,6 +44,7 @@ internal sealed class CommandLine
             new BackupCommand(),
             new RestoreCommand(),
             new RecoverCommand(),
+            new FilesCommand(),
             new WordCountCommand(),
             new JobsCommand(),
             new JobCommand(),

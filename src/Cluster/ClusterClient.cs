@@ -1,6 +1,7 @@
 using Cluster.Backup;
 using Cluster.Client;
 using Cluster.Data;
+using Cluster.Files;
 using Cluster.Learning;
 using Cluster.Locks;
 using Cluster.Locks.Session;
@@ -77,6 +78,7 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
         Grains = grains;
         Backups = new ClusterBackups(grains);
         Data = new ClusterData(grains);
+        Files = new ClusterFiles(grains);
         Learning = new ClusterLearning(grains);
         Locks = new ClusterLocks(locks);
         Models = new ClusterModels(grains);
@@ -95,6 +97,9 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
 
     /// <summary>Gets the API for partitioned data processing: pipelines, word counts and custom jobs.</summary>
     public ClusterData Data { get; }
+
+    /// <summary>Gets the API for listing, uploading, downloading and deleting the files in stores.</summary>
+    public ClusterFiles Files { get; }
 
     /// <summary>Gets the API for machine learning on tables that the silos read.</summary>
     public ClusterLearning Learning { get; }

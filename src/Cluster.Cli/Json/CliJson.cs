@@ -1,8 +1,10 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Cluster.Cli.Files;
 using Cluster.Cli.Learning;
 using Cluster.Data;
+using Cluster.Files;
 using Cluster.Learning;
 using Cluster.LocalHosting.Control;
 using Cluster.Locks;
@@ -21,6 +23,9 @@ namespace Cluster.Cli.Json;
 [JsonSerializable(typeof(CertificatesDocument))]
 [JsonSerializable(typeof(DownDocument))]
 [JsonSerializable(typeof(ErrorDocument))]
+[JsonSerializable(typeof(IReadOnlyList<FileEntry>))]
+[JsonSerializable(typeof(IReadOnlyList<StoreInfo>))]
+[JsonSerializable(typeof(IReadOnlyList<Transfer>))]
 [JsonSerializable(typeof(FitDocument))]
 [JsonSerializable(typeof(IReadOnlyList<JobDocument>))]
 [JsonSerializable(typeof(JobDocument))]

@@ -25,11 +25,19 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
 
     private readonly ConcurrentDictionary<string, (string? Program, DateTimeOffset End)> _tickets = new(StringComparer.Ordinal);
 
-    public Task Invoke(IIncomingGrainCallContext context) =>
-        context.SourceId is { } source && source.IsClient() && !source.Key.ToString()!.StartsWith(OfASilo, StringComparison.Ordinal)
-            && GuardedCall.Find(context.InterfaceName, context.MethodName) is { } call
-            ? InvokeGuardedAsync(context, call)
-            : context.Invoke();
+    public Task Invoke(IIncomingGrainCallContext context)
+    {
+        var isOfClient = context.SourceId is { } source && source.IsClient()
+            && !source.Key.ToString()!.StartsWith(OfASilo, StringComparison.Ordinal);
+        if ((!isOfClient && WriteRules.Caller is null) || GuardedCall.Find(context.InterfaceName, context.MethodName) is not { } call)
+        {
+            return context.Invoke();
+        }
+
+        // A saga's step, for example, does not inherit the limits of the program that started the saga.
+        WriteRules.Caller = null;
+        return isOfClient ? InvokeGuardedAsync(context, call) : context.Invoke();
+    }
 
     private async Task InvokeGuardedAsync(IIncomingGrainCallContext context, GuardedCall call)
     {
@@ -41,7 +49,8 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
 
         var program = Identify();
         var name = context.Request.GetArgumentCount() > 0 && context.Request.GetArgument(0) is LockKey key ? key.Name : null;
-        if (program is not null && rules.Refuse(program, call, name) is { } refusal)
+        WriteRules.Caller = program;
+        if (program is not null && call != GuardedCall.WriteFile && rules.Refuse(program, call, name) is { } refusal)
         {
             throw new AccessDeniedException(refusal);
         }
@@ -158,6 +167,7 @@ internal static class AccessServices
     /// </summary>
     public static void AddAccessRules(this ISiloBuilder silo, bool hasTls)
     {
+        silo.Services.AddSingleton(services => new WriteRules(services.GetService<AccessRules>()));
         if (!silo.Configuration.GetSection(AccessRules.SectionName).GetChildren().Any())
         {
             return;

@@ -50,7 +50,7 @@ internal sealed class AccessRules
             : throw new ClusterException(
                 $"{program.Path} is '{program.Value}'. Write {GuardedCall.Viewer}, {GuardedCall.Operator}, {GuardedCall.Developer} or "
                 + $"{string.Join(", ", GuardedCall.Areas)}, separated by commas; "
-                + $"{string.Join(" and ", GuardedCall.NamedAreas)} may have a name or the beginning of names, as in registers:billing/*.");
+                + $"{string.Join(", ", GuardedCall.NamedAreas)} may have a name or the beginning of names, as in registers:billing/*.");
     }
 
     /// <summary>A role, an area, or an area with the names that count.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using Cluster.Backup;
 using Cluster.Data;
 using Cluster.Data.Uploads;
+using Cluster.Files;
 using Cluster.Learning.Protocol;
 using Cluster.Locks.Protocol;
 using Cluster.Registers.Protocol;
@@ -23,9 +24,12 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
     public const string Developer = "developer";
 
     /// <summary>Areas whose things have names, which rules can choose from.</summary>
-    public static readonly string[] NamedAreas = ["locks", "registers"];
+    public static readonly string[] NamedAreas = ["locks", "registers", "files"];
 
     public static readonly string[] Areas = [.. NamedAreas, "jobs", "streams", "sql", "sagas", "learning"];
+
+    /// <summary>A change to a store. The grain checks it, once it has resolved the path.</summary>
+    public static readonly GuardedCall WriteFile = new("write or delete", [Developer], "files");
 
     private static readonly string[] Operators = [Operator];
     private static readonly string[] Developers = [Developer];
@@ -40,6 +44,12 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
             [Of<IBackupGrain>(nameof(IBackupGrain.RestoreAsync))] = new("restore the cluster", Operators),
             [Of<IBackupGrain>(nameof(IBackupGrain.PlanRecoveryAsync))] = new("recover the cluster", Operators),
             [Of<IBackupGrain>(nameof(IBackupGrain.RecoverAsync))] = new("recover the cluster", Operators),
+            [Of<IFilesGrain>(nameof(IFilesGrain.PutAsync))] = WriteFile,
+            [Of<IFilesGrain>(nameof(IFilesGrain.BeginAsync))] = WriteFile,
+            [Of<IFilesGrain>(nameof(IFilesGrain.PutPartAsync))] = WriteFile,
+            [Of<IFilesGrain>(nameof(IFilesGrain.CompleteAsync))] = WriteFile,
+            [Of<IFilesGrain>(nameof(IFilesGrain.AbortAsync))] = WriteFile,
+            [Of<IFilesGrain>(nameof(IFilesGrain.DeleteAsync))] = WriteFile,
             [Of<ILockShardGrain>(nameof(ILockShardGrain.BreakAsync))] = new("break the lock", Operators, "locks"),
             [Of<IRegisterGateway>(nameof(IRegisterGateway.ExecuteAsync))] = new("change the register", Developers, "registers"),
             [Of<IPartitionDrillGrain>(nameof(IPartitionDrillGrain.StartAsync))] = new("start a drill", Operators),

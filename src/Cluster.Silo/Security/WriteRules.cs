@@ -1,0 +1,37 @@
+using Cluster.Security;
+
+namespace Cluster.Silo.Security;
+
+/// <summary>Applies rules such as <c>files:main/sales/*</c> to everything that writes to a store on behalf of a client.</summary>
+internal sealed class WriteRules(AccessRules? rules)
+{
+    private const string Key = "cluster.program";
+
+    /// <summary>The program that made the current <see cref="GuardedCall"/>, or null if no rules apply to the caller.</summary>
+    public static string? Caller
+    {
+        get => RequestContext.Get(Key) as string;
+        set
+        {
+            if (value is null)
+            {
+                RequestContext.Remove(Key);
+            }
+            else
+            {
+                RequestContext.Set(Key, value);
+            }
+        }
+    }
+
+    /// <summary>Checks that a program may write or delete a file. A key that ends with a slash means everything in that folder.</summary>
+    /// <exception cref="AccessDeniedException">No rule allows it.</exception>
+    public void Check(string? program, string store, string key)
+    {
+        var name = $"{store}/{key}";
+        if (program is not null && rules?.Refuse(program, GuardedCall.WriteFile, name.EndsWith('/') ? name + "*" : name) is { } refusal)
+        {
+            throw new AccessDeniedException(refusal);
+        }
+    }
+}

@@ -1,0 +1,120 @@
+using Cluster.Files;
+using Cluster.Silo.Security;
+using Orleans.Concurrency;
+using Orleans.Placement;
+
+namespace Cluster.Silo.Stores;
+
+/// <summary>Serves <see cref="ClusterFiles"/> on the client's gateway, so that a piece crosses the network only once.</summary>
+[Reentrant, PreferLocalPlacement]
+[GrainType(IFilesGrain.GrainName)]
+internal sealed class FilesGrain(FileStores stores, WriteRules rules) : Grain, IFilesGrain
+{
+    private const int MostEntries = 200_000;
+
+    private readonly Guid _activation = Guid.NewGuid();
+
+    public Task<Guid> IdentifyAsync(CancellationToken cancellationToken) => Task.FromResult(_activation);
+
+    public Task<StoreInfo[]> ListStoresAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(stores.All.Select(store => new StoreInfo(store.Name, store.IsReadOnly)).ToArray());
+
+    public Task<FileEntry[]> ListAsync(string path, bool recursive, CancellationToken cancellationToken) =>
+        UseAsync(path, async (store, key) =>
+        {
+            // A name such as 'why?.csv' means itself before it means a glob.
+            IReadOnlyList<StoredFile> files = await store.FindAsync(key, cancellationToken) is { } exact ? [exact]
+                : recursive ? await store.ListAsync(AsFolder(key), cancellationToken)
+                : await store.ListFolderAsync(key, cancellationToken);
+            if (files.Count == 0 && !IsFolder(key))
+            {
+                files = await store.MatchAsync(key, cancellationToken);
+            }
+
+            return files.Count <= MostEntries
+                ? files.Select(file => EntryOf(store, file)).ToArray()
+                : throw new FileStoreException(
+                    FileStoreError.Refused, $"'{path}' has more than {MostEntries:N0} entries. Name a subfolder, or use a glob.");
+        });
+
+    public Task<FileEntry?> FindAsync(string path, CancellationToken cancellationToken) => UseAsync(path, async (store, key) =>
+        await store.FindAsync(key, cancellationToken) is { } file ? EntryOf(store, file)
+        : key.Length == 0 || (await store.ListFolderAsync(key, cancellationToken)).Count > 0 ? FolderOf(store, key)
+        : null);
+
+    public Task<Immutable<byte[]>> ReadAsync(FileEntry file, long offset, CancellationToken cancellationToken) =>
+        UseAsync(file.Path, async (store, key) =>
+        {
+            var piece = new byte[Math.Min(IFilesGrain.PieceBytes, file.Length - offset)];
+            var version = new StoredFile(key, file.Length, file.Modified.GetValueOrDefault(), file.Version!);
+            await using var content = await store.OpenAsync(version, offset, piece.Length, cancellationToken);
+            await content.ReadExactlyAsync(piece, cancellationToken);
+            return piece.AsImmutable();
+        });
+
+    public Task<FileEntry> PutAsync(string path, byte[] content, CancellationToken cancellationToken) =>
+        ChangeAsync(path, async (store, key) =>
+        {
+            await store.PutAsync(key, content, cancellationToken);
+            return EntryOf(store, await store.FindWrittenAsync(key, cancellationToken));
+        });
+
+    public Task<string> BeginAsync(string path, CancellationToken cancellationToken) =>
+        ChangeAsync(path, (store, key) => store.BeginAsync(key, cancellationToken));
+
+    public Task<string> PutPartAsync(string path, string upload, int number, byte[] content, CancellationToken cancellationToken) =>
+        ChangeAsync(path, (store, key) => store.PutPartAsync(key, upload, number, content, cancellationToken));
+
+    public Task<FileEntry> CompleteAsync(string path, string upload, string[] tags, CancellationToken cancellationToken) =>
+        ChangeAsync(path, async (store, key) => EntryOf(store, await store.CompleteAsync(key, upload, tags, cancellationToken)));
+
+    public Task AbortAsync(string path, string upload, CancellationToken cancellationToken) => ChangeAsync(path, async (store, key) =>
+    {
+        await store.AbortAsync(key, upload, cancellationToken);
+        return true;
+    });
+
+    public Task<bool> DeleteAsync(string path, CancellationToken cancellationToken) => ChangeAsync(path, async (store, key) =>
+    {
+        var file = await store.FindAsync(key, cancellationToken);
+        await store.DeleteAsync(key, cancellationToken);
+        return file is not null;
+    });
+
+    private static bool IsFolder(string key) => key is "" or [.., '/'];
+
+    private static string AsFolder(string key) => IsFolder(key) ? key : key + "/";
+
+    private static FileEntry FolderOf(FileStore store, string key) => new(store.PathOf(AsFolder(key)), 0, null, null);
+
+    private static FileEntry EntryOf(FileStore store, StoredFile file) =>
+        IsFolder(file.Key) ? FolderOf(store, file.Key) : new(store.PathOf(file.Key), file.Length, file.Modified, file.Version);
+
+    private Task<T> ChangeAsync<T>(string path, Func<FileStore, string, Task<T>> change) => UseAsync(path, (store, key) =>
+    {
+        if (IsFolder(key))
+        {
+            throw new FileStoreException(FileStoreError.Refused, $"'{path}' is a folder. Add the name of a file.");
+        }
+
+        rules.Check(WriteRules.Caller, store.Name, key);
+        return change(store, key);
+    });
+
+    /// <summary>Works off the grain scheduler, and turns the store's exceptions into one that clients know.</summary>
+    private async Task<T> UseAsync<T>(string path, Func<FileStore, string, Task<T>> use)
+    {
+        try
+        {
+            var (store, key) = stores.Resolve(path);
+            return await Task.Run(() => use(store, key));
+        }
+        catch (StoreException e)
+        {
+            var error = e is StoredFileChangedException ? FileStoreError.Changed
+                : e.IsTransient ? FileStoreError.Unavailable
+                : FileStoreError.Refused;
+            throw new FileStoreException(error, e.Message);
+        }
+    }
+}

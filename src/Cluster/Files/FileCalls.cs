@@ -1,0 +1,90 @@
+using Cluster.Client;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cluster.Files;
+
+/// <summary>
+/// Sends calls to the client's <see cref="IFilesGrain"/>, and repeats those whose silo was lost. <see cref="IdempotentAttribute"/> does
+/// not fit: on a slow connection, it would send a piece again every second.
+/// </summary>
+internal sealed class FileCalls(IGrainFactory grains)
+{
+    private const int MostAttempts = 4;
+
+    private static readonly TimeSpan Pace = TimeSpan.FromSeconds(1);
+
+    private readonly Guid _key = Guid.NewGuid();
+
+    // An old silo cannot even pass a call on as a gateway.
+    public IFilesGrain Grain => HasOldSilo
+        ? throw new FileStoreException(FileStoreError.Refused, "Some silos run a version that has no stores. Upgrade them.")
+        : grains.GetGrain<IFilesGrain>(_key);
+
+    private bool HasOldSilo => (grains as IClusterClient)?.ServiceProvider.GetService<IClusterManifestProvider>()?.Current.Silos.Values.Any(
+        silo => silo.Grains.ContainsKey(GrainType.Create("job")) && !silo.Grains.ContainsKey(GrainType.Create(IFilesGrain.GrainName)))
+        == true;
+
+    /// <summary>Makes a call whose effect readers cannot see.</summary>
+    public async Task<T> CallAsync<T>(Func<IFilesGrain, Task<T>> call, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var grain = Grain;
+            try
+            {
+                var activation = await grain.IdentifyAsync(cancellationToken).ConfigureAwait(false);
+                return await WatchAsync(call(grain), grain, activation, cancellationToken).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is OutcomeUnknownException or TimeoutException or OrleansMessageRejectionException)
+            {
+                if (attempt == MostAttempts)
+                {
+                    throw new ClusterUnreachableException($"No silo responded in {MostAttempts} attempts. {e.Message}", e);
+                }
+
+                await Task.Delay(Pace * (attempt - 1), cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Makes a call that replaces or deletes a file. After a lost response, no failure proves that nothing happened.</summary>
+    public async Task<T> CommitAsync<T>(string path, Func<IFilesGrain, Task<T>> call, CancellationToken cancellationToken)
+    {
+        var sent = 0;
+        try
+        {
+            return await CallAsync(Send, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ClusterException e) when (
+            sent > 1 || (sent == 1 && e is ClusterUnreachableException or FileStoreException { Error: FileStoreError.Unavailable }))
+        {
+            throw new OutcomeUnknownException($"'{path}' may or may not have been changed. Check it, or try again. {e.Message}", e);
+        }
+
+        Task<T> Send(IFilesGrain grain)
+        {
+            sent++;
+            return call(grain);
+        }
+    }
+
+    /// <summary>Waits for a response while the same activation lives. Orleans does not tell a client that a silo has died.</summary>
+    private static async Task<T> WatchAsync<T>(Task<T> response, IFilesGrain grain, Guid activation, CancellationToken cancellationToken)
+    {
+        OwnCalls.Forget(response);
+        while (true)
+        {
+            await ((Task)response).WaitAsync(Pace, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (response.IsCompleted)
+            {
+                return await response.ConfigureAwait(false);
+            }
+
+            cancellationToken.ThrowIfCancellationRequested();
+            if (await grain.IdentifyAsync(cancellationToken).ConfigureAwait(false) != activation && !response.IsCompleted)
+            {
+                throw new OutcomeUnknownException("The silo was lost during the call.");
+            }
+        }
+    }
+}
