@@ -21,6 +21,10 @@ install_servers() {
   command -v python3 >/dev/null || wanted+=(python3)
   command -v ssconvert >/dev/null || wanted+=(gnumeric)
   [ -x /usr/sbin/logrotate ] || wanted+=(logrotate)
+  command -v psql >/dev/null || wanted+=(postgresql-client)
+  command -v javac >/dev/null || wanted+=(default-jdk-headless)
+  [ -e /usr/share/java/postgresql.jar ] || wanted+=(libpostgresql-jdbc-java)
+  ls /usr/lib/*/odbc/psqlodbcw.so >/dev/null 2>&1 || wanted+=(odbc-postgresql unixodbc)
   command -v nft >/dev/null || wanted+=(nftables)
   command -v ip >/dev/null || wanted+=(iproute2)
   [ -e /usr/share/zoneinfo/Europe/Berlin ] || wanted+=(tzdata)
@@ -48,6 +52,20 @@ install_referees() {
   mapfile -t packages <.ci/referees.txt
   micromamba create -yq -p "$results/referees" -c conda-forge "${packages[@]}" "$@"
   export CLUSTER_PYTHON="$results/referees/bin/python"
+}
+
+# The servers behind stores: SeaweedFS, MinIO, rclone and Azurite. Without micromamba or npm their tests skip, and say why.
+install_object_stores() {
+  echo "== object stores"
+  export AWS_EC2_METADATA_DISABLED=true
+  if ! command -v weed >/dev/null && command -v micromamba >/dev/null; then
+    micromamba create -yq -p "$results/objects" -c conda-forge seaweedfs minio-server rclone
+    export PATH="$PATH:$results/objects/bin"
+  fi
+  if ! command -v azurite-blob >/dev/null && command -v npm >/dev/null; then
+    npm install --prefix "$results/azurite" --silent --no-audit --no-fund --ignore-scripts --prefer-offline azurite@3.35
+    export PATH="$PATH:$results/azurite/node_modules/.bin"
+  fi
 }
 
 # Torch needs the C++ library of GCC 13, which Debian 12 does not have. Without one its tests skip, and say why.

@@ -13,7 +13,7 @@ if (NodeConfiguration.Explain(args) is { } explanation)
 // Its settings lie beside the program, wherever it is started.
 var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
 builder.AddServiceDefaults();
-builder.UseOrleans(silo => silo.AddCluster().AddOnnxModels().AddDashboard());
+builder.UseOrleans(silo => silo.AddCluster().AddOnnxModels().AddS3Stores().AddAzureStores().AddDashboard());
 
 // Orleans' dashboard counts this cache every second by walking through all its buckets: with the default of a million, that takes 1% of a
 // processor.

@@ -15,11 +15,17 @@ public sealed class ProjectReferenceTests
         ["Cluster.Learning.Training"] = ["Cluster.Formats"],
         ["Cluster.Silo"] = ["Cluster", "Cluster.Formats", "Cluster.Learning.Training"],
         ["Cluster.Data.Kafka"] = ["Cluster.Silo"],
+        ["Cluster.Stores.Azure"] = ["Cluster.Silo"],
+        ["Cluster.Stores.S3"] = ["Cluster.Silo"],
         ["Cluster.Testing"] = ["Cluster.Silo"],
         ["Cluster.Learning.Onnx"] = ["Cluster.Silo"],
         ["Cluster.Learning.Torch"] = ["Cluster.Silo"],
         ["Cluster.Query"] = ["Cluster.Formats"],
-        ["Cluster.Node"] = ["Cluster.Silo", "Cluster.Learning.Onnx", "Cluster.Query", "Cluster", "ServiceDefaults"],
+        ["Cluster.Node"] =
+        [
+            "Cluster.Silo", "Cluster.Learning.Onnx", "Cluster.Query", "Cluster.Stores.Azure", "Cluster.Stores.S3", "Cluster",
+            "ServiceDefaults",
+        ],
         ["Cluster.LocalHosting"] = [],
         ["Cluster.Aspire.Hosting"] = ["Cluster.LocalHosting"],
         ["Cluster.Aspire.Client"] = ["Cluster"],

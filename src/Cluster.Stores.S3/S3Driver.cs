@@ -1,0 +1,226 @@
+using System.Net;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using Amazon;
+using Amazon.Runtime;
+using Amazon.S3;
+using Amazon.S3.Model;
+using Cluster.Silo.Stores;
+
+namespace Cluster.Stores.S3;
+
+/// <summary>A store in an S3 bucket. An upload's ID is a mark for the object's metadata, a colon, and the server's ID.</summary>
+internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposable
+{
+    private const string MarkHeader = "x-amz-meta-clusterupload";
+    private const int ConflictAttempts = 5;
+
+    private readonly AmazonS3Client _client = Connect(settings);
+
+    public async IAsyncEnumerable<StoredFile> ListAsync(
+        string prefix, bool recursive, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var request = new ListObjectsV2Request { BucketName = settings.Bucket, Prefix = Full(prefix), Delimiter = recursive ? null : "/" };
+        await foreach (var page in _client.Paginators.ListObjectsV2(request).Responses.WithCancellation(cancellationToken)
+            .ConfigureAwait(false))
+        {
+            foreach (var folder in page.CommonPrefixes ?? [])
+            {
+                yield return StoredFile.Folder(folder[settings.Prefix.Length..]);
+            }
+
+            foreach (var file in (page.S3Objects ?? []).Where(file => file.Key != settings.Prefix))
+            {
+                yield return Describe(file.Key[settings.Prefix.Length..], file.Size ?? 0, file.LastModified, file.ETag);
+            }
+        }
+    }
+
+    public async Task<StoredFile?> FindAsync(string key, CancellationToken cancellationToken) =>
+        await HeadAsync(key, cancellationToken).ConfigureAwait(false) is { } head
+            ? Describe(key, head.ContentLength, head.LastModified, head.ETag)
+            : null;
+
+    public async Task<Stream?> OpenAsync(StoredFile file, long offset, long length, CancellationToken cancellationToken)
+    {
+        var request = new GetObjectRequest
+        {
+            BucketName = settings.Bucket,
+            Key = Full(file.Key),
+            EtagToMatch = $"\"{file.Version}\"",
+            ByteRange = new ByteRange(offset, offset + length - 1),
+        };
+        try
+        {
+            var response = await _client.GetObjectAsync(request, cancellationToken).ConfigureAwait(false);
+            var isCurrent = response.ETag?.Trim('"') == file.Version;
+            if (isCurrent && response.ContentLength == length)
+            {
+                return response.ResponseStream;
+            }
+
+            response.Dispose();
+            return isCurrent ? throw Unsupported("the server returned another range than was requested") : null;
+        }
+        catch (AmazonS3Exception e)
+            when (e.StatusCode is HttpStatusCode.PreconditionFailed or HttpStatusCode.RequestedRangeNotSatisfiable || IsMissing(e))
+        {
+            return null;
+        }
+    }
+
+    public async Task<bool> PutAsync(string key, ReadOnlyMemory<byte> content, bool overwrite, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var request = new PutObjectRequest
+            {
+                BucketName = settings.Bucket,
+                Key = Full(key),
+                InputStream = AsStream(content),
+                ContentType = "application/octet-stream",
+                IfNoneMatch = overwrite ? null : "*",
+                UseChunkEncoding = false,
+            };
+            try
+            {
+                await _client.PutObjectAsync(request, cancellationToken).ConfigureAwait(false);
+                return true;
+            }
+            catch (AmazonS3Exception e) when (e.StatusCode == HttpStatusCode.PreconditionFailed && !overwrite)
+            {
+                return false;
+            }
+            catch (AmazonS3Exception e) when (e.ErrorCode == "ConditionalRequestConflict" && attempt < ConflictAttempts)
+            {
+                // Another write of this key is under way, and may still fail.
+                await Task.Delay(50 * attempt, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    public Task DeleteAsync(string key, CancellationToken cancellationToken) =>
+        _client.DeleteObjectAsync(settings.Bucket, Full(key), cancellationToken);
+
+    public async Task<string> BeginAsync(string key, CancellationToken cancellationToken)
+    {
+        var mark = Guid.NewGuid().ToString("N");
+        var request = new InitiateMultipartUploadRequest { BucketName = settings.Bucket, Key = Full(key) };
+        request.Metadata[MarkHeader] = mark;
+        return $"{mark}:{(await _client.InitiateMultipartUploadAsync(request, cancellationToken).ConfigureAwait(false)).UploadId}";
+    }
+
+    public async Task<string> PutPartAsync(
+        string key, string uploadId, int number, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
+    {
+        var request = new UploadPartRequest
+        {
+            BucketName = settings.Bucket,
+            Key = Full(key),
+            UploadId = ServerId(uploadId),
+            PartNumber = number,
+            InputStream = AsStream(content),
+            UseChunkEncoding = false,
+        };
+        return (await _client.UploadPartAsync(request, cancellationToken).ConfigureAwait(false)).ETag;
+    }
+
+    public async Task<bool> CompleteAsync(string key, string uploadId, IReadOnlyList<string> tags, CancellationToken cancellationToken)
+    {
+        var request = new CompleteMultipartUploadRequest
+        {
+            BucketName = settings.Bucket,
+            Key = Full(key),
+            UploadId = ServerId(uploadId),
+            PartETags = [.. tags.Select((tag, i) => new PartETag(i + 1, tag))],
+        };
+        try
+        {
+            await _client.CompleteMultipartUploadAsync(request, cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (AmazonS3Exception e) when (IsMissing(e))
+        {
+            return (await HeadAsync(key, cancellationToken).ConfigureAwait(false))?.Metadata[MarkHeader] == uploadId.Split(':')[0];
+        }
+    }
+
+    public async Task AbortAsync(string key, string uploadId, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await _client.AbortMultipartUploadAsync(settings.Bucket, Full(key), ServerId(uploadId), cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (AmazonS3Exception e) when (IsMissing(e))
+        {
+            // The upload was already completed or aborted.
+        }
+    }
+
+    public async Task<IReadOnlyList<string>> ListUploadsAsync(string key, CancellationToken cancellationToken)
+    {
+        var request = new ListMultipartUploadsRequest { BucketName = settings.Bucket, Prefix = Full(key) };
+        return await _client.Paginators.ListMultipartUploads(request).Responses.SelectMany(page => page.MultipartUploads ?? [])
+            .Where(upload => upload.Key == Full(key)).Select(upload => $":{upload.UploadId}")
+            .ToListAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>S3 can report a failed completion in a response with status 200.</summary>
+    public int? StatusOf(Exception failure) => failure switch
+    {
+        AmazonServiceException { StatusCode: HttpStatusCode.OK } or AmazonClientException => 0,
+        AmazonServiceException { ErrorCode: "RequestTimeout" or "ConditionalRequestConflict" } => 0,
+        AmazonServiceException e => (int)e.StatusCode,
+        _ => null,
+    };
+
+    public void Dispose() => _client.Dispose();
+
+    private static AmazonS3Client Connect(StoreSettings settings)
+    {
+        // The address comes first. Without one, the SDK would ask the machine's metadata service for a region.
+        var options = settings.Options;
+        var config = settings.Endpoint is { } endpoint
+            ? new AmazonS3Config { ServiceURL = endpoint.AbsoluteUri, AuthenticationRegion = options.Region, ForcePathStyle = true }
+            : new AmazonS3Config { RegionEndpoint = RegionEndpoint.GetBySystemName(options.Region) };
+        config.DefaultConfigurationMode = DefaultConfigurationMode.Standard;
+        config.IgnoreConfiguredEndpointUrls = true;
+        config.Timeout = TimeSpan.FromSeconds(100);
+
+        // Some servers store the framing of the optional checksums as content. The request's signature already covers the content.
+        config.RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED;
+        config.ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED;
+        return settings.UsesPlatform ? new AmazonS3Client(config) : new AmazonS3Client(options.AccessKey, options.SecretKey, config);
+    }
+
+    private static StoredFile Describe(string key, long length, DateTime? modified, string? etag) => new(
+        key, length, (modified ?? DateTime.UnixEpoch).ToUniversalTime(),
+        etag?.Trim('"') is { Length: > 0 } version ? version
+            : length == 0 ? "empty"
+            : throw Unsupported("the server sends no ETag, so changes to the file would go unnoticed"));
+
+    private static AmazonS3Exception Unsupported(string message) => new(message) { StatusCode = HttpStatusCode.BadRequest };
+
+    private static bool IsMissing(AmazonS3Exception e) => e.StatusCode == HttpStatusCode.NotFound && e.ErrorCode != "NoSuchBucket";
+
+    private static string ServerId(string uploadId) => uploadId.Split(':', 2)[^1];
+
+    private static MemoryStream AsStream(ReadOnlyMemory<byte> content) => MemoryMarshal.TryGetArray(content, out var bytes)
+        ? new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false)
+        : new MemoryStream(content.ToArray());
+
+    private string Full(string key) => settings.Prefix + key;
+
+    private async Task<GetObjectMetadataResponse?> HeadAsync(string key, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _client.GetObjectMetadataAsync(settings.Bucket, Full(key), cancellationToken).ConfigureAwait(false);
+        }
+        catch (AmazonS3Exception e) when (IsMissing(e))
+        {
+            return null;
+        }
+    }
+}
