@@ -3,6 +3,7 @@ using System.Numerics;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Data.Results;
 using Cluster.Silo.Files;
+using Cluster.Silo.Files.Records;
 using Parquet;
 using Parquet.Schema;
 

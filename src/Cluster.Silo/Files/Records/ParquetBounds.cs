@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using Parquet;
 using Parquet.Meta;
 
-namespace Cluster.Silo.Data.Pipelines;
+namespace Cluster.Silo.Files.Records;
 
 /// <summary>
 /// Corrects the bounds that Parquet.Net 6.1 puts into the footer for a column of a row group. Readers skip row groups by these bounds, so
