@@ -1,5 +1,6 @@
 using Cluster.Silo;
 using Cluster.Silo.Files;
+using Cluster.Silo.Tables;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -45,6 +46,7 @@ public static class ClusterFilesSiloBuilderExtensions
         builder.Services.AddSingleton(services => new FileGuard(
             services.GetRequiredService<IOptions<ClusterFilesOptions>>().Value, ProtectedPaths.Of(services, builder.Configuration)));
         builder.AddStores();
+        builder.Services.AddTables();
         return builder;
     }
 

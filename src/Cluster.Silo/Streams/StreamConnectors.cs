@@ -38,6 +38,7 @@ internal static class StreamConnectors
         [typeof(JsonOutput<>)] = typeof(JsonFileSink<>),
         [typeof(PostgresOutput<>)] = typeof(PostgresSink<>),
         [typeof(RegisterOutput<>)] = typeof(RegisterSink<>),
+        [typeof(TableOutput<>)] = typeof(TableSink<>),
     };
 
     /// <summary>Makes the source that a description stands for.</summary>

@@ -12,7 +12,7 @@ public sealed class SliceTests
     private static readonly string[] Foundation = ["Health", "Membership", "Messaging", "Placement", "Storage"];
 
     // What batch jobs, SQL, streams and training share.
-    private static readonly string[] DataHelpers = ["Compute", "Files"];
+    private static readonly string[] DataHelpers = ["Compute", "Files", "Tables"];
 
     // Locks see transactions because there is one wait-for graph over both (decision 19).
     private static readonly (string From, string To)[] DeclaredEdges =
@@ -23,6 +23,7 @@ public sealed class SliceTests
         ("Streams", "Registers"), ("Streams", "Transactions"), ("Streams", "Sql"), // Its sources and sinks.
         ("Files", "Data"), // The options and exceptions of file readers are public types of Cluster.Data.
         ("Files", "Registers"), ("Files", "Sql"), // ProtectedPaths keeps users' work out of their folders.
+        ("Tables", "Files"), ("Tables", "Data"), // Records become rows with the shapes and codecs of pipelines.
         .. new[] { "Data", "Sql", "Streams", "Learning" }.SelectMany(slice => DataHelpers.Select(helper => (slice, helper))),
     ];
 

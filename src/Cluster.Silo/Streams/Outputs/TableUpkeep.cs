@@ -1,0 +1,67 @@
+using Cluster.Silo.Tables;
+using Microsoft.Extensions.Logging;
+
+namespace Cluster.Silo.Streams.Outputs;
+
+/// <summary>Merges the small files that streams add to a table, and vacuums a managed table. No epoch waits for either.</summary>
+internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProvider time, ILogger logger) : IAsyncDisposable
+{
+    /// <summary>This many files of a similar size are merged, so a row is copied once for each power of ten.</summary>
+    private const int FilesAMerge = 10;
+
+    private const long SmallBytes = 8 << 20;
+    private static readonly TimeSpan VacuumInterval = TimeSpan.FromHours(6);
+    private readonly CancellationTokenSource _stopping = new();
+    private Task _merging = Task.CompletedTask;
+    private Task _vacuuming = Task.CompletedTask;
+    private long _vacuumed = time.GetTimestamp();
+    private long _mergedVersion;
+
+    /// <summary>Call it after each commit.</summary>
+    public void Start(TableWrite write, TableSnapshot table)
+    {
+        if (_merging.IsCompleted && Math.Abs(table.Version - _mergedVersion) >= FilesAMerge)
+        {
+            _mergedVersion = table.Version;
+            _merging = RunAsync(write.Name, token => maintenance.MergeAsync(table, GroupsOf(table), DataFileWriter.MergeAsync, token));
+        }
+
+        if (write.IsManaged && _vacuuming.IsCompleted && time.GetElapsedTime(_vacuumed) >= VacuumInterval)
+        {
+            _vacuumed = time.GetTimestamp();
+            _vacuuming = RunAsync(write.Name, token => maintenance.VacuumAsync(write.Name, null, token));
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        await Task.WhenAll(_merging, _vacuuming);
+        _stopping.Dispose();
+    }
+
+    private static IEnumerable<TableFile[]> GroupsOf(TableSnapshot table) => table.Files
+        .Where(file => file.Length < SmallBytes && TablePartitions.StemOf(file.Path) == TablePartitions.StreamStem)
+        .GroupBy(file => (TablePartitions.KeyOf(file.PartitionValues.Values), Size: (int)Math.Log10(file.Rows ?? 1)))
+        .Select(similar => similar.ToArray())
+        .Where(similar => similar.Length >= FilesAMerge);
+
+    private async Task RunAsync(string table, Func<CancellationToken, Task> work)
+    {
+        try
+        {
+            await Task.Run(() => work(_stopping.Token));
+        }
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+        {
+            // The stream's next driver takes the work up.
+        }
+        catch (Exception e)
+        {
+            Failed(e, table);
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Compaction or vacuum of the table {Table} failed. The stream continues, and tries again later.")]
+    private partial void Failed(Exception exception, string table);
+}

@@ -1,0 +1,92 @@
+using System.Collections.Immutable;
+using Cluster.Silo.Stores;
+
+namespace Cluster.Silo.Tables;
+
+/// <summary>The result of replaying a log up to a version. Versions share their memory, so a commit costs only its own size.</summary>
+internal sealed record LogState
+{
+    /// <summary>Begins the application ID of a transaction that records an operation, with the version that it committed.</summary>
+    public const string OperationPrefix = "cluster-operation-";
+
+    private const int RememberedOperations = 10_000;
+
+    public long Version { get; private init; } = -1;
+
+    /// <summary>The commit or checkpoint that was read last.</summary>
+    public StoredFile? Source { get; private init; }
+
+    public ProtocolAction? Protocol { get; private init; }
+
+    public MetadataAction? Metadata { get; private init; }
+
+    /// <summary>The table's files by their unescaped paths, with the order in which they were added.</summary>
+    public ImmutableDictionary<string, (long Order, AddAction Add)> Files { get; private init; } = [];
+
+    public ImmutableDictionary<string, RemoveAction> Tombstones { get; private init; } = [];
+
+    public ImmutableDictionary<string, TransactionAction> Transactions { get; private init; } = [];
+
+    private long Added { get; init; }
+
+    public string? Setting(string name) => Metadata?.Configuration?.GetValueOrDefault(name);
+
+    public LogState Apply(long version, StoredFile source, IReadOnlyList<LogAction> actions)
+    {
+        var files = Files.ToBuilder();
+        var tombstones = Tombstones.ToBuilder();
+        var added = Added;
+
+        // The actions of a commit have no order. A file that is both removed and added stays.
+        foreach (var remove in actions.Select(action => action.Remove).OfType<RemoveAction>())
+        {
+            var path = Uri.UnescapeDataString(remove.Path);
+            var isShortLived = files.Remove(path, out var file) && !remove.DataChange
+                && remove.DeletionTimestamp - file.Add.ModificationTime < Retention.ShortLife.TotalMilliseconds
+                && TablePartitions.StemOf(path) == TablePartitions.StreamStem;
+            if (!isShortLived)
+            {
+                tombstones[path] = remove;
+            }
+        }
+
+        foreach (var add in actions.Select(action => action.Add).OfType<AddAction>())
+        {
+            var path = Uri.UnescapeDataString(add.Path);
+            files[path] = (added++, add);
+            tombstones.Remove(path);
+        }
+
+        return new()
+        {
+            Version = version,
+            Source = source,
+            Protocol = actions.LastOrDefault(action => action.Protocol is not null)?.Protocol ?? Protocol,
+            Metadata = actions.LastOrDefault(action => action.MetaData is not null)?.MetaData ?? Metadata,
+            Files = files.ToImmutable(),
+            Tombstones = tombstones.ToImmutable(),
+            Transactions = Transactions.SetItems(
+                actions.Select(action => action.Txn).OfType<TransactionAction>().Select(txn => KeyValuePair.Create(txn.AppId, txn))),
+            Added = added,
+        };
+    }
+
+    /// <summary>Forgets the oldest operations, and the tombstones from before a time in Unix milliseconds.</summary>
+    public LogState Trim(long expiry) => this with
+    {
+        Tombstones = Tombstones.RemoveRange(Tombstones.Where(entry => entry.Value.DeletionTimestamp < expiry).Select(entry => entry.Key)),
+        Transactions = Transactions.RemoveRange(Transactions.Values
+            .Where(txn => txn.AppId.StartsWith(OperationPrefix, StringComparison.Ordinal))
+            .OrderByDescending(txn => txn.Version).Skip(RememberedOperations).Select(txn => txn.AppId)),
+    };
+
+    /// <summary>The rows of a checkpoint.</summary>
+    public LogAction[] ToActions() =>
+    [
+        new() { Protocol = Protocol },
+        new() { MetaData = Metadata },
+        .. Transactions.Values.Select(txn => new LogAction { Txn = txn }),
+        .. Files.Values.OrderBy(file => file.Order).Select(file => new LogAction { Add = file.Add with { DataChange = false } }),
+        .. Tombstones.Values.Select(remove => new LogAction { Remove = remove with { DataChange = false } }),
+    ];
+}

@@ -1,0 +1,46 @@
+using System.Globalization;
+
+namespace Cluster.Silo.Tables;
+
+/// <summary>How long a table keeps what its newest version does not need. Other engines read the same settings.</summary>
+internal static class Retention
+{
+    public const string FilesSetting = "delta.deletedFileRetentionDuration";
+    public const string LogSetting = "delta.logRetentionDuration";
+
+    /// <summary>Also the age below which a file that is not in the log may belong to a running write.</summary>
+    public static readonly TimeSpan Standard = TimeSpan.FromDays(7);
+
+    /// <summary>Vacuum may delete the files of an older write. The spare day allows for clocks that differ.</summary>
+    public static readonly TimeSpan LongestWrite = Standard - TimeSpan.FromDays(1);
+
+    /// <summary>A stream's file that is merged within this time leaves no tombstone. Vacuum goes by the file's age then.</summary>
+    public static readonly TimeSpan ShortLife = TimeSpan.FromHours(1);
+
+    private static readonly TimeSpan Forever = TimeSpan.FromDays(36_500);
+
+    public static TimeSpan OfFiles(LogState state) => state.Setting(FilesSetting) is { } text ? Parse(text) : Standard;
+
+    public static TimeSpan OfLog(LogState state) => state.Setting(LogSetting) is { } text ? Parse(text) : TimeSpan.FromDays(30);
+
+    /// <summary>Parses a text such as <c>interval 2 weeks</c>. An unknown form keeps everything.</summary>
+    private static TimeSpan Parse(string text)
+    {
+        var words = text.ToLowerInvariant().Split(' ', StringSplitOptions.RemoveEmptyEntries).SkipWhile(word => word == "interval");
+        if (words.ToArray() is not [var number, var unit] || !uint.TryParse(number, CultureInfo.InvariantCulture, out var count))
+        {
+            return Forever;
+        }
+
+        var seconds = unit.TrimEnd('s') switch
+        {
+            "second" => 1,
+            "minute" => TimeSpan.SecondsPerMinute,
+            "hour" => TimeSpan.SecondsPerHour,
+            "day" => TimeSpan.SecondsPerDay,
+            "week" => 7 * TimeSpan.SecondsPerDay,
+            _ => Forever.TotalSeconds,
+        };
+        return TimeSpan.FromSeconds(Math.Min(count * seconds, Forever.TotalSeconds));
+    }
+}

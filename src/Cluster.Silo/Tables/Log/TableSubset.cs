@@ -1,0 +1,114 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Cluster.Formats;
+
+namespace Cluster.Silo.Tables;
+
+/// <summary>The part of Delta Lake that Cluster supports. Everything else is refused by name.</summary>
+internal static partial class TableSubset
+{
+    private const string LocalTimes = "timestampNtz";
+    private const int ReaderWithFeatures = 3;
+    private const int WriterWithFeatures = 7;
+    private static readonly string[] FeaturesOfWriter2 = ["appendOnly", "invariants"];
+    private static readonly string[] ReaderFeatures = [LocalTimes, "vacuumProtocolCheck", "columnMapping"];
+    private static readonly string[] WriterFeatures = [LocalTimes, "vacuumProtocolCheck", .. FeaturesOfWriter2];
+
+    /// <summary>The lowest protocol that has the features of an earlier one, and holds a schema.</summary>
+    public static ProtocolAction ProtocolFor(TableSchema schema, ProtocolAction? earlier)
+    {
+        var hasLocalTimes = schema.Columns.Any(column => $"\"{column.Type}\"".Contains("\"timestamp_ntz\"", StringComparison.Ordinal));
+        return hasLocalTimes
+            ? new(
+                ReaderWithFeatures, WriterWithFeatures, [.. (earlier?.ReaderFeatures ?? []).Union([LocalTimes])],
+                [.. (earlier?.WriterFeatures ?? FeaturesOfWriter2).Union([LocalTimes])])
+            : earlier ?? new(1, 2);
+    }
+
+    /// <summary>The schema of a table that can be read.</summary>
+    public static TableSchema SchemaOf(string location, LogState state)
+    {
+        if (state is not { Protocol: { } protocol, Metadata: { SchemaString: { } text } metadata })
+        {
+            throw new TableException($"The log of the table at {location} has no protocol or no schema. Restore it from a copy.");
+        }
+
+        var unknown = string.Join(", ", (protocol.ReaderFeatures ?? []).Except(ReaderFeatures));
+        var feature = protocol.MinReaderVersion > ReaderWithFeatures ? $"reader version {protocol.MinReaderVersion}"
+            : unknown.Length > 0 ? $"the feature {unknown}"
+            : state.Setting("delta.columnMapping.mode") is not (null or "none") ? "column mapping (columnMapping)"
+            : metadata.Format.Provider != "parquet" ? $"data files in the format {metadata.Format.Provider}"
+            : null;
+        if (feature is not null)
+        {
+            throw Unreadable(location, feature);
+        }
+
+        try
+        {
+            var schema = new TableSchema(TableTypes.FieldsOf(text), []);
+            schema.ThrowIfUnknownType();
+            return schema with
+            {
+                PartitionColumns = Array.ConvertAll(metadata.PartitionColumns ?? [], name =>
+                    schema.Find(name) is { IsNested: false, Type: not "binary" } column
+                        ? column.Name
+                        : throw new TableException($"Its partition column '{name}' is binary, nested or missing, which is not supported.")),
+            };
+        }
+        catch (Exception e) when (e is TableException or JsonException or InvalidOperationException)
+        {
+            throw new TableException($"The schema of the table at {location} cannot be read. {e.Message}", e);
+        }
+    }
+
+    /// <summary>A file's value in a partition column. An empty text means null.</summary>
+    public static string? PartitionValue(string location, TableColumn column, AddAction file)
+    {
+        var text = file.PartitionValues?.FirstOrDefault(entry => entry.Key.Equals(column.Name, StringComparison.OrdinalIgnoreCase)).Value;
+        return string.IsNullOrEmpty(text) ? null
+            : column.Type != "timestamp" || TimeInUtc().IsMatch(text) ? text
+            : throw Unreadable(location, $"partition times without a time zone ({column.Name}={text})");
+    }
+
+    public static void ThrowIfOutside(string location, IEnumerable<LogAction> actions)
+    {
+        foreach (var path in actions.Select(action => action.Add?.Path ?? action.Remove?.Path).OfType<string>())
+        {
+            if (Scheme().IsMatch(path) || Uri.UnescapeDataString(path).Split('/', '\\').Any(part => part is "" or "." or ".."))
+            {
+                throw Unreadable(location, $"absolute paths or files outside its folder ({path})");
+            }
+        }
+    }
+
+    public static void ThrowIfUnwritable(TableSnapshot table)
+    {
+        var protocol = table.State.Protocol!;
+        var unknown = string.Join(", ", (protocol.WriterFeatures ?? []).Except(WriterFeatures));
+        var feature = protocol.MinWriterVersion is > 2 and not WriterWithFeatures ? $"writer version {protocol.MinWriterVersion}"
+            : unknown.Length > 0 ? $"the feature {unknown}"
+            : table.State.Metadata!.SchemaString!.Contains("\"delta.invariants\"", StringComparison.Ordinal) ? "invariants"
+            : table.Schema.Columns.Any(column => column.IsNested && (!column.IsNullable || NotNull().IsMatch(column.Type)))
+                ? "NOT NULL in a nested column"
+            : null;
+        if (feature is not null)
+        {
+            throw new TableException(
+                $"The table at {table.Location} uses {feature}, so Cluster can only read it. Change it with the engine that created it.");
+        }
+    }
+
+    public static TableException Unreadable(string location, string feature) => new(
+        $"The table at {location} uses {feature}, which Cluster does not support. Copy it to a plain table with the engine that wrote it.");
+
+    [GeneratedRegex("^[A-Za-z][A-Za-z0-9+.-]*:")]
+    private static partial Regex Scheme();
+
+    /// <summary>Without a zone, Spark means its session's, which the log lacks. deltalake means UTC, and writes six places.</summary>
+    [GeneratedRegex(@"(Z|\.[0-9]{6})$")]
+    private static partial Regex TimeInUtc();
+
+    [GeneratedRegex("\"(nullable|containsNull|valueContainsNull)\":false")]
+    private static partial Regex NotNull();
+}

@@ -1,0 +1,59 @@
+using System.Linq.Expressions;
+using Cluster.Formats;
+
+namespace Cluster.Silo.Tables;
+
+/// <summary>Compiled code that turns records into the values of a table's columns. It throws for a value that would change.</summary>
+internal sealed class RecordColumns<T>
+{
+    private readonly Func<T, ColumnBuffer[], long> _add;
+    private readonly Func<T, object?[]> _partition;
+    private readonly Lazy<Action<T>> _check;
+    private readonly TableColumn[] _partitionColumns;
+
+    public RecordColumns(TableSchema schema)
+    {
+        Schema = schema;
+        var item = Expression.Parameter(typeof(T));
+        var buffers = Expression.Parameter(typeof(ColumnBuffer[]));
+        var properties = TableRecords.Match(item, schema);
+        var adding = DataFileWriter.BuffersFor(schema).Select(Expression (buffer, i) => Expression.Call(
+            Expression.Convert(Expression.ArrayIndex(buffers, Expression.Constant(i)), buffer.GetType()),
+            nameof(ColumnBuffer<>.Add), null, Value(buffer.Column)));
+        _add = Expression.Lambda<Func<T, ColumnBuffer[], long>>(adding.Aggregate(Expression.Add), item, buffers).Compile();
+        _partitionColumns = [.. schema.PartitionColumns.Select(name => schema.Find(name)!)];
+        var boxed = _partitionColumns.Select(column => Expression.Convert(Value(column), typeof(object)));
+        _partition = Expression.Lambda<Func<T, object?[]>>(Expression.NewArrayInit(typeof(object), boxed), item).Compile();
+        _check = new(() => Expression.Lambda<Action<T>>(Expression.Block(properties.Keys.Select(Value)), item).Compile());
+
+        Expression Value(TableColumn column) => new ValueConversion(column).Of(properties.GetValueOrDefault(column));
+    }
+
+    public TableSchema Schema { get; }
+
+    /// <summary>Adds a row to the buffers of a <see cref="DataFileWriter"/>, and returns the bytes that it takes.</summary>
+    public long Add(T item, ColumnBuffer[] buffers) => _add(NotNull(item), buffers);
+
+    public string?[] PartitionOf(T item)
+    {
+        var values = _partition(NotNull(item));
+        var texts = new string?[values.Length];
+        for (var i = 0; i < values.Length; i++)
+        {
+            texts[i] = TablePartitions.Format(_partitionColumns[i], ColumnBuffer.Widen(values[i]));
+        }
+
+        return texts;
+    }
+
+    /// <summary>Throws what writing the item would throw.</summary>
+    public void Check(T item)
+    {
+        PartitionOf(item);
+        _check.Value(item);
+    }
+
+    private static T NotNull(T item) => item is not null || typeof(T) == typeof(string) || typeof(T).IsValueType
+        ? item
+        : throw new TableException("A record is null, which a table cannot hold. Filter it out.");
+}

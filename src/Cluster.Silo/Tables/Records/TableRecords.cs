@@ -1,0 +1,114 @@
+using System.Linq.Expressions;
+using Cluster.Data.Pipelines;
+using Cluster.Formats;
+
+namespace Cluster.Silo.Tables;
+
+/// <summary>Matches the properties of a record type with the columns of a table.</summary>
+internal static class TableRecords
+{
+    private static readonly Dictionary<Type, string> Types = new()
+    {
+        [typeof(bool)] = "boolean",
+        [typeof(sbyte)] = "byte",
+        [typeof(byte)] = "short",
+        [typeof(short)] = "short",
+        [typeof(ushort)] = "integer",
+        [typeof(int)] = "integer",
+        [typeof(uint)] = "long",
+        [typeof(long)] = "long",
+        [typeof(ulong)] = "decimal(20,0)",
+        [typeof(float)] = "float",
+        [typeof(double)] = "double",
+        [typeof(decimal)] = "decimal(38,6)",
+        [typeof(string)] = "string",
+        [typeof(char)] = "string",
+        [typeof(Guid)] = "string",
+        [typeof(DateOnly)] = "date",
+        [typeof(DateTime)] = "timestamp_ntz",
+        [typeof(DateTimeOffset)] = "timestamp",
+    };
+
+    /// <summary>The schema to write records with: a new one, or that of an existing table if the records fit it.</summary>
+    /// <param name="record">The record type.</param>
+    /// <param name="partitionBy">The partition columns. For an existing table, either none or its own.</param>
+    /// <param name="existing">The schema of the table to append to.</param>
+    public static TableSchema SchemaFor(Type record, IReadOnlyList<string> partitionBy, TableSchema? existing)
+    {
+        var item = Expression.Parameter(record);
+        var columns = existing?.Columns ?? PropertiesOf(item).Select(property => property.Column).ToArray();
+        string[] partitions = [.. partitionBy.Select(name => Find(name, columns)?.Name ?? name)];
+        var schema = existing ?? new(columns, partitions);
+        if (partitions.Length > 0 && !partitions.SequenceEqual(schema.PartitionColumns))
+        {
+            throw new TableException(
+                $"The table is partitioned by ({string.Join(", ", schema.PartitionColumns)}), not by ({string.Join(", ", partitions)}). "
+                + "Leave the partition columns out, or replace the table.");
+        }
+
+        schema.Check();
+        Match(item, schema);
+        return schema;
+    }
+
+    /// <summary>The property for each column that has one.</summary>
+    public static Dictionary<TableColumn, Expression> Match(ParameterExpression item, TableSchema schema)
+    {
+        var matches = new Dictionary<TableColumn, Expression>();
+        foreach (var (own, value) in PropertiesOf(item))
+        {
+            var column = Find(own.Name, schema.Columns) ?? throw Unfit(
+                $"there is no column for {own.Name}. The columns are: {string.Join(", ", schema.Columns.Select(other => other.Name))}.");
+            if (!Fits(own.Type, column.Type) || ColumnBuffer.For(column) is null)
+            {
+                throw Unfit($"{own.Name} is {TypeNames.Of(value.Type)}, but the column '{column.Name}' is {column.SqlType}.");
+            }
+
+            if (!matches.TryAdd(column, value))
+            {
+                throw Unfit($"two properties match the column '{column.Name}'.");
+            }
+        }
+
+        if (schema.Columns.Except(matches.Keys).FirstOrDefault(column => !column.IsNullable || schema.IsPartition(column)) is { } needed)
+        {
+            throw Unfit($"it has no property for the required column '{needed.Name}'.");
+        }
+
+        return matches.Keys.All(schema.IsPartition) ? throw Unfit("it has only partition columns.") : matches;
+
+        TableException Unfit(string reason) =>
+            new($"{TypeNames.Of(item.Type)} does not fit the table: {reason} Change the record, or replace the table.");
+    }
+
+    private static TableColumn? Find(string name, IReadOnlyList<TableColumn> columns) =>
+        columns.ElementAtOrDefault(ColumnNames.IndexOf(name, [.. columns.Select(column => column.Name)]));
+
+    /// <summary>Whether a column holds a property's values exactly, as far as they are within its range.</summary>
+    private static bool Fits(string property, string column) => property == column
+        || (property, column) is ("byte" or "short" or "integer" or "float", "double") or ("timestamp_ntz", "timestamp")
+        || (TableTypes.IsInteger(property) && TableTypes.IsInteger(column))
+        || (TableTypes.AsDecimal(column) is not null && (TableTypes.IsInteger(property) || TableTypes.AsDecimal(property) is not null));
+
+    private static (TableColumn Column, Expression Value)[] PropertiesOf(ParameterExpression item)
+    {
+        try
+        {
+            return CsvLine.IsValue(item.Type)
+                ? [Property("Value", item)]
+                : [.. Columns.Of(item.Type).Select(member => Property(member.Name, Expression.MakeMemberAccess(item, member)))];
+        }
+        catch (CannotTravelException e)
+        {
+            throw new TableException($"A table cannot hold {e.Message}", e);
+        }
+
+        static (TableColumn, Expression) Property(string name, Expression value)
+        {
+            var type = Nullable.GetUnderlyingType(value.Type) ?? value.Type;
+            return Types.TryGetValue(type.IsEnum ? typeof(string) : type, out var stored)
+                ? (new(name, stored), value)
+                : throw new TableException($"{name} is {TypeNames.Of(type)}, which Delta Lake lacks. Select it as a number or a string.");
+        }
+    }
+}

@@ -1,0 +1,79 @@
+using System.Text;
+using Cluster.Formats;
+
+namespace Cluster.Silo.Tables;
+
+/// <summary>The names of tables and views. A change that is repeated with its operation ID has no further effect.</summary>
+internal sealed class TableCatalog(CatalogStorage storage, DeltaTables tables)
+{
+    private const int LongestName = 128;
+
+    /// <exception cref="TableException">The name cannot be that of a table, which is also the name of a folder.</exception>
+    public static void CheckName(string name)
+    {
+        if (string.IsNullOrEmpty(name) || Encoding.UTF8.GetByteCount(name) > LongestName
+            || !name.All(letter => letter == '_' || char.IsLetterOrDigit(letter)))
+        {
+            throw new TableException($"'{name}' cannot name a table or a view. Use letters, digits and _, at most {LongestName} bytes.");
+        }
+    }
+
+    public static TableException Exists(CatalogEntry entry) =>
+        new($"The {KindOf(entry)} {entry.Name} already exists. Drop it first, or choose another name.");
+
+    public async Task<IReadOnlyList<CatalogEntry>> ListAsync(CancellationToken cancellationToken) =>
+        (await storage.ReadAsync(cancellationToken)).Entries;
+
+    public async Task<CatalogEntry?> FindAsync(string name, CancellationToken cancellationToken) =>
+        (await storage.ReadAsync(cancellationToken)).Find(name);
+
+    /// <summary>Reads a version of a table, or the newest.</summary>
+    public async Task<TableSnapshot> ReadAsync(string name, long? version, CancellationToken cancellationToken)
+    {
+        var entry = await FindAsync(name, cancellationToken)
+            ?? throw new TableException($"There is no table {name}. SHOW TABLES lists the tables.");
+        return await tables.ReadAsync(
+            entry.Location ?? throw new TableException($"{entry.Name} is a view, not a table. Only a query can read it."),
+            version, cancellationToken);
+    }
+
+    public Task CreateViewAsync(CatalogEntry view, bool replace, string operationId, CancellationToken cancellationToken) =>
+        CreateAsync(view, replace, operationId, cancellationToken);
+
+    /// <summary>Names a table that exists in a store.</summary>
+    public async Task AttachAsync(string name, string location, bool replace, string operationId, CancellationToken cancellationToken)
+    {
+        var table = await tables.ReadAsync(location, null, cancellationToken);
+        await CreateAsync(new(name, table.Location, null, IsManaged: false), replace, operationId, cancellationToken);
+    }
+
+    /// <summary>Removes a name, and deletes the files of a managed table. Returns false if the name did not exist.</summary>
+    public async Task<bool> DropAsync(string name, bool isView, string operationId, CancellationToken cancellationToken)
+    {
+        var dropped = await storage.ChangeAsync(
+            name, operationId,
+            entry => entry is null || isView == (entry.Location is null)
+                ? null
+                : throw new TableException($"{entry.Name} is a {KindOf(entry)}. Use DROP {KindOf(entry).ToUpperInvariant()}."),
+            cancellationToken);
+        if (dropped.Retired is { } location)
+        {
+            var folder = await TableFolder.ListAsync(tables.LogOf(location), cancellationToken);
+            await folder.DeleteAsync([.. folder.LogFiles, .. folder.DataFiles], cancellationToken);
+        }
+
+        return dropped.Existed;
+    }
+
+    private static string KindOf(CatalogEntry entry) => entry.Location is null ? "view" : "table";
+
+    /// <summary>Never replaces a managed table, whose files would be left without a name.</summary>
+    private async Task CreateAsync(CatalogEntry entry, bool replace, string operationId, CancellationToken cancellationToken)
+    {
+        CheckName(entry.Name);
+        await storage.ChangeAsync(
+            entry.Name, operationId,
+            before => before is null || (replace && !before.IsManaged && KindOf(before) == KindOf(entry)) ? entry : throw Exists(before),
+            cancellationToken);
+    }
+}

@@ -1,0 +1,131 @@
+using Cluster.Formats;
+using Cluster.Silo.Stores;
+
+namespace Cluster.Silo.Tables;
+
+/// <summary>Copies the rows of files of one partition to fewer files, and uploads those.</summary>
+internal delegate Task<IReadOnlyList<TableFile>> FileRewrite(
+    TableSnapshot table, IReadOnlyList<TableFile> files, CancellationToken cancellationToken);
+
+/// <summary>Compaction and vacuum. Both can run beside writers, and neither changes the rows of the newest version.</summary>
+internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables, TimeProvider time)
+{
+    private const long SmallBytes = 32 << 20;
+    private const long BytesAGroup = 128 << 20;
+    private const int FilesAGroup = 1000;
+
+    /// <summary>Deletes the files that no version within the retention needs, and expired commits.</summary>
+    /// <param name="name">The table.</param>
+    /// <param name="retention">How long removed files are kept. The default and the most is the table's setting, or 7 days.</param>
+    /// <param name="cancellationToken">Stops deleting.</param>
+    public async Task<(int Files, long Bytes)> VacuumAsync(string name, TimeSpan? retention, CancellationToken cancellationToken)
+    {
+        var now = time.GetUtcNow();
+        var log = (await ReadWritableAsync(name, cancellationToken)).Log;
+
+        // The listing comes first, so that the state knows every listed file that was committed by then.
+        var folder = await TableFolder.ListAsync(log, cancellationToken);
+        var state = (await tables.ReadAsync(log.Location, null, cancellationToken)).State;
+        var longest = Retention.OfFiles(state);
+        if (retention < TimeSpan.Zero || retention > longest)
+        {
+            throw new TableException(
+                $"The table {name} remembers removed files for {longest.TotalHours:0} hours ({Retention.FilesSetting}). "
+                + "Give a retention between 0 and that.");
+        }
+
+        var removedBy = (now - (retention ?? longest)).ToUnixTimeMilliseconds();
+        var writtenBy = now - AtLeastStandard(longest) - Retention.ShortLife;
+        var unused = folder.DataFiles.Where(IsExpired).ToList();
+        await folder.DeleteAsync(unused, cancellationToken);
+        foreach (var file in log.ExpiredAmong(folder.LogFiles, now - AtLeastStandard(Retention.OfLog(state))))
+        {
+            await log.Store.DeleteAsync(file.Key, cancellationToken);
+            unused.Add(file);
+        }
+
+        return (unused.Count, unused.Sum(file => file.Length));
+
+        bool IsExpired(StoredFile file) => state.Tombstones.GetValueOrDefault(folder.PathOf(file))?.DeletionTimestamp is { } removed
+            ? removed <= removedBy
+            : !state.Files.ContainsKey(folder.PathOf(file)) && file.Modified < writtenBy;
+
+        static TimeSpan AtLeastStandard(TimeSpan span) => span > Retention.Standard ? span : Retention.Standard;
+    }
+
+    /// <summary>Merges the small files of each partition, in one commit.</summary>
+    public async Task<(int Removed, int Added)> CompactAsync(string name, FileRewrite rewrite, CancellationToken cancellationToken)
+    {
+        var table = await ReadWritableAsync(name, cancellationToken);
+        var groups = table.Files.Where(file => file.Length < SmallBytes)
+            .GroupBy(file => TablePartitions.KeyOf(file.PartitionValues.Values)).SelectMany(Pack).Where(group => group.Count > 1).ToList();
+        var merged = await MergeAsync(table, groups, rewrite, cancellationToken);
+        return groups.Count == 0 || merged.Removed > 0
+            ? merged
+            : throw new TableException($"Another writer merged or removed the small files of {name} meanwhile. Run the compaction again.");
+    }
+
+    /// <summary>Rewrites groups of files, and commits those of which no other writer has removed a file meanwhile.</summary>
+    public async Task<(int Removed, int Added)> MergeAsync(
+        TableSnapshot table, IEnumerable<IReadOnlyList<TableFile>> groups, FileRewrite rewrite, CancellationToken cancellationToken)
+    {
+        var began = time.GetUtcNow();
+        var merges = new List<(IReadOnlyList<TableFile> Old, IReadOnlyList<TableFile> New)>();
+        foreach (var group in groups)
+        {
+            var written = await rewrite(table, group, cancellationToken);
+            if (group.All(file => file.Rows is not null) && group.Sum(file => file.Rows) != written.Sum(file => file.Rows))
+            {
+                throw new TableException(
+                    $"{table.Location}/{group[0].Path} or a file beside it has other rows than the log says. Nothing was compacted.");
+            }
+
+            merges.Add((group, written));
+        }
+
+        await tables.CommitAsync(table.Log, Plan, cancellationToken);
+        return (merges.Sum(merge => merge.Old.Count), merges.Sum(merge => merge.New.Count));
+
+        LogAction[]? Plan(TableSnapshot? newest)
+        {
+            var now = time.GetUtcNow();
+            merges.RemoveAll(merge => newest is null || !newest.Schema.IsSameAs(table.Schema) || now - began > Retention.LongestWrite
+                || !merge.Old.All(file => newest.State.Files.ContainsKey(file.Path)));
+            return merges.Count == 0 ? null :
+            [
+                LogAction.Describing("OPTIMIZE", 0, now),
+                .. merges.SelectMany(merge => merge.Old)
+                    .Select(file => LogAction.Removing(newest!.State.Files[file.Path].Add, changesData: false, now)),
+                .. merges.SelectMany(merge => merge.New).Select(file => LogAction.Adding(file, changesData: false, now)),
+            ];
+        }
+    }
+
+    private static IEnumerable<List<TableFile>> Pack(IEnumerable<TableFile> files)
+    {
+        var group = new List<TableFile>();
+        var bytes = 0L;
+        foreach (var file in files)
+        {
+            if (group.Count == FilesAGroup || bytes + file.Length > BytesAGroup)
+            {
+                yield return group;
+                group = [];
+                bytes = 0;
+            }
+
+            group.Add(file);
+            bytes += file.Length;
+        }
+
+        yield return group;
+    }
+
+    private async Task<TableSnapshot> ReadWritableAsync(string name, CancellationToken cancellationToken)
+    {
+        var table = await catalog.ReadAsync(name, null, cancellationToken);
+        TableSubset.ThrowIfUnwritable(table);
+        await table.Store.CheckWritableAsync(cancellationToken);
+        return table;
+    }
+}

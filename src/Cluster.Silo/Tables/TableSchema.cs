@@ -1,0 +1,68 @@
+using System.Text.Json.Serialization;
+using Cluster.Formats;
+
+namespace Cluster.Silo.Tables;
+
+/// <summary>A column of a table.</summary>
+/// <param name="Name">Unique within the table, ignoring case.</param>
+/// <param name="Type">Delta Lake's name of a primitive type, or its JSON for an array, a map or a struct.</param>
+/// <param name="IsNullable">Whether a value may be null.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Tables.TableColumn")]
+internal sealed record TableColumn(string Name, string Type, bool IsNullable = true)
+{
+    /// <summary>The type as DuckDB names it.</summary>
+    [JsonIgnore]
+    public string SqlType => TableTypes.ToSql(Type, Name);
+
+    [JsonIgnore]
+    public bool IsNested => Type.StartsWith('{');
+}
+
+/// <summary>The columns of a table. They include the partition columns, which the data files lack.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Tables.TableSchema")]
+internal sealed record TableSchema(IReadOnlyList<TableColumn> Columns, IReadOnlyList<string> PartitionColumns)
+{
+    public TableColumn? Find(string name) => Columns.FirstOrDefault(column => column.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+
+    public bool IsPartition(TableColumn column) => PartitionColumns.Contains(column.Name, StringComparer.OrdinalIgnoreCase);
+
+    public bool IsSameAs(TableSchema other) =>
+        Columns.SequenceEqual(other.Columns) && PartitionColumns.SequenceEqual(other.PartitionColumns, StringComparer.OrdinalIgnoreCase);
+
+    /// <exception cref="TableException">A table with these columns cannot be written.</exception>
+    public void Check()
+    {
+        if ((Repeated(Columns.Select(column => column.Name)) ?? Repeated(PartitionColumns)) is { } repeated)
+        {
+            throw new TableException($"The column '{repeated}' is named twice. Names ignore case: rename or remove one.");
+        }
+
+        ThrowIfUnknownType();
+        foreach (var name in PartitionColumns)
+        {
+            var column = Find(name) ?? throw new TableException(
+                $"There is no column '{name}' to partition by. The columns are: {string.Join(", ", Columns.Select(other => other.Name))}.");
+            if (column.IsNested || column.Type is "binary" or "float" or "double")
+            {
+                throw new TableException(
+                    $"A table cannot be partitioned by '{name}', which is {column.SqlType}. Use a string, an integer or a date.");
+            }
+        }
+
+        if (Columns.Count == PartitionColumns.Count)
+        {
+            throw new TableException("A table needs a column that is not a partition column. Add one, or partition by fewer.");
+        }
+    }
+
+    public void ThrowIfUnknownType()
+    {
+        foreach (var column in Columns)
+        {
+            _ = column.SqlType;
+        }
+    }
+
+    private static string? Repeated(IEnumerable<string> names) =>
+        names.GroupBy(name => name, StringComparer.OrdinalIgnoreCase).FirstOrDefault(same => same.Count() > 1)?.Key;
+}

@@ -1,0 +1,61 @@
+using Cluster.Formats;
+using Cluster.Silo.Stores;
+
+namespace Cluster.Silo.Tables;
+
+/// <summary>One version of a table. It never changes.</summary>
+internal sealed class TableSnapshot(DeltaLog log, LogState state)
+{
+    /// <summary>Listing this many keys costs about as much as looking up one.</summary>
+    private const int KeysALookup = 10;
+
+    public DeltaLog Log { get; } = log;
+
+    public LogState State { get; } = state;
+
+    public TableSchema Schema { get; } = TableSubset.SchemaOf(log.Location, state);
+
+    public string Location => Log.Location;
+
+    public FileStore Store => Log.Store;
+
+    public long Version => State.Version;
+
+    /// <summary>The data files, in the order of the log.</summary>
+    public IReadOnlyList<TableFile> Files =>
+        field ??= State.Files.OrderBy(file => file.Value.Order).Select(file => FileOf(file.Key, file.Value.Add)).ToArray();
+
+    /// <summary>The number of rows, if all files have statistics.</summary>
+    public long? Rows => Files.Aggregate((long?)0, (rows, file) => rows + file.Rows);
+
+    public string KeyOf(TableFile file) => Log.Root + file.Path;
+
+    /// <summary>The version that an application last recorded in the table, or null.</summary>
+    public long? ProgressOf(string application) => State.Transactions.GetValueOrDefault(application)?.Version;
+
+    /// <summary>Finds files in the store, in the given order.</summary>
+    /// <exception cref="TableException">A file is gone.</exception>
+    public async Task<IReadOnlyList<StoredFile>> LocateAsync(IReadOnlyList<TableFile> files, CancellationToken cancellationToken)
+    {
+        var isListingCheaper = files.Count > DeltaLog.Parallelism
+            && (2 * Version) + State.Files.Count + State.Tombstones.Count < (long)files.Count * KeysALookup;
+        var listed = (isListingCheaper ? await Store.ListAsync(Log.Root, cancellationToken) : []).ToDictionary(file => file.Key);
+        var found = new List<StoredFile>();
+        foreach (var keys in files.Select(KeyOf).Chunk(DeltaLog.Parallelism))
+        {
+            found.AddRange(await Task.WhenAll(keys.Select(FindAsync)));
+        }
+
+        return found;
+
+        async Task<StoredFile> FindAsync(string key) =>
+            listed.GetValueOrDefault(key) ?? await Store.FindAsync(key, cancellationToken) ?? throw new TableException(
+                $"Version {Version} of the table needs the file {Store.PathOf(key)}, which is gone. "
+                + "Vacuum deletes the files of old versions: read a later version, or restore the file.");
+    }
+
+    private TableFile FileOf(string path, AddAction add) => new(
+        path, add.Size,
+        Schema.PartitionColumns.ToDictionary(name => name, name => TableSubset.PartitionValue(Location, Schema.Find(name)!, add)),
+        add.Stats);
+}

@@ -1,0 +1,73 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Cluster.Formats;
+
+namespace Cluster.Silo.Tables;
+
+/// <summary>Builds and reads the types of <see cref="TableColumn"/>. A table's schema is a struct type.</summary>
+internal static partial class TableTypes
+{
+    public static string Array(string element) =>
+        new JsonObject { ["type"] = "array", ["elementType"] = NodeOf(element), ["containsNull"] = true }.ToJsonString();
+
+    public static string Map(string key, string value) =>
+        new JsonObject { ["type"] = "map", ["keyType"] = NodeOf(key), ["valueType"] = NodeOf(value), ["valueContainsNull"] = true }
+            .ToJsonString();
+
+    public static string Struct(IEnumerable<TableColumn> columns)
+    {
+        var fields = columns.Select(column => new JsonObject
+        {
+            ["name"] = column.Name,
+            ["type"] = NodeOf(column.Type),
+            ["nullable"] = column.IsNullable,
+            ["metadata"] = new JsonObject(),
+        });
+        return new JsonObject { ["type"] = "struct", ["fields"] = new JsonArray([.. fields]) }.ToJsonString();
+    }
+
+    /// <summary>The fields of a struct type.</summary>
+    public static TableColumn[] FieldsOf(string type) => JsonNode.Parse(type) is JsonObject root && root["fields"] is JsonArray fields
+        ? [.. fields.Select(field => new TableColumn($"{field?["name"]}", TextOf(field?["type"]), $"{field?["nullable"]}" != "false"))]
+        : throw new TableException("A struct in the schema has no fields.");
+
+    public static (int Precision, int Scale)? AsDecimal(string type) => DecimalType().Match(type) is { Success: true, Groups: var parts }
+        ? (int.Parse(parts[1].ValueSpan, CultureInfo.InvariantCulture), int.Parse(parts[2].ValueSpan, CultureInfo.InvariantCulture))
+        : null;
+
+    public static bool IsInteger(string type) => type is "byte" or "short" or "integer" or "long";
+
+    /// <exception cref="TableException">The type is not supported.</exception>
+    public static string ToSql(string type, string column)
+    {
+        var nested = NodeOf(type) as JsonObject;
+        return (nested is null ? type : $"{nested["type"]}") switch
+        {
+            "boolean" or "integer" or "float" or "double" or "date" when nested is null => type.ToUpperInvariant(),
+            "byte" => "TINYINT",
+            "short" => "SMALLINT",
+            "long" => "BIGINT",
+            "string" => "VARCHAR",
+            "binary" => "BLOB",
+            "timestamp" => "TIMESTAMP WITH TIME ZONE",
+            "timestamp_ntz" => "TIMESTAMP",
+            "array" => $"{Part("elementType")}[]",
+            "map" => $"MAP({Part("keyType")}, {Part("valueType")})",
+            "struct" => $"STRUCT({string.Join(", ", FieldsOf(type).Select(Field))})",
+            _ when AsDecimal(type) is var (precision, scale) => $"DECIMAL({precision},{scale})",
+            var other => throw new TableException($"The column '{column}' has the type '{other}', which Cluster does not support."),
+        };
+
+        string Part(string name) => ToSql(TextOf(nested?[name]), column);
+
+        string Field(TableColumn field) => $"\"{field.Name.Replace("\"", "\"\"", StringComparison.Ordinal)}\" {ToSql(field.Type, column)}";
+    }
+
+    private static JsonNode NodeOf(string type) => type.StartsWith('{') ? JsonNode.Parse(type)! : JsonValue.Create(type);
+
+    private static string TextOf(JsonNode? type) => type is JsonObject ? type.ToJsonString() : $"{type}";
+
+    [GeneratedRegex(@"^decimal\( *([0-9]{1,2}) *, *([0-9]{1,2}) *\)$")]
+    private static partial Regex DecimalType();
+}
