@@ -7,18 +7,18 @@ internal static class InputPaths
 {
     private static readonly char[] GlobCharacters = ['*', '?'];
 
-    /// <summary>Makes each path absolute.</summary>
+    /// <summary>Makes each local path absolute. The silos check store paths.</summary>
     /// <exception cref="CommandFailedException">A path names nothing (exit code 2).</exception>
     public static IReadOnlyList<string> Resolve(IEnumerable<string> paths, Terminal terminal) =>
-        [.. paths.Select(path => Resolve(path, terminal))];
+        [.. paths.Select(path => StorePaths.IsStorePath(path) ? path : Resolve(path, terminal))];
 
     /// <summary>The result file's path, made absolute.</summary>
     /// <exception cref="CommandFailedException">Its folder does not exist, or it is a folder itself (exit code 2).</exception>
     public static string? ResolveOutput(string? path, Terminal terminal)
     {
-        if (path is null)
+        if (path is null || StorePaths.IsStorePath(path))
         {
-            return null;
+            return path;
         }
 
         var full = terminal.FullPath(path);

@@ -12,7 +12,7 @@ internal sealed class JobArguments
     private readonly Argument<string[]> _paths = new("PATH")
     {
         Description = "Files, folders (read recursively) and quoted globs (*, ?, **). "
-            + "The paths must refer to the same files on every silo.",
+            + "Use store:// paths, or paths that refer to the same files on every silo.",
         Arity = ArgumentArity.OneOrMore,
     };
 

@@ -11,7 +11,7 @@ internal sealed class PublishCommand : CliCommand
 
     private readonly Argument<string> _file = new("FILE")
     {
-        Description = "An ONNX file on this machine, written by 'cluster learning fit --save' "
+        Description = "An ONNX file on this machine or in a store, written by 'cluster learning fit --save' "
             + "or exported from a library such as scikit-learn, PyTorch or TensorFlow.",
     };
 

@@ -10,7 +10,7 @@ internal sealed class TableArguments
     private readonly Argument<string[]> _paths = new("PATH")
     {
         Description = "CSV, Parquet, JSON or Excel files with the same columns, folders and quoted globs (*, ?, **). "
-            + "The paths must refer to the same files on every silo.",
+            + "Use store:// paths, or paths that refer to the same files on every silo.",
         Arity = ArgumentArity.OneOrMore,
     };
 

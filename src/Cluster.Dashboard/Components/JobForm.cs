@@ -48,14 +48,14 @@ internal sealed class JobForm
     public string? PathProblem => PathList switch
     {
         [] => "Name at least one file, folder or glob.",
-        var paths => paths.FirstOrDefault(path => !Path.IsPathFullyQualified(path)) is { } relative
+        var paths => paths.FirstOrDefault(path => !Path.IsPathFullyQualified(path) && !StorePaths.IsStorePath(path)) is { } relative
             ? $"'{relative}' is relative, and silos may run in another folder. "
                 + $"Give the whole path, such as /data/{relative.TrimStart('.', '/', '\\')}."
             : null,
     };
 
     /// <summary>What is wrong with the result file's path, or null.</summary>
-    public string? OutputProblem => OutputPath is { } output && !Path.IsPathFullyQualified(output)
+    public string? OutputProblem => OutputPath is { } output && !Path.IsPathFullyQualified(output) && !StorePaths.IsStorePath(output)
         ? $"'{output}' is relative. Give the whole path, such as /data/{output.TrimStart('.', '/', '\\')}."
         : null;
 

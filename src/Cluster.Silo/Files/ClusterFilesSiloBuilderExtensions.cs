@@ -1,5 +1,6 @@
 using Cluster.Silo;
 using Cluster.Silo.Files;
+using Cluster.Silo.Security;
 using Cluster.Silo.Tables;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -45,6 +46,7 @@ public static class ClusterFilesSiloBuilderExtensions
             .ValidateOnStart();
         builder.Services.AddSingleton(services => new FileGuard(
             services.GetRequiredService<IOptions<ClusterFilesOptions>>().Value, ProtectedPaths.Of(services, builder.Configuration)));
+        builder.Services.AddSingleton(services => new WriteRules(services.GetService<AccessRules>()));
         builder.AddStores();
         builder.Services.AddTables();
         return builder;

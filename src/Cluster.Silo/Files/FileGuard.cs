@@ -4,7 +4,7 @@ namespace Cluster.Silo.Files;
 
 /// <summary>
 /// Enforces <see cref="ClusterFilesOptions"/>. Every kind of work calls it before it opens a path that a user named.
-/// Paths that are not absolute pass, since no work accepts them.
+/// Store paths pass, since the options limit only local files. So do relative paths, which no work accepts.
 /// </summary>
 internal sealed class FileGuard(ClusterFilesOptions options, IReadOnlyList<string> protectedPaths)
 {
@@ -22,7 +22,7 @@ internal sealed class FileGuard(ClusterFilesOptions options, IReadOnlyList<strin
     public void CheckInputs(IReadOnlyCollection<string> paths, CancellationToken cancellationToken)
     {
         CheckRead(paths);
-        CheckRead(InputListing.List(paths, cancellationToken).Select(file => file.Path));
+        CheckRead(InputListing.List(paths.Where(Path.IsPathFullyQualified), cancellationToken).Select(file => file.Path));
     }
 
     /// <summary>Checks paths as they are, without listing what they match.</summary>

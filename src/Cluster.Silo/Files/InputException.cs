@@ -1,7 +1,8 @@
 namespace Cluster.Silo.Files;
 
 /// <summary>
-/// An input is missing, unreadable, or not what it was when the job was planned. The message names the path. Never worth a retry.
+/// An input is missing, unreadable, or not what it was when the job was planned. The message names the path.
+/// Worth a retry only if <see cref="StoreInputs.IsTransient"/> says so.
 /// </summary>
 internal sealed class InputException(string message, Exception? innerException = null) : Exception(message, innerException);
 

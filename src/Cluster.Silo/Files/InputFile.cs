@@ -1,10 +1,12 @@
 using System.IO.Hashing;
 using System.Text;
+using System.Text.Json.Serialization;
+using Cluster.Silo.Stores;
 
 namespace Cluster.Silo.Files;
 
 /// <summary>A file as it was when the job was planned. What it had then is read; what is appended later is not.</summary>
-/// <param name="Path">Absolute.</param>
+/// <param name="Path">An absolute path, or one that begins with <c>store://</c>.</param>
 /// <param name="Length">In bytes.</param>
 /// <param name="ModifiedTicks">
 /// The time of its last change, in UTC ticks; negative when the file must be decoded. Silos of version 0.1 cannot decode: they find another
@@ -32,6 +34,17 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
     /// <summary>Whether it is read as Parquet, not as text. A range of it owns the row groups that begin there.</summary>
     [Id(6)]
     public bool IsParquet { get; init; }
+
+    /// <summary>The version of a file in a store; null for a local file. Older silos find no file at a store path, and fail.</summary>
+    [Id(7)]
+    public string? Version { get; init; }
+
+    /// <summary>Opens a file in a store. It is not sent or stored: each silo sets its own with <see cref="ReadWith"/>.</summary>
+    [JsonIgnore]
+    [field: NonSerialized]
+    public IStoreInputs? Reader { get; init; }
+
+    public InputFile ReadWith(IStoreInputs stores) => Version is null ? this : this with { Reader = stores };
 
     public bool IsReadBy(int source) => Sources is not { } sources || (sources & (1u << source)) != 0;
 
@@ -105,6 +118,16 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
     /// </summary>
     public void ThrowIfChanged()
     {
+        if (Reader is { } stores)
+        {
+            if (Guard(() => stores.Find(Path))?.Version != Version)
+            {
+                throw Unreadable(Path, new StoredFileChangedException(Path));
+            }
+
+            return;
+        }
+
         var now = Of(Path);
         if (now.Length < Length || (now.Length > Length && !StillBegins()))
         {
@@ -122,14 +145,28 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
 
     /// <summary>Opens the file for reading at any place.</summary>
     /// <exception cref="InputException">The file has changed or cannot be opened.</exception>
-    public FileStream Open()
+    public Stream Open()
     {
         ThrowIfChanged();
+        return new BufferedStream(OpenUnbuffered());
+    }
+
+    /// <summary>Opens the file for large reads, without <see cref="ThrowIfChanged"/>.</summary>
+    /// <exception cref="InputException">The file cannot be opened.</exception>
+    public Stream OpenUnbuffered() => Guard(() => Reader?.Open(this)
+        ?? new FileStream(Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 0, FileOptions.SequentialScan));
+
+    /// <summary>Fills a buffer from an offset, and returns the number of bytes. It reads less only at the end of the file.</summary>
+    /// <exception cref="InputException">The file cannot be read.</exception>
+    public int ReadAt(Span<byte> buffer, long offset)
+    {
         try
         {
-            return new FileStream(Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            using var file = OpenUnbuffered();
+            file.Position = offset;
+            return file.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (IOException e)
         {
             throw Unreadable(Path, e);
         }
@@ -138,20 +175,23 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
     /// <summary>Reads the first and the last bytes of what the file had when it was planned, and returns their hash.</summary>
     private long Sample(Span<byte> sample, out Span<byte> head)
     {
-        using var file = File.OpenHandle(Path);
-        head = sample[..RandomAccess.Read(file, sample[..(int)Math.Min(Length, SampleBytes)], 0)];
-        var tail = Length <= SampleBytes
+        head = sample[..ReadAt(sample[..(int)Math.Min(Length, SampleBytes)], 0)];
+
+        // A file in a store cannot grow, so its end is not worth a request.
+        var tail = Length <= SampleBytes || Version is not null
             ? 0
-            : RandomAccess.Read(file, sample.Slice(head.Length, (int)Math.Min(Length - SampleBytes, SampleBytes)), Math.Max(
-                SampleBytes, Length - SampleBytes));
+            : ReadAt(
+                sample.Slice(head.Length, (int)Math.Min(Length - SampleBytes, SampleBytes)), Math.Max(SampleBytes, Length - SampleBytes));
         return (long)XxHash3.HashToUInt64(sample[..(head.Length + tail)]);
     }
 
-    private bool StillBegins()
+    private bool StillBegins() => Fingerprint is { } planned && Sample(stackalloc byte[2 * SampleBytes], out _) == planned;
+
+    private T Guard<T>(Func<T> act)
     {
         try
         {
-            return Fingerprint is { } planned && Sample(stackalloc byte[2 * SampleBytes], out _) == planned;
+            return act();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -161,6 +201,7 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
 
     public static InputException Unreadable(string path, Exception e) => e switch
     {
+        StoreException => new InputException(e.Message, e),
         FileNotFoundException or DirectoryNotFoundException => new InputException($"The input file {path} does not exist any more.", e),
         UnauthorizedAccessException =>
             new InputException($"The input file {path} cannot be read: the silo lacks the permission, or it is not a file.", e),

@@ -1,5 +1,6 @@
 using System.IO.Enumeration;
 using Cluster.Formats;
+using Cluster.Silo.Stores;
 
 namespace Cluster.Silo.Files;
 
@@ -13,16 +14,47 @@ internal static class InputListing
 {
     private static readonly EnumerationOptions Everything = new() { AttributesToSkip = 0, IgnoreInaccessible = false };
 
+    /// <summary>Lists local files.</summary>
     /// <exception cref="InputException">A path matches nothing, or cannot be read.</exception>
     public static IReadOnlyList<InputFile> List(IEnumerable<string> paths, CancellationToken cancellationToken = default) =>
-        List(paths, isTable: false, cancellationToken);
+        ListLocal(paths, isTable: false, cancellationToken);
+
+    /// <summary>Lists local files and files in stores.</summary>
+    /// <exception cref="InputException">A path matches nothing, or cannot be read.</exception>
+    public static IReadOnlyList<InputFile> List(IReadOnlyList<string> paths, StoreInputs stores, CancellationToken cancellationToken) =>
+        List(paths, stores, isTable: false, cancellationToken);
 
     /// <summary>Lists the files of a table: without those that are no data by the rules of <see cref="DataFiles"/>.</summary>
     /// <exception cref="InputException">A path matches no data, or cannot be read.</exception>
-    public static IReadOnlyList<InputFile> ListTable(IEnumerable<string> paths, CancellationToken cancellationToken = default) =>
-        List(paths, isTable: true, cancellationToken);
+    public static IReadOnlyList<InputFile> ListTable(
+        IReadOnlyList<string> paths, StoreInputs stores, CancellationToken cancellationToken) =>
+        List(paths, stores, isTable: true, cancellationToken);
 
-    private static IReadOnlyList<InputFile> List(IEnumerable<string> paths, bool isTable, CancellationToken cancellationToken)
+    private static IReadOnlyList<InputFile> List(
+        IReadOnlyList<string> paths, StoreInputs stores, bool isTable, CancellationToken cancellationToken) =>
+    [
+        .. ListLocal(paths.Where(path => !StorePaths.IsStorePath(path)), isTable, cancellationToken),
+        .. paths.Where(StorePaths.IsStorePath).SelectMany(path => ListStored(path, stores, isTable))
+            .DistinctBy(file => file.Path).OrderBy(file => file.Path, StringComparer.Ordinal),
+    ];
+
+    private static List<InputFile> ListStored(string path, StoreInputs stores, bool isTable)
+    {
+        try
+        {
+            var (all, given) = (stores.Match(path), stores.Normalize(path));
+            var files = all.Where(file => !isTable || DataFiles.IsData(given, file.Path)).ToList();
+            return files.Count > 0 ? files
+                : all.Count > 0 ? throw NoData(path)
+                : throw new InputException($"No file matches {path}. 'cluster files ls' lists a store.");
+        }
+        catch (StoreException e)
+        {
+            throw new InputException(e.Message, e);
+        }
+    }
+
+    private static IReadOnlyList<InputFile> ListLocal(IEnumerable<string> paths, bool isTable, CancellationToken cancellationToken)
     {
         var files = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var path in paths)
@@ -53,7 +85,7 @@ internal static class InputListing
         return [.. listed.Values.OrderBy(file => file.Path, StringComparer.Ordinal)];
     }
 
-    /// <summary>Sees to it that each path matches something, and looks no further than that.</summary>
+    /// <summary>Sees to it that each local path matches something, and looks no further than that.</summary>
     /// <exception cref="InputException">A path matches nothing, or cannot be read.</exception>
     public static void Check(IEnumerable<string> paths, CancellationToken cancellationToken = default)
     {
@@ -77,10 +109,11 @@ internal static class InputListing
     private static List<string> TableFiles(string path, CancellationToken cancellationToken)
     {
         var files = Files(path, cancellationToken).Where(file => DataFiles.IsData(Path.GetFullPath(path), file)).ToList();
-        return files.Count > 0
-            ? files
-            : throw new InputException($"{path} has no data: {DataFiles.LeftOut} are left out. Name a file to read it anyway.");
+        return files.Count > 0 ? files : throw NoData(path);
     }
+
+    private static InputException NoData(string path) =>
+        new($"{path} has no data: {DataFiles.LeftOut} are left out. Name a file to read it anyway.");
 
     /// <summary>The files that a path means, looked for as they are asked for.</summary>
     /// <exception cref="InputException">There are none.</exception>

@@ -1,5 +1,4 @@
 using System.Buffers;
-using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Silo.Files;
 
@@ -15,7 +14,7 @@ internal sealed class RangeStream : ReadStream
     private readonly long _start;
     private readonly long _end;
     private readonly long _markBytes;
-    private readonly SafeFileHandle _handle;
+    private readonly Stream _bytes;
     private long _position = -1;
     private bool _done;
 
@@ -28,14 +27,7 @@ internal sealed class RangeStream : ReadStream
         _markBytes = format.IsCompressed ? 0 : format.MarkBytes;
         _start = Align(range.Start);
         _end = Align(range.End);
-        try
-        {
-            _handle = File.OpenHandle(_file.Path, options: FileOptions.SequentialScan);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw InputFile.Unreadable(_file.Path, e);
-        }
+        _bytes = _file.OpenUnbuffered();
     }
 
     /// <summary>The place in the file up to which was read.</summary>
@@ -94,7 +86,7 @@ internal sealed class RangeStream : ReadStream
     {
         if (disposing)
         {
-            _handle.Dispose();
+            _bytes.Dispose();
         }
 
         base.Dispose(disposing);
@@ -174,7 +166,8 @@ internal sealed class RangeStream : ReadStream
             int read;
             try
             {
-                read = RandomAccess.Read(_handle, buffer[filled..], offset + filled);
+                _bytes.Position = offset + filled;
+                read = _bytes.Read(buffer[filled..]);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {

@@ -167,7 +167,6 @@ internal static class AccessServices
     /// </summary>
     public static void AddAccessRules(this ISiloBuilder silo, bool hasTls)
     {
-        silo.Services.AddSingleton(services => new WriteRules(services.GetService<AccessRules>()));
         if (!silo.Configuration.GetSection(AccessRules.SectionName).GetChildren().Any())
         {
             return;

@@ -1,3 +1,4 @@
+using Cluster.Silo.Stores;
 using Cluster.Silo.Streams.Inputs;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Streams;
@@ -42,8 +43,11 @@ internal static class StreamConnectors
     };
 
     /// <summary>Makes the source that a description stands for.</summary>
-    public static IStreamSource<T> Create<T>(StreamSource<T> source, IServiceProvider services) =>
-        (IStreamSource<T>)ActivatorUtilities.CreateInstance(services, Implementation(Sources, source.GetType(), services), source);
+    public static IStreamSource<T> Create<T>(StreamSource<T> source, IServiceProvider services)
+    {
+        var made = ActivatorUtilities.CreateInstance(services, Implementation(Sources, source.GetType(), services), source);
+        return (made as FileSource<T>)?.Stored?.Invoke(services.GetRequiredService<FileStores>()) ?? (IStreamSource<T>)made;
+    }
 
     /// <summary>Makes the sink that a description stands for.</summary>
     public static IStreamSink<T> Create<T>(StreamSink<T> sink, StreamOutput output, IServiceProvider services) =>

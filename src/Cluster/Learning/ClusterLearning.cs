@@ -23,7 +23,7 @@ public sealed class ClusterLearning
 
     /// <summary>Reads a table's schema and row count. The rows are not transferred to the client.</summary>
     /// <param name="path">
-    /// The absolute path of a CSV, Parquet, JSON or Excel file, a folder or a glob. Every silo must be able to read it.
+    /// A CSV, Parquet, JSON or Excel file, a folder or a glob: a store path, or an absolute path that every silo can read.
     /// </param>
     /// <param name="options">The format of the files. Options that are not set are detected.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
@@ -53,12 +53,12 @@ public sealed class ClusterLearning
         _grains.GetGrain<ITrainingListGrain>(0).ListAsync(cancellationToken);
 
     /// <summary>Loads a model that was saved by <see cref="TrainedModel.SaveOnnxAsync"/>.</summary>
-    /// <param name="path">The path of the file on this machine.</param>
+    /// <param name="path">A file on this machine or in a store.</param>
     /// <param name="cancellationToken">Cancels the load.</param>
     /// <exception cref="LearningFailedException">The file is corrupt, or was created by another tool.</exception>
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public async Task<TrainedModel> LoadOnnxAsync(string path, CancellationToken cancellationToken = default) =>
         new(_work, await _work.RunAsync<
-            FitResult>(new OpenTask(await File.ReadAllBytesAsync(path, cancellationToken).ConfigureAwait(false)), null, cancellationToken)
+            FitResult>(new OpenTask(await _work.Files.ReadAsync(path, cancellationToken).ConfigureAwait(false)), null, cancellationToken)
                 .ConfigureAwait(false));
 }

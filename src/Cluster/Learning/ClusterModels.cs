@@ -48,7 +48,7 @@ public sealed class ClusterModels
     /// </summary>
     /// <param name="name">The model name: 1 to 100 letters, digits, <c>-</c>, <c>_</c> or <c>.</c>.</param>
     /// <param name="onnxFile">
-    /// The path of the file on this machine. Its external weight files in the same folder are published with it.
+    /// A file on this machine, whose external weight files in the same folder are published with it, or a single file in a store.
     /// </param>
     /// <param name="options">Column and class names that the file does not contain.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
@@ -59,7 +59,9 @@ public sealed class ClusterModels
     public async Task<PublishedModel> PublishAsync(
         string name, string onnxFile, OnnxOptions? options = null, CancellationToken cancellationToken = default)
     {
-        var onnx = await ExternalData.ReadModelAsync(onnxFile, cancellationToken).ConfigureAwait(false);
+        var onnx = StorePaths.IsStorePath(onnxFile)
+            ? await new ModelFiles(_grains).ReadAsync(onnxFile, cancellationToken).ConfigureAwait(false)
+            : await ExternalData.ReadModelAsync(onnxFile, cancellationToken).ConfigureAwait(false);
         return await PublishAsync(name, onnx, options, cancellationToken).ConfigureAwait(false);
     }
 

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Cluster.Learning.Onnx;
 using Cluster.Learning.Protocol;
 using Cluster.Messaging.Hosting;
 using Orleans.Runtime;
@@ -12,6 +13,8 @@ internal sealed class LearningWork(IGrainFactory grains)
 
     /// <summary>How long silos may fail to answer before the task does: longer than the others need to declare a silo dead.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    public ModelFiles Files => new(grains);
 
     /// <exception cref="LearningFailedException">The task failed.</exception>
     /// <exception cref="ClusterUnreachableException">No silo answers.</exception>

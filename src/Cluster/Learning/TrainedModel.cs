@@ -68,16 +68,16 @@ public sealed class TrainedModel
     /// Saves the model and its preprocessing as an ONNX file that any ONNX runtime can use. The file has one named input per column.
     /// <see cref="ClusterLearning.LoadOnnxAsync"/> loads the same model back.
     /// </summary>
-    /// <param name="path">The path of the file. An existing file is replaced.</param>
+    /// <param name="path">A file on this machine or in a store. An existing file is replaced.</param>
     /// <param name="cancellationToken">Cancels the write.</param>
     public Task SaveOnnxAsync(string path, CancellationToken cancellationToken = default) =>
-        File.WriteAllBytesAsync(path, _model, cancellationToken);
+        _work.Files.WriteAsync(path, _model, cancellationToken);
 
     /// <summary>
     /// Saves the weights of a <see cref="NeuralNet"/> for PyTorch's <c>load_state_dict(torch.load(path))</c>. The file does not include the
     /// preprocessing.
     /// </summary>
-    /// <param name="path">The path of the file. An existing file is replaced.</param>
+    /// <param name="path">A file on this machine or in a store. An existing file is replaced.</param>
     /// <param name="cancellationToken">Cancels the write.</param>
     /// <exception cref="LearningFailedException">
     /// The model is not a neural network, or its network is not registered on the silos.
@@ -86,7 +86,7 @@ public sealed class TrainedModel
     public async Task SaveStateDictAsync(string path, CancellationToken cancellationToken = default)
     {
         var result = await _work.RunAsync<StateDictResult>(new StateDictTask(_model), null, cancellationToken).ConfigureAwait(false);
-        await File.WriteAllBytesAsync(path, result.File, cancellationToken).ConfigureAwait(false);
+        await _work.Files.WriteAsync(path, result.File, cancellationToken).ConfigureAwait(false);
     }
 
     internal static async Task<TrainedModel> FitAsync(

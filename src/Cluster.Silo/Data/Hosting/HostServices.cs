@@ -4,6 +4,7 @@ using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Files;
+using Cluster.Silo.Stores;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -17,6 +18,7 @@ internal sealed class HostServices(
     SiloCalls<IPartitionHost> hosts,
     DataTelemetry telemetry,
     FileGuard files,
+    FileStores stores,
     SiloUploads uploads,
     IOptions<ClusterDataOptions> options,
     TimeProvider time,
@@ -33,6 +35,8 @@ internal sealed class HostServices(
     public DataTelemetry Telemetry { get; } = telemetry;
 
     public FileGuard Files { get; } = files;
+
+    public FileStores Stores { get; } = stores;
 
     public SiloUploads Uploads { get; } = uploads;
 

@@ -24,7 +24,8 @@ internal sealed class HostedJob : IDisposable
         Plan = plan;
         Epoch = epoch;
         Services = services;
-        Splits = SplitPlanner.Plan(plan.Files, plan.SplitBytes);
+        var stores = new StoreInputs(services.Stores, _stopping.Token);
+        Splits = SplitPlanner.Plan([.. plan.Files.Select(file => file.ReadWith(stores))], plan.SplitBytes);
         _code = new Lazy<JobCode>(() =>
         {
             // The job may have been planned by another silo, or before the settings changed. No task runs without its code.
@@ -181,8 +182,9 @@ internal sealed class HostedJob : IDisposable
             outcome = "failed";
             activity?.SetStatus(ActivityStatusCode.Error, e.Message);
             Services.Logger.TaskFailed(e, Plan.JobId, task.Attempt.Task.Stage, task.Attempt.Task.Index);
-            var isFatal = e is InputException or KeyTooLongException or JobCodeException or ResultException;
-            task.SetFailed(isFatal || e is MapFailedException ? e.Message : $"{e.GetType().Name}: {e.Message}", isFatal);
+            var isExplained = e is InputException or KeyTooLongException or JobCodeException or ResultException;
+            var isFatal = isExplained && !StoreInputs.IsTransient(e);
+            task.SetFailed(isExplained || e is MapFailedException ? e.Message : $"{e.GetType().Name}: {e.Message}", isFatal);
         }
 
         Services.Telemetry.TaskEnded(task.Attempt, outcome, Services.Time.GetElapsedTime(started));

@@ -28,8 +28,7 @@ internal abstract class JobCode(JobSpec spec, AssemblyLoadContext? context) : ID
 
     /// <summary>Lists the input files with their formats.</summary>
     /// <exception cref="InputException">An input is missing, unreadable, or not text.</exception>
-    /// <exception cref="ResultException">The output is among them.</exception>
-    public abstract IReadOnlyList<InputFile> ListInputs(CancellationToken cancellationToken);
+    public abstract IReadOnlyList<InputFile> ListInputs(StoreInputs stores, CancellationToken cancellationToken);
 
     public abstract SplitMap CreateMap(int split);
 
@@ -73,10 +72,6 @@ internal abstract class JobCode(JobSpec spec, AssemblyLoadContext? context) : ID
                 nameof(JobSpec.Assembly),
                 $"The assembly {path} does not exist on this silo. Upload it, or put it there with the assemblies that it references.");
     }
-
-    protected IReadOnlyList<InputFile> RefuseOutputAmong(IReadOnlyList<InputFile> files) => files.Any(file => file.Path == spec.Output)
-        ? throw new ResultException($"The output {spec.Output} is among the inputs. Give it another name or another folder.")
-        : files;
 
     /// <summary>Creates a mapper and passes it the job's settings.</summary>
     protected Mapper CreateMapper(Type type)

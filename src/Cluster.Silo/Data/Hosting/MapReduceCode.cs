@@ -33,8 +33,8 @@ internal sealed class MapReduceCode(JobSpec spec, AssemblyLoadContext? context, 
         return code;
     }
 
-    public override IReadOnlyList<InputFile> ListInputs(CancellationToken cancellationToken) =>
-        TextInspection.Inspect(RefuseOutputAmong(InputListing.List(Spec.Paths, cancellationToken)), Spec.Encoding, cancellationToken);
+    public override IReadOnlyList<InputFile> ListInputs(StoreInputs stores, CancellationToken cancellationToken) =>
+        TextInspection.Inspect(InputListing.List(Spec.Paths, stores, cancellationToken), Spec.Encoding, cancellationToken);
 
     public override SplitMap CreateMap(int split) => new LineMap(CreateMapper(mapper), maxLineBytes);
 

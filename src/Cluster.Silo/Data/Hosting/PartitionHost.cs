@@ -110,7 +110,7 @@ internal sealed class PartitionHost(GrainId id, Orleans.Runtime.Silo silo, ILogg
         {
             _jobs.Remove(jobId);
             job.Dispose();
-            if (job.Plan.Spec.Output is { } output)
+            if (job.Plan.Spec.Output is { } output && !StorePaths.IsStorePath(output))
             {
                 await DeleteTemporariesAsync(jobId, output);
             }
@@ -169,7 +169,7 @@ internal sealed class PartitionHost(GrainId id, Orleans.Runtime.Silo silo, ILogg
     {
         try
         {
-            await services.Workers.RunAsync(() => ResultFile.DeleteTemporaries(output, jobId), CancellationToken.None);
+            await services.Workers.RunAsync(() => LocalResultFile.DeleteTemporaries(output, jobId), CancellationToken.None);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

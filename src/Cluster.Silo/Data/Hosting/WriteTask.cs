@@ -21,7 +21,9 @@ internal abstract class WriteTask(HostedJob job, HostedTask task)
 
     public async Task RunAsync()
     {
-        using var file = job.Plan.Spec.Output is { } path ? new ResultFile(path, job.Plan.JobId, task.Attempt.Number) : null;
+        await using var file = job.Plan.Spec.Output is { } path
+            ? ResultFile.Create(path, job.Plan.JobId, task.Attempt.Number, job.Services.Stores, Stopping)
+            : null;
         var result = await WriteAsync(file);
         task.SetReady(result, file?.Bytes ?? 0);
 

@@ -35,6 +35,9 @@ internal static partial class JobGrainLog
         11, LogLevel.Warning, "Job {JobId}: its progress cannot be noted; a driver that takes over now may count attempts anew.")]
     public static partial void ProgressFailed(this ILogger logger, Exception exception, string jobId);
 
+    [LoggerMessage(20, LogLevel.Warning, "Job {JobId}: unfinished uploads to {Output} may remain in the store.")]
+    public static partial void UploadsLeft(this ILogger logger, Exception exception, string jobId, string output);
+
     [LoggerMessage(9, LogLevel.Warning, "Jobs that run without a driver cannot be looked up; trying again.")]
     public static partial void WatchFailed(this ILogger logger, Exception exception);
 

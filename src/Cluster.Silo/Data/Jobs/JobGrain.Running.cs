@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Cluster.Data;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
+using Cluster.Silo.Data.Planning;
 using Cluster.Silo.Data.Results;
 using Cluster.Silo.Files;
 using Orleans.Storage;
@@ -86,7 +87,7 @@ internal sealed partial class JobGrain
         using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, _cancelling.Token);
         try
         {
-            await PlanAsync(interrupted.Token);
+            await PlanAsync(attempt: 1, interrupted.Token);
             _driver = new JobDriver(
                 JobPlanner.PlanOf(Id, _job, activity?.Id ?? _job.TraceParent), _job.Epoch, claim ? await EarlierProgressAsync() : null,
                 hosts, membership, time, logger);
@@ -123,7 +124,7 @@ internal sealed partial class JobGrain
         }
     }
 
-    private async Task PlanAsync(CancellationToken cancellationToken)
+    private async Task PlanAsync(int attempt, CancellationToken cancellationToken)
     {
         if (_job!.Files is not null)
         {
@@ -137,6 +138,12 @@ internal sealed partial class JobGrain
         try
         {
             planned = await workers.RunAsync(() => planner.Plan(job, build, Math.Max(1, silos), cancellationToken), cancellationToken);
+        }
+        catch (Exception e) when (StoreInputs.IsTransient(e) && attempt < JobTracker.MaxFailures)
+        {
+            logger.Warned(Id, e.Message);
+            await PlanAsync(attempt + 1, cancellationToken);
+            return;
         }
         catch (Exception e) when (e is not (OperationCanceledException or InputException or ResultException or JobCodeException))
         {
@@ -167,6 +174,7 @@ internal sealed partial class JobGrain
             await LearnAsync(tracker);
         }
 
+        var lostUploads = await FindLostUploadsAsync(state);
         var partitions = tracker?.Partitions();
         await SaveAsync(job with
         {
@@ -193,6 +201,7 @@ internal sealed partial class JobGrain
         logger.Ended(Id, state.ToString(), elapsed.TotalSeconds, error);
         telemetry.JobEnded(job.Spec.Kind, state.ToString(), elapsed);
         DelayDeactivation(TimeSpan.Zero);
-        _ending = Task.WhenAll(_driver?.CloseAsync() ?? Task.CompletedTask, RecordInIndexAsync());
+        _ending = Task.WhenAll(
+            _driver?.CloseAsync() ?? Task.CompletedTask, RecordInIndexAsync(), AbortUploadsAsync(job.Spec.Output, lostUploads));
     }
 }

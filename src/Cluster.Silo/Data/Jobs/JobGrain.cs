@@ -7,7 +7,9 @@ using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Planning;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Messaging;
+using Cluster.Silo.Security;
 using Cluster.Silo.Storage;
+using Cluster.Silo.Stores;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
@@ -26,6 +28,8 @@ internal sealed partial class JobGrain(
     [PersistentState(JobGrain.ProgressName, "Default")] IPersistentState<StoredDocument> progress,
     [FromKeyedServices("Default")] IGrainStorage grainStorage,
     JobPlanner planner,
+    FileStores stores,
+    WriteRules rules,
     BuildStore builds,
     SiloUploads uploads,
     SiloCalls<IPartitionHost> hosts,
@@ -84,6 +88,7 @@ internal sealed partial class JobGrain(
     {
         JobOptionsValidation.ThrowIfInvalid(Id, options);
         var spec = JobSpecs.Of(options);
+        CheckAccess(spec.Output);
         await _submitting.WaitAsync(cancellationToken);
         try
         {

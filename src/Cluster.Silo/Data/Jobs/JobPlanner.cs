@@ -1,14 +1,16 @@
 using Cluster.Data;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
+using Cluster.Silo.Data.Results;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Files;
+using Cluster.Silo.Stores;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Data.Jobs;
 
 /// <summary>Finds out what a job has to read, and refuses at once what could only fail later.</summary>
-internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard guard, SiloUploads uploads)
+internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard guard, FileStores stores, SiloUploads uploads)
 {
     private const int PartitionsASilo = 2;
     private const int MostPartitions = 1024;
@@ -20,9 +22,14 @@ internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard
     {
         var spec = job.Spec;
         using var code = JobCode.Load(spec, build, options.Value);
-        CheckOutput(spec.Output);
+        var output = CheckOutputAsync(spec.Output, cancellationToken).GetAwaiter().GetResult();
         guard.CheckInputs(spec.Paths, cancellationToken);
-        var files = code.ListInputs(cancellationToken);
+        var files = code.ListInputs(new StoreInputs(stores, cancellationToken), cancellationToken);
+        if (files.Any(file => file.Path == output))
+        {
+            throw new ResultException($"The output {spec.Output} is among the inputs. Give it another name or another folder.");
+        }
+
         return job with
         {
             Files = files,
@@ -41,9 +48,15 @@ internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard
         try
         {
             JobCode.Load(spec, await uploads.FetchAsync(spec.Assembly), options.Value).Dispose();
-            CheckOutput(spec.Output);
+            await CheckOutputAsync(spec.Output, cancellationToken);
             guard.CheckRead(spec.Paths);
-            InputListing.Check(spec.Paths, cancellationToken);
+            InputListing.Check(spec.Paths.Where(path => !StorePaths.IsStorePath(path)), cancellationToken);
+            InputListing.List([.. spec.Paths.Where(StorePaths.IsStorePath)], new StoreInputs(stores, cancellationToken), cancellationToken);
+            return null;
+        }
+        catch (Exception e) when (StoreInputs.IsTransient(e))
+        {
+            // The job retries, and reports the failure if it lasts.
             return null;
         }
         catch (JobCodeException e)
@@ -75,17 +88,42 @@ internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard
         TraceParent = traceParent,
     };
 
-    private void CheckOutput(string? output)
+    private static ResultException IsFolder(string output) => new($"The output {output} is a folder; give the name of a file in it.");
+
+    /// <summary>Returns the output's path as a listing would spell it.</summary>
+    private async Task<string?> CheckOutputAsync(string? output, CancellationToken cancellationToken)
     {
         if (output is null)
         {
-            return;
+            return null;
         }
 
+        if (!StorePaths.IsStorePath(output))
+        {
+            CheckLocalOutput(output);
+            return output;
+        }
+
+        try
+        {
+            var (store, key) = stores.Resolve(output);
+            await store.CheckWritableAsync(cancellationToken);
+            return key.Length == 0 || (await store.ListFolderAsync(key, cancellationToken)).Count > 0
+                ? throw IsFolder(output)
+                : store.PathOf(key);
+        }
+        catch (StoreException e)
+        {
+            throw ResultFile.Unwritable(output, e);
+        }
+    }
+
+    private void CheckLocalOutput(string output)
+    {
         guard.CheckWrite(output);
         if (Directory.Exists(output))
         {
-            throw new ResultException($"The output {output} is a folder; give the name of a file in it.");
+            throw IsFolder(output);
         }
 
         if (!Directory.Exists(Path.GetDirectoryName(output)))

@@ -15,7 +15,8 @@ internal static class PipelineInputs
 
     /// <summary>The files in the order of the sources, with their formats.</summary>
     /// <exception cref="InputException">An input is missing, unreadable, or no text.</exception>
-    public static IReadOnlyList<InputFile> List(PipelinePlan plan, int maxLineBytes, CancellationToken cancellationToken)
+    public static IReadOnlyList<InputFile> List(
+        PipelinePlan plan, int maxLineBytes, StoreInputs stores, CancellationToken cancellationToken)
     {
         var sources = SourcesOf(plan.Root).ToList();
         if (sources.Count > MostSources)
@@ -31,8 +32,8 @@ internal static class PipelineInputs
             var kind = sources[source].Operator;
             var settings = System.Text.Json.JsonSerializer.Deserialize<SourceSettings>(sources[source].Settings!)!;
             var all = kind == Text
-                ? InputListing.List([settings.Path], cancellationToken)
-                : InputListing.ListTable([settings.Path], cancellationToken);
+                ? InputListing.List([settings.Path], stores, cancellationToken)
+                : InputListing.ListTable([settings.Path], stores, cancellationToken);
             var inspected = settings.IsParquet ? ParquetFiles.Inspect(all, settings.Path)
                 : settings.Csv is not null ? TextInspection.InspectTable(all, settings.Encoding, settings.Csv.Sheet, cancellationToken)
                 : TextInspection.Inspect(all, settings.Encoding, cancellationToken);

@@ -39,8 +39,8 @@ internal sealed class PipelineJobCode(
         }
     }
 
-    public override IReadOnlyList<InputFile> ListInputs(CancellationToken cancellationToken) =>
-        RefuseOutputAmong(PipelineInputs.List(plan, maxLineBytes, cancellationToken));
+    public override IReadOnlyList<InputFile> ListInputs(StoreInputs stores, CancellationToken cancellationToken) =>
+        PipelineInputs.List(plan, maxLineBytes, stores, cancellationToken);
 
     public override SplitMap CreateMap(int split) =>
         mapper is null ? new PipelineMap(pipeline, split, maxLineBytes) : new LineMap(CreateMapper(mapper), maxLineBytes);

@@ -43,6 +43,9 @@ internal sealed partial class JobTracker
     /// <summary>The driver's number.</summary>
     public long Epoch { get; }
 
+    /// <summary>How often the write task was started.</summary>
+    public int WriteAttempts => _write.Attempts;
+
     /// <summary>Why the job failed, or null.</summary>
     public string? Error { get; private set; }
 

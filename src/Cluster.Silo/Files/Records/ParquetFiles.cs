@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Silo.Stores;
 using Parquet;
 
 namespace Cluster.Silo.Files.Records;
@@ -36,7 +37,7 @@ internal static class ParquetFiles
             || (MarkAt(file, 0) == Mark && MarkAt(file, file.Length - Mark.Length) == Mark);
 
     /// <exception cref="InputException">The file has changed or cannot be opened.</exception>
-    public static FileStream Open(InputFile file) => file.Open();
+    public static Stream Open(InputFile file) => file.Open();
 
     /// <summary>Reads the schema and the list of row groups. The stream stays the caller's.</summary>
     /// <exception cref="InputException">The file is damaged, or compressed in a way that is not read.</exception>
@@ -63,6 +64,10 @@ internal static class ParquetFiles
         {
             return read();
         }
+        catch (StoreException e)
+        {
+            throw InputFile.Unreadable(file.Path, e);
+        }
         catch (Exception e) when (e is not (OperationCanceledException or OutOfMemoryException or InputException or ParquetTypeException))
         {
             var place = column is null ? "" : $", column '{column}',";
@@ -82,8 +87,7 @@ internal static class ParquetFiles
 
     private static string MarkAt(InputFile file, long offset)
     {
-        using var stream = Open(file);
         Span<byte> mark = stackalloc byte[Mark.Length];
-        return Encoding.ASCII.GetString(mark[..RandomAccess.Read(stream.SafeFileHandle, mark, offset)]);
+        return Encoding.ASCII.GetString(mark[..file.ReadAt(mark, offset)]);
     }
 }

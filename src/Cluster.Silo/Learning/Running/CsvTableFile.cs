@@ -81,17 +81,9 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
             return text;
         }
 
-        try
-        {
-            var text = new FileStream(
-                file.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 0, FileOptions.SequentialScan);
-            text.Seek(offset + (file.Format?.MarkBytes ?? 0), SeekOrigin.Begin);
-            return text;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw InputFile.Unreadable(file.Path, e);
-        }
+        var bytes = file.OpenUnbuffered();
+        bytes.Position = offset + (file.Format?.MarkBytes ?? 0);
+        return bytes;
     }
 
     private Stream OpenRows(long offset) => IsJson ? new JsonText(() => OpenText(File, 0), File.Path, Names) : OpenText(File, offset);

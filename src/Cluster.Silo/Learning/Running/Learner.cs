@@ -46,7 +46,8 @@ internal sealed class Learner(
     private async Task<ReadResult> ReadAsync(TrainingWorkers workers, ReadTask task)
     {
         await Task.Run(() => services.Files.CheckInputs(task.Paths, cancellationToken), cancellationToken);
-        var source = await Task.Run(() => TableSource.Find(task, services.Options.BlockBytes, cancellationToken), cancellationToken);
+        var source = await Task.Run(
+            () => TableSource.Find(task, services.Stores, services.Options.BlockBytes, cancellationToken), cancellationToken);
         var profile = (TableProfile)(await ComputeAsync(workers, new ProfileWork(source), source))!;
         source = await Task.Run(() => source.With(profile), cancellationToken);
         return new ReadResult(LearningServices.Packer.ToBytes(source), source.ToSchema(), source.Rows);
@@ -249,11 +250,11 @@ internal sealed class Learner(
         return (TrainingStep<TModel>)noted.Step;
     }
 
-    private static TableSource Open(TableRows rows)
+    private TableSource Open(TableRows rows)
     {
         try
         {
-            return LearningServices.Packer.FromBytes<TableSource>(rows.Source);
+            return LearningServices.Packer.FromBytes<TableSource>(rows.Source, _ => services.Stores);
         }
         catch (OtherVersionException e)
         {

@@ -4,6 +4,7 @@ using Cluster.Messaging.Hosting;
 using Cluster.Silo;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Files;
+using Cluster.Silo.Stores;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -13,7 +14,7 @@ namespace Cluster.Learning.Running;
 internal sealed partial class LearningServices(
     WorkerSet workers, SiloCalls<ILearningHost> hosts, NetworkRegistry networks, ILocalSiloDetails silo,
     IOptions<ClusterLearningOptions> options,
-    MessageLimit messages, TimeProvider time, ILogger<LearningGrain> logger, FileGuard files)
+    MessageLimit messages, TimeProvider time, ILogger<LearningGrain> logger, FileGuard files, FileStores stores, FileCache cache)
 {
     private int _driven;
 
@@ -33,6 +34,8 @@ internal sealed partial class LearningServices(
     public ClusterLearningOptions Options { get; } = options.Value;
 
     public FileGuard Files { get; } = files;
+
+    public CachedStoreInputs Stores { get; } = new(stores, cache);
 
     public MessageLimit Messages { get; } = messages;
 

@@ -33,7 +33,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     /// <summary>Looks for the files, finds out how they are written and cuts them into parts.</summary>
     /// <exception cref="TableException">A file is no table, or the files are different tables.</exception>
     /// <exception cref="InputException">A file is missing or cannot be read.</exception>
-    public static TableSource Find(ReadTask task, long partBytes, CancellationToken cancellationToken)
+    public static TableSource Find(ReadTask task, CachedStoreInputs cache, long partBytes, CancellationToken cancellationToken)
     {
         var options = task.Options;
         var settings = new CsvSettings(
@@ -44,16 +44,20 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         var files = new List<TableFile>();
         var parts = new List<TablePart>();
         long rows = 0;
-        foreach (var input in List(task, cancellationToken))
+
+        // A look at a file's head or footer must not fetch the whole file into this silo's cache.
+        var stores = new StoreInputs(cache.Stores, cancellationToken);
+        foreach (var input in List(task, stores, cancellationToken))
         {
-            TableFile file = input.IsParquet ? ParquetTableFile.Open(input) : CsvTableFile.Open(input, settings, cancellationToken);
+            var cached = input.ReadWith(cache);
+            TableFile file = input.IsParquet ? ParquetTableFile.Open(input) : CsvTableFile.Open(cached, settings, cancellationToken);
             file = file with { Places = PlacesOf(files.Count > 0 ? files[0] : file, file) };
             foreach (var range in file.Cut(partBytes, warnings, cancellationToken))
             {
                 parts.Add(new TablePart(files.Count, range, rows));
                 rows += range.Rows;
             }
-            files.Add(file);
+            files.Add(file with { File = cached });
         }
 
         if (rows == 0)
@@ -137,9 +141,9 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         return Files[part.File].PlaceOf(part.Range, row - part.FirstRow);
     }
 
-    private static IEnumerable<InputFile> List(ReadTask task, CancellationToken cancellationToken)
+    private static IEnumerable<InputFile> List(ReadTask task, StoreInputs stores, CancellationToken cancellationToken)
     {
-        var listed = InputListing.ListTable(task.Paths, cancellationToken);
+        var listed = InputListing.ListTable(task.Paths, stores, cancellationToken);
         var parquet = listed.Where(ParquetFiles.IsParquet).ToList();
         return TextInspection.InspectTable([.. listed.Except(parquet)], task.Options.Encoding, task.Options.Sheet, cancellationToken)
             .Concat(parquet.Select(file => file with { IsParquet = true }))

@@ -1,12 +1,15 @@
 using System.Collections.Concurrent;
 using Cluster.Learning.Training;
+using Cluster.Silo.Files;
 
 namespace Cluster.Learning.Running;
 
 /// <summary>What a silo keeps of one training between rounds. All of it can be made again.</summary>
-internal sealed class TrainingMemory(Guid training, BlockCache blocks, NetworkRegistry networks) : IDisposable
+internal sealed class TrainingMemory(Guid training, BlockCache blocks, NetworkRegistry networks, CachedStoreInputs stores) : IDisposable
 {
-    private readonly ConcurrentDictionary<Type, object> _locals = new() { [typeof(NetworkRegistry)] = networks };
+    private readonly ConcurrentDictionary<Type, object> _locals =
+        new() { [typeof(NetworkRegistry)] = networks, [typeof(IStoreInputs)] = stores };
+
     private readonly ConcurrentDictionary<int, Lazy<int[]?>> _rows = [];
 
     public NetworkRegistry Networks { get; } = networks;

@@ -48,7 +48,7 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
             var packed = await Task.Run(() => LearningServices.Packer.ToBytes(work, _kept, known), cancellationToken);
             if (packed.Length > Math.Min(MostBytes, services.Messages.WholeBytes))
             {
-                _here ??= new TrainingMemory(Guid.NewGuid(), services.Blocks, services.Networks);
+                _here ??= new TrainingMemory(Guid.NewGuid(), services.Blocks, services.Networks, services.Stores);
                 var here = await services.ComputeAsync(work, open, _here, cancellationToken);
                 return merged is null ? here : here is null ? merged : merged.Merge(here);
             }

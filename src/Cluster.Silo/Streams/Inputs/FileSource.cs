@@ -1,6 +1,8 @@
 using Cluster.Data;
 using Cluster.Silo.Files;
+using Cluster.Silo.Stores;
 using Cluster.Silo.Streams.Inputs.Files;
+using Cluster.Silo.Streams.Inputs.Stored;
 using Cluster.Streams;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -28,6 +30,11 @@ internal abstract class FileSource<T>(
     };
 
     public DateTimeOffset StreamStartedAt { get => _files.StreamStartedAt; set => _files.StreamStartedAt = value; }
+
+    /// <summary>Creates the source that takes this one's place for a store path; null for a local path.</summary>
+    public Func<FileStores, IStreamSource<T>>? Stored { get; } = StorePaths.IsStorePath(path)
+        ? stores => new StoredFileSource<T>(path, encoding, format, stores, options.MaxLineBytes, time ?? TimeProvider.System, logger)
+        : null;
 
     public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) =>
         new([.. _files.Find(anew: true, cancellationToken).Select(part => part.Key).OfType<string>()]);

@@ -19,7 +19,11 @@ internal abstract class FileSink<T>(string path, Func<ItemFormat<T>> createForma
         NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
     };
 
-    private readonly PublishedFile _file = new(path, output, guard, logger);
+    private readonly PublishedFile _file = StorePaths.IsStorePath(path)
+        ? throw new ResultException(
+            $"The output {path} is in a store, where a stream cannot append to a file. Write to a table with TableOutput<T> instead.")
+        : new(path, output, guard, logger);
+
     private ItemFormat<T> _format = createFormat();
 
     public ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => ValueTask.FromResult(_file.Open());

@@ -8,15 +8,15 @@ namespace Cluster.Data;
 public abstract record JobOptions
 {
     /// <summary>
-    /// Gets the input files, folders and globs (<c>*</c>, <c>?</c>, <c>**</c>), as absolute paths. Folders are read recursively, skipping
-    /// names that begin with a dot. Each path must match something. A file that matches several paths is read once.
+    /// Gets the input files, folders and globs (<c>*</c>, <c>?</c>, <c>**</c>), as absolute or store paths. Folders are read recursively,
+    /// skipping names that begin with a dot. Each path must match something. A file that matches several paths is read once.
     /// </summary>
     [Id(0)]
     public required IReadOnlyList<string> Paths { get; init; }
 
     /// <summary>
-    /// Gets the absolute path of the result file, or null to write none. Its folder must exist. The file appears atomically and replaces
-    /// any existing file. The empty key is not written.
+    /// Gets the absolute or store path of the result file, or null to write none. A local folder must exist. The file appears atomically
+    /// and replaces any existing file. The empty key is not written.
     /// </summary>
     [Id(1)]
     public string? Output { get; init; }

@@ -114,7 +114,8 @@ internal static class JobOptionsValidation
         }
     }
 
-    private static bool IsAbsolute(string? path) => !string.IsNullOrEmpty(path) && Path.IsPathFullyQualified(path);
+    private static bool IsAbsolute(string? path) =>
+        !string.IsNullOrEmpty(path) && (Path.IsPathFullyQualified(path) || StorePaths.IsStorePath(path));
 
     private static void Check(bool isRight, string option, string message)
     {

@@ -62,7 +62,7 @@ internal static class ExternalData
     /// <summary>Refuses a model that names other files. ONNX Runtime would look for them in the silo's working directory.</summary>
     /// <exception cref="InvalidDataException">The model has an external tensor, or is damaged.</exception>
     public static void ThrowIfAny(byte[] model) => Rewrite(model, Part.Model, 0, entries => throw new InvalidDataException(
-        $"Its weights are in a second file, '{entries.GetValueOrDefault("location")}'. Publish it by its path, "
+        $"Its weights are in a second file, '{entries.GetValueOrDefault("location")}'. Publish it by its local path, "
         + "as 'cluster learning publish' does, or export one file: torch.onnx.export(..., external_data=False)."));
 
     // Null if the message has no external tensor.
@@ -141,7 +141,7 @@ internal static class ExternalData
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
         : throw new InvalidDataException($"The {key} of a tensor is '{text}'.");
 
-    private static long CheckSize(long bytes) => bytes <= MostBytes
+    public static long CheckSize(long bytes) => bytes <= MostBytes
         ? bytes
         : throw new LearningFailedException($"The model has more than {MostBytes >> 20:N0} MB with its weights. Publish a smaller one.");
 }

@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Globalization;
+using System.Text;
 using System.Text.RegularExpressions;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
+using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
 
@@ -33,7 +35,17 @@ internal sealed partial class RecordParser<T>
     }
 
     /// <summary>Puts a line's number into an error of <see cref="Parse"/>: the reader counts only the lines that it was given.</summary>
-    public static string AtLine(string error, long line) => LineNumber().Replace(error, line.ToString(CultureInfo.InvariantCulture), 1);
+    public static DeadLetter BadEvent(ReadOnlySpan<byte> record, string path, long line, string error) => new(
+        Encoding.UTF8.GetString(record.TrimEnd("\r\n"u8)),
+        new RecordPlaces(path, line, null).Of(0),
+        LineNumber().Replace(error, line.ToString(CultureInfo.InvariantCulture), 1));
+
+    /// <summary>The error of a line beyond the limit, for <see cref="BadEvent"/>.</summary>
+    public static string TooLong(string path, int maxLineBytes) =>
+        $"Line 1 of {path} is longer than {maxLineBytes:N0} bytes. Break it, or raise Cluster:Data:MaxLineBytes on the silos.";
+
+    public static string Garbled(string path) =>
+        $"The file {path} has bytes that are not in its encoding. They are read as U+FFFD. Name the file's Encoding.";
 
     /// <summary>Learns the header from the lines before a position.</summary>
     public void Resume(long position, Func<int, byte[]> readHead)

@@ -254,8 +254,7 @@ internal sealed class TrackedFile<T>(
         var decoded = file.ToUtf8(lines);
         if (file.Format.CodePage == Encoding.UTF8.CodePage ? !Utf8.IsValid(decoded) : decoded.IndexOf("\uFFFD"u8) >= 0)
         {
-            files.Warn(
-                $"The file {Progress.Path} has bytes that are not in its encoding. They are read as U+FFFD. Name the file's Encoding.");
+            files.Warn(RecordParser<T>.Garbled(Progress.Path));
         }
 
         var parser = _parser ??= CreateParser(file);
@@ -307,14 +306,12 @@ internal sealed class TrackedFile<T>(
         return Refuse(
             file.ToUtf8(text.Slice(skipped, SampleBytes)),
             FirstLine(file, text[..skipped]),
-            $"Line 1 of {Progress.Path} is longer than {maxLineBytes:N0} bytes. "
-            + "Break it, or raise Cluster:Data:MaxLineBytes on the silos.");
+            RecordParser<T>.TooLong(Progress.Path, maxLineBytes));
     }
 
     private FileState Refuse(ReadOnlySpan<byte> record, long line, string error)
     {
-        var place = new RecordPlaces(Progress.Path, line, null).Of(0);
-        Bad = new DeadLetter(Encoding.UTF8.GetString(record.TrimEnd("\r\n"u8)), place, RecordParser<T>.AtLine(error, line));
+        Bad = RecordParser<T>.BadEvent(record, Progress.Path, line, error);
         Waiting = null;
         return FileState.Bad;
     }

@@ -1,0 +1,70 @@
+using Cluster.Data;
+using Cluster.Silo.Security;
+using Cluster.Silo.Stores;
+
+namespace Cluster.Silo.Data.Jobs;
+
+/// <summary>An output in a store: who may write it, and the uploads that lost silos leave open.</summary>
+internal sealed partial class JobGrain
+{
+    /// <exception cref="AccessDeniedException">The calling program may not write the output.</exception>
+    private void CheckAccess(string? output)
+    {
+        if (WriteRules.Caller is not { } program || output is null || !StorePaths.IsStorePath(output))
+        {
+            return;
+        }
+
+        try
+        {
+            var (store, key) = stores.Resolve(output);
+            rules.Check(program, store.Name, key);
+        }
+        catch (StoreException e)
+        {
+            // Another silo may know the store, so the job must not be accepted unchecked.
+            throw new ArgumentException(e.Message, nameof(output));
+        }
+    }
+
+    /// <summary>
+    /// A silo can die before it reports its upload's ID, so this takes all open uploads of the path. It therefore looks only if an
+    /// attempt to write may have been lost, and before the job is seen to end and the next one can start.
+    /// </summary>
+    private async Task<IReadOnlyList<string>> FindLostUploadsAsync(JobState state)
+    {
+        var mayBeLost = _job!.Epoch > 1 || _driver?.Tracker.WriteAttempts > (state == JobState.Succeeded ? 1 : 0);
+        if (!mayBeLost || _job.Spec.Output is not { } output || !StorePaths.IsStorePath(output))
+        {
+            return [];
+        }
+
+        try
+        {
+            var (store, key) = stores.Resolve(output);
+            return await store.ListUploadsAsync(key, _stopping.Token);
+        }
+        catch (StoreException e)
+        {
+            logger.UploadsLeft(e, Id, output);
+            return [];
+        }
+    }
+
+    /// <summary>Call it once the job's end is stored: until then, the uploads may be those of a later driver.</summary>
+    private async Task AbortUploadsAsync(string? output, IReadOnlyList<string> lost)
+    {
+        try
+        {
+            foreach (var upload in lost)
+            {
+                var (store, key) = stores.Resolve(output!);
+                await store.AbortAsync(key, upload, CancellationToken.None);
+            }
+        }
+        catch (StoreException e)
+        {
+            logger.UploadsLeft(e, Id, output!);
+        }
+    }
+}

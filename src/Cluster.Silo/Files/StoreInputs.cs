@@ -1,0 +1,58 @@
+using Cluster.Silo.Stores;
+
+namespace Cluster.Silo.Files;
+
+/// <summary>How an <see cref="InputFile"/> reaches its store. The methods block.</summary>
+internal interface IStoreInputs
+{
+    /// <summary>The current version of a file, or null.</summary>
+    InputFile? Find(string path);
+
+    /// <summary>Opens a file for reading at any position, without a buffer.</summary>
+    Stream Open(InputFile file);
+}
+
+/// <summary>Lists and opens the input files that are in this silo's stores, without the cache. Its methods block.</summary>
+internal sealed class StoreInputs(FileStores stores, CancellationToken cancellationToken) : IStoreInputs
+{
+    public FileStores Stores => stores;
+
+    /// <summary>Whether a failure was caused by a store that may answer the next time.</summary>
+    public static bool IsTransient(Exception? failure) =>
+        failure is StoreException store ? store.IsTransient : failure is not null && IsTransient(failure.InnerException);
+
+    public InputFile InputOf(FileStore store, StoredFile file) =>
+        new(store.PathOf(file.Key), file.Length, file.Modified.UtcTicks) { Version = file.Version, Reader = this };
+
+    /// <summary>The files that a file, folder or glob matches.</summary>
+    public IReadOnlyList<InputFile> Match(string path)
+    {
+        var (store, key) = stores.Resolve(path);
+        return [.. store.MatchAsync(key, cancellationToken).GetAwaiter().GetResult().Select(file => InputOf(store, file))];
+    }
+
+    public InputFile? Find(string path)
+    {
+        var (store, key) = stores.Resolve(path);
+        return store.FindAsync(key, cancellationToken).GetAwaiter().GetResult() is { } file ? InputOf(store, file) : null;
+    }
+
+    /// <summary>Spells a store path as the paths of listed files are spelled: with <c>store://</c>.</summary>
+    public string Normalize(string path)
+    {
+        var (store, key) = stores.Resolve(path);
+        return store.PathOf(key);
+    }
+
+    public Stream Open(InputFile file)
+    {
+        var (store, stored) = Locate(file);
+        return store.OpenSeekable(stored, cancellationToken);
+    }
+
+    public (FileStore Store, StoredFile File) Locate(InputFile file)
+    {
+        var (store, key) = stores.Resolve(file.Path);
+        return (store, new StoredFile(key, file.Length, new DateTimeOffset(Math.Abs(file.ModifiedTicks), TimeSpan.Zero), file.Version!));
+    }
+}
