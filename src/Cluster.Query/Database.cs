@@ -49,7 +49,7 @@ internal sealed class Database : IDisposable
             SET allow_persistent_secrets = false;
             SET custom_extension_repository = {Quoted(Path.Combine(folder, "none"))};
             SET GLOBAL TimeZone = 'UTC';
-            -- with the allowed paths of version {FileGrants.Version}
+            -- with the allowed paths of version {FileGrants.Version}, and with inputs: {request.InputFolder.Length > 0}
             """);
         if (Kept.Find(kept => kept._settings == settings) is { } same)
         {
@@ -59,7 +59,7 @@ internal sealed class Database : IDisposable
         }
 
         var instance = (Interlocked.Exchange(ref _next, null) ?? Task.Run(OpenEmpty)).GetAwaiter().GetResult();
-        Run(instance, $"{settings}\n{FileGrants.Settings(folder)} SET lock_configuration = true;");
+        Run(instance, $"{settings}\n{FileGrants.Settings(folder, request.InputFolder)} SET lock_configuration = true;");
         return new Database(instance, settings);
     }
 
@@ -90,7 +90,7 @@ internal sealed class Database : IDisposable
     public static string List(IEnumerable<string> texts) => $"[{string.Join(", ", texts.Select(Quoted))}]";
 
     /// <summary>A text as SQL has it.</summary>
-    public static string Quoted(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
+    public static string Quoted(string text) => SqlText.Quoted(text);
 
     /// <summary>A name as SQL has it.</summary>
     public static string Identifier(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";

@@ -43,6 +43,11 @@ internal static partial class FailureText
                 + $"CSV, JSON Lines or Parquet.";
         }
 
+        if (request.Inputs is null && message.Contains("match the pattern \"store://", StringComparison.Ordinal))
+        {
+            return $"{message}\n{StoreFiles.NotComputed}";
+        }
+
         return message.Contains("No files found that match", StringComparison.Ordinal) && !Directory.Exists(request.Folder)
             ? $"{message}\nRelative paths start at {request.Folder}, which the silo's machine does not have. Give absolute paths."
             : message;

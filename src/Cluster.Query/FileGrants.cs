@@ -53,16 +53,17 @@ internal static partial class FileGrants
 
     /// <summary>Whether this program may read a file that DuckDB has not opened.</summary>
     public static bool MayRead(WorkerRequest request, string file) =>
-        File.Exists(file) && RulesOf(request).Refusal(RealPath.Of(Path.GetFullPath(file))) is null;
+        File.Exists(file)
+        && (StoreFiles.Inputs.Files.ContainsKey(file) || RulesOf(request).Refusal(RealPath.Of(Path.GetFullPath(file))) is null);
 
-    /// <summary>The statements that confine a new database to the lists and to the worker's own folder.</summary>
-    public static string Settings(string own)
+    /// <summary>The statements that confine a new database to the lists and to the worker's own folders.</summary>
+    public static string Settings(params string[] own)
     {
         // DuckDB would allow the target of an entry that has become a link since.
         Folders.RemoveWhere(folder => RealPath.Of(folder) != folder);
         Paths.RemoveWhere(path => RealPath.Of(path) != path);
         return $"""
-            SET allowed_directories = [{string.Join(", ", Folders.Append(own).Select(Database.Quoted))}];
+            SET allowed_directories = [{string.Join(", ", Folders.Concat(own).Except([""]).Select(Database.Quoted))}];
             SET allowed_paths = [{string.Join(", ", Paths.Select(Database.Quoted))}]::VARCHAR[];
             SET enable_external_access = false;
             """;
@@ -75,8 +76,9 @@ internal static partial class FileGrants
     {
         if (Address().IsMatch(name))
         {
-            throw new QueryException(
-                $"{name} is not a file, and silos download nothing. Copy the data to files that the silos can read.");
+            throw new QueryException(StoreFiles.IsStorePath(name)
+                ? $"{name} cannot be read. {StoreFiles.NotComputed}"
+                : $"{name} is not a file, and silos download nothing. Copy the data to files that the silos can read.");
         }
 
         var (path, before) = (Resolve(name), Version);

@@ -52,5 +52,10 @@ void AnswerRequests()
 void AnswerNext()
 {
     var request = WorkerRequest.Read(requests.Take().Content);
+    StoreFiles.BeginQuery(request.Inputs, frame =>
+    {
+        frame.Write(output);
+        return requests.Take();
+    });
     MemoryShortage.Watched(() => QueryRun.Answer(request, spillFolder)).Write(output);
 }

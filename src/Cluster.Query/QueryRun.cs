@@ -17,9 +17,9 @@ internal static class QueryRun
         try
         {
             // Relative paths start where the caller stands, if this machine has that folder.
-            Environment.CurrentDirectory = Directory.Exists(request.Folder)
-                ? request.Folder
-                : Path.GetPathRoot(Environment.CurrentDirectory)!;
+            Environment.CurrentDirectory = request.Inputs is { Files.Count: > 0 } ? request.InputFolder
+                : Directory.Exists(request.Folder) ? request.Folder
+                : Path.GetPathRoot(folder)!;
             while (true)
             {
                 try
@@ -62,15 +62,25 @@ internal static class QueryRun
         var text = request.IsTree ? ParseTree.ToText(database, request.Text) : request.Text;
         var query = Statement.Check(database, text);
         var parameters = Parameters(request.Parameters)
-            .Where(parameter => !request.IsTree || query.Parameters.Contains(parameter.ParameterName)).ToList();
+            .Where(parameter => request is { IsTree: false, Inputs: null } || query.Parameters.Contains(parameter.ParameterName))
+            .ToList();
         query.CheckParameters([.. parameters.Select(parameter => parameter.ParameterName)]);
-        if (request.ReportsNames && ViewTables.Candidates(query) is { Count: > 0 } names)
+        var uses = TableUses.Of(database, query, text);
+        var finder = new NameFinder(text, uses, parameters);
+        if ((request.ReportsNames || request.OnlyNames) && finder.Find(query) is var found
+            && (request.OnlyNames || found.Names.Any(name => name.Table is not null || name.Paths.Any(StoreFiles.IsStorePath))))
         {
-            return new WorkerFrame(WorkerFrameKind.Names, Encoding.UTF8.GetBytes(string.Join('\n', names)));
+            return new WorkerFrame(WorkerFrameKind.Names, JsonSerializer.SerializeToUtf8Bytes(found));
         }
 
-        var uses = TableUses.Of(database, query, text);
-        text = tables.Create(database, text, uses, ViewTables.Create(database, request.Views, query.Tables), parameters);
+        var files = query.Tables.Where(name => CatalogTables.Find(name) is null);
+        text = tables.Create(database, text, uses, ViewTables.Create(database, request.Views, files), parameters);
+        StoreFiles.Fetch(finder.PathsLeftToDuckDb(tables).SelectMany(StoreFiles.Matches));
+        if (request.AnalyseFrom < long.MaxValue)
+        {
+            CatalogTables.Create(database, query.Tables, withRows: false);
+        }
+
         if (request.Slice.Length > 0)
         {
             SliceTable.Create(database, FileSlice.Read(request.Slice), stored.Folder, request.SpillBytes);
@@ -87,6 +97,7 @@ internal static class QueryRun
             return Failure("It cannot be analysed.");
         }
 
+        CatalogTables.Create(database, query.Tables, withRows: true);
         tables.UseCopies(database);
         ResultColumns.Check(database, text, parameters, request.Types);
         using var command = database.CreateCommand();

@@ -6,7 +6,8 @@ namespace Cluster.Query;
 /// <param name="File">The number of the file on its disk.</param>
 /// <param name="Bytes">Its length.</param>
 /// <param name="Changed">When its content or its rights changed last.</param>
-internal readonly record struct FileVersion(ulong File, long Bytes, DateTimeOffset Changed)
+/// <param name="InStore">The version of a file in a store. Its local link is new for each query, and so tells nothing.</param>
+internal readonly record struct FileVersion(ulong File, long Bytes, DateTimeOffset Changed, string? InStore = null)
 {
     /// <summary>
     /// Whether the next write will change it. The system notes times coarsely: a change right after another one can look like it.
@@ -15,5 +16,7 @@ internal readonly record struct FileVersion(ulong File, long Bytes, DateTimeOffs
 
     /// <summary>The version of a file now; null when there is no such file, or the system does not tell.</summary>
     public static FileVersion? Of(string path) =>
-        FileStatus.Of(path, bypassCache: true) is { IsRegular: true } file ? new FileVersion(file.Inode, file.Bytes, file.Changed) : null;
+        StoreFiles.Inputs.Files.TryGetValue(path, out var pinned) ? new FileVersion(0, pinned.Length, default, pinned.Version)
+        : FileStatus.Of(path, bypassCache: true) is { IsRegular: true } file ? new FileVersion(file.Inode, file.Bytes, file.Changed)
+        : null;
 }

@@ -17,7 +17,7 @@ internal static class FolderTables
     /// <exception cref="QueryException">A folder has no data files, or files of several formats.</exception>
     public static FoundFiles? Named(DuckDBConnection database, string name)
     {
-        if (Directory.Exists(name))
+        if (StoreFiles.IsFolder(name) || Directory.Exists(name))
         {
             var (function, files) = Find(database, name);
             return new FoundFiles(function, files, AreAsNamed: false);
@@ -35,7 +35,8 @@ internal static class FolderTables
         var (files, areAsNamed) = (new List<string>(), true);
         foreach (var path in paths)
         {
-            var found = IsGlob(path) || path.StartsWith('~') ? List(database, path) : File.Exists(path) ? [path] : [];
+            var stored = StoreFiles.List(path);
+            var found = stored ?? (IsGlob(path) || path.StartsWith('~') ? List(database, path) : File.Exists(path) ? [path] : []);
             if (found.Count == 0)
             {
                 return null;
@@ -43,7 +44,7 @@ internal static class FolderTables
 
             var data = Data(path, found);
             files.AddRange(data.Length > 0 ? data : throw new QueryException($"{path} matches no data, only {DataFiles.LeftOut}."));
-            areAsNamed &= data.Length == found.Count;
+            areAsNamed &= data.Length == found.Count && (stored is null || (paths.Count == 1 && !IsGlob(path)));
         }
 
         return files.Count == 0 ? null : new FoundFiles(function, files, areAsNamed);
@@ -89,7 +90,7 @@ internal static class FolderTables
     /// <exception cref="QueryException">It has none, or files of several formats.</exception>
     public static (string Function, IReadOnlyList<string> Files) Find(DuckDBConnection database, string folder)
     {
-        var files = Data(folder, List(database, Path.Combine(folder, "**")));
+        var files = Data(folder, StoreFiles.List(folder) ?? List(database, Path.Combine(folder, "**")));
         return files.GroupBy(FunctionFor).Where(format => format.Key is not null).ToList() switch
         {
             [] when Array.FindAll(files, WorkbookText.IsWorkbook) is { Length: > 0 } workbooks => ("read_csv", workbooks),

@@ -107,6 +107,11 @@ internal sealed class InputFiles
             return null;
         }
 
+        if (CatalogTables.Find(name) is { } table)
+        {
+            return CatalogTables.Describe(table);
+        }
+
         var groups = _groups.GetValueOrDefault(name);
         if (groups is { Count: > 0 })
         {
@@ -161,7 +166,8 @@ internal sealed class InputFiles
     };
 
     private InputFile[] Sizes(IReadOnlyCollection<string> patterns) =>
-        [.. patterns.SelectMany(pattern => pattern.AsSpan().ContainsAny("*?[") ? FolderTables.List(_database, pattern) : [pattern])
+        [.. patterns.SelectMany(pattern =>
+                StoreFiles.List(pattern) ?? (FolderTables.IsGlob(pattern) ? FolderTables.List(_database, pattern) : [pattern]))
             .Select(name => new FileInfo(name))
             .Where(file => file.Exists)
             .Select(file => new InputFile(file.ToString(), file.Length))];
@@ -173,6 +179,7 @@ internal sealed class InputFiles
         var isLarge = files.Bytes >= fromBytes && files.Bytes >= _found.Max(found => found.Files.Bytes) / MuchSmaller;
         return files switch
         {
+            { Groups: [{ HasRowNumbers: true }] } when isLarge => Count(files),
             { Groups: not null } => files,
             { Reader: "read_parquet" } => isLarge ? Count(files) : files,
 

@@ -38,6 +38,16 @@ internal static partial class ParquetTable
             columns.Select(column => (column.Name, Value(column, types.GetValueOrDefault(column.Name), isMisleading))), partitions);
     }
 
+    /// <summary>Fixes the columns of files with one schema, so that a part can read its share without having the other files.</summary>
+    public static TableReading ForShares(DuckDBConnection database, IReadOnlyList<string> files)
+    {
+        var (partitions, options) = TableReading.Partitions(database, files);
+        var columns = ResultColumns.Of(database, $"FROM read_parquet({Database.Quoted(files[0])}, hive_partitioning = false)", []);
+        var select = TableReading.Select(columns.Select(column => (column.Name, Value(column, column.Type, false))), partitions);
+        var hasRowNumbers = !columns.Concat(partitions).Any(column => SqlText.IsSameName(column.Name, "file_row_number"));
+        return new TableReading([new FileGroup(files, "read_parquet", options, select) { HasRowNumbers = hasRowNumbers }]);
+    }
+
     /// <summary>
     /// Finds the files whose minimum and maximum would make a filter skip rows. Parquet.Net 6.1 writes those of timestamps in milliseconds,
     /// which as microseconds lie around 1970. Its bounds of UUIDs are wrong, too, but DuckDB does not use them.

@@ -122,6 +122,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     /// <summary>Defines a view or macro for some files. Returns false if DuckDB reads them rightly by itself.</summary>
     private bool Add(DuckDBConnection database, TableUses uses, FoundFiles files, string key, string name, string? function)
     {
+        StoreFiles.Fetch(files.Files);
         var depth = _inspectWhole.Contains(files.Key) ? Inspection.Whole : request.IsTree ? Inspection.Sample : Inspection.Known;
         var reading = TableReadings.Of(database, files, depth, folder, request.SpillBytes);
         if (reading is null || (reading.IsDefault && files.AreAsNamed))

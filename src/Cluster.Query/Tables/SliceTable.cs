@@ -19,7 +19,10 @@ internal static partial class SliceTable
             throw new QueryException("The silo that divided the table has an older version, which reads files by other rules.");
         }
 
-        var groups = slice.From is null ? slice.Groups : [Cut(database, slice, folder, maxBytes)];
+        StoreFiles.Fetch(slice.Groups.SelectMany(group => group.Files));
+        var groups = slice.From is null
+            ? slice.Groups.Select(group => group.Table is null ? group : CatalogTables.Fetch(group))
+            : [Cut(database, slice, folder, maxBytes)];
         Database.Run(database, $"CREATE TEMP VIEW \"{FileSlice.Table}\" AS {Reading(groups)}");
     }
 

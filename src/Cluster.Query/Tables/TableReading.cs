@@ -61,7 +61,8 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
         var first = Groups.Count > 1 ? "true AS \"cluster row\", " : "";
         var union = string.Join(" UNION ALL ", Groups.Select(group =>
             $"SELECT {first}{group.Select}{(withFileName ? $", {FileName} AS {TableUses.FileName}" : "")} "
-            + $"FROM {group.Function}({Database.List(group.Files)}{(group.Options.Length == 0 ? "" : ", ")}{group.Options})"));
+            + $"FROM {group.Function}({Database.List(group.Files)}{(group.Options.Length == 0 ? "" : ", ")}{group.Options})"
+            + (group.Where is null ? "" : $" WHERE {group.Where}")));
         return Groups.Count > 1 ? $"SELECT * EXCLUDE (\"cluster row\") FROM ({union})" : union;
     }
 

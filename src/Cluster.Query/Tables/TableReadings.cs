@@ -1,4 +1,5 @@
 using Cluster.Formats;
+using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
 
 namespace Cluster.Query;
@@ -61,7 +62,10 @@ internal static class TableReadings
     {
         if (table.Function == "read_parquet")
         {
-            return ParquetTable.Read(database, table.Files);
+            var parquet = ParquetTable.Read(database, table.Files);
+            return parquet.IsDefault && !table.AreAsNamed && table.Files.Any(StoreFiles.Inputs.Files.ContainsKey)
+                ? ParquetTable.ForShares(database, table.Files)
+                : parquet;
         }
 
         var files = NotEmpty(database, table.Files);
@@ -85,7 +89,7 @@ internal static class TableReadings
     /// <summary>DuckDB opens each file before this program does, so that its limits on what may be read hold here, too.</summary>
     public static List<string> NotEmpty(DuckDBConnection database, IReadOnlyList<string> files)
     {
-        var literal = files.Select(file => string.Concat(file.Select(letter => letter is '*' or '?' or '[' ? $"[{letter}]" : $"{letter}")));
+        var literal = files.Select(SqlText.WithoutWildcards);
         var sizes = Database.Rows(database, $"SELECT size FROM read_blob({Database.List(literal)})", row => row.GetInt64(0));
         return sizes.Count == files.Count
             ? [.. files.Where((_, index) => sizes[index] > 0)]

@@ -25,6 +25,9 @@ internal sealed partial class TableUses
     /// <summary>The tables by name, and the calls of <c>read_csv</c> and <c>read_json</c> that have no options.</summary>
     public IReadOnlyList<TableUse> Tables => _tables;
 
+    /// <summary>The nodes of all tables by name and all table functions.</summary>
+    public IReadOnlyList<JsonObject> Sources { get; private set; } = [];
+
     public bool HasStar { get; private set; }
 
     public static TableUses Of(DuckDBConnection database, CheckedQuery query, string text) => Known.GetValue(query, _ =>
@@ -33,6 +36,7 @@ internal sealed partial class TableUses
         var nodes = Nodes(Parse(database, text)).ToList();
         nodes.ForEach(uses.SeeColumns);
         nodes.ForEach(uses.SeeTable);
+        uses.Sources = nodes.FindAll(node => Text(node, "type") is "BASE_TABLE" or "TABLE_FUNCTION");
         return uses;
     });
 
@@ -75,14 +79,16 @@ internal sealed partial class TableUses
             from star in query.Where(part => part.Key is not ("from_table" or "cte_map")).SelectMany(part => Nodes(part.Value, "subquery"))
             where Text(star, "class") == "STAR" && star["expr"] is null && !IsOrderByAll(star)
             where Text(star, "relation_name") is var of && (of == "" || alias.Equals(of, StringComparison.OrdinalIgnoreCase))
-            select (star, alias)).ToList();
+            select (star, alias, table)).ToList();
         if (stars.Count == 0)
         {
             return text;
         }
 
-        foreach (var (star, alias) in stars)
+        foreach (var (star, alias, table) in stars)
         {
+            // DuckDB does not name a macro's rows after the macro.
+            table["alias"] = alias;
             star["qualified_exclude_list"]!.AsArray().Add(
                 new JsonObject { ["catalog"] = "", ["schema"] = "", ["table"] = alias, ["column"] = FileName });
         }
@@ -162,7 +168,7 @@ internal sealed partial class TableUses
         : Text(table, "join_type") is "SEMI" or "ANTI" ? Joined(table["left"]!)
         : Joined(table["left"]!).Concat(Joined(table["right"]!));
 
-    private static string? Text(JsonNode? node, string property) =>
+    public static string? Text(JsonNode? node, string property) =>
         node?[property] is JsonValue value && value.TryGetValue<string>(out var text) ? text : null;
 
     private void SeeColumns(JsonObject node)
@@ -206,7 +212,7 @@ internal sealed partial class TableUses
 
     /// <summary>A name with its qualifiers, or a string in any of its forms.</summary>
     [GeneratedRegex("""\G([eE]'([^'\\]|''|\\.)*'|'([^']|'')*'|(\$\w*\$).*?\4|(("([^"]|"")*"|\w+)\.?)+)""", RegexOptions.Singleline)]
-    private static partial Regex Token();
+    public static partial Regex Token();
 }
 
 /// <summary>A table in a query's text.</summary>

@@ -6,13 +6,6 @@ namespace Cluster.Query;
 /// <summary>Lets a query read the views of streams, whose rows the silo brings.</summary>
 internal static class ViewTables
 {
-    /// <summary>The query's tables that have a plain name and are not defined by its WITH.</summary>
-    public static IReadOnlyList<string> Candidates(CheckedQuery query) =>
-        [
-            .. query.Tables.Except(query.Defined, StringComparer.OrdinalIgnoreCase)
-                .Where(name => name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_')),
-        ];
-
     /// <summary>Creates the views, and returns the query's other tables.</summary>
     public static IReadOnlyList<string> Create(DuckDBConnection database, IReadOnlyList<ViewFile> views, IEnumerable<string> tables)
     {

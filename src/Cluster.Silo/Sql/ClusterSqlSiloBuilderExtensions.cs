@@ -2,6 +2,7 @@ using Cluster;
 using Cluster.Silo;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Sql;
+using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Parts;
 using Cluster.Silo.Sql.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -36,6 +37,8 @@ public static class ClusterSqlSiloBuilderExtensions
         services.AddSingleton<QueryWorkers>();
         services.AddHostedService<FirstWorker>();
         services.AddSingleton<SiloCalls<ISqlPartHost>>();
+        services.AddTransient<QueryBinder>();
+        services.AddSingleton<Func<QueryBinder>>(provider => provider.GetRequiredService<QueryBinder>);
         services.AddSingleton<RowsFetcher>();
         services.AddSingleton<QueryRunner>();
         return builder.AddGrainService<SqlPartHost>();

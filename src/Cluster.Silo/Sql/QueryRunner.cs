@@ -1,9 +1,12 @@
 using System.Globalization;
 using System.Text;
+using Cluster.Formats;
 using Cluster.Silo.Compute;
+using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Parts;
 using Cluster.Silo.Sql.Splitting;
 using Cluster.Silo.Sql.Workers;
+using Cluster.Silo.Stores;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
 using Microsoft.Extensions.Options;
@@ -13,12 +16,15 @@ namespace Cluster.Silo.Sql;
 /// <summary>Answers queries: by this silo alone, or by all of them when a query reads much and can be split.</summary>
 internal sealed class QueryRunner(
     QueryWorkers workers, SiloCalls<ISqlPartHost> hosts, RowsFetcher fetcher, IOptions<ClusterSqlOptions> options, ILocalSiloDetails silo,
-    TimeProvider time, INamedTables? views = null)
+    TimeProvider time, Func<QueryBinder> newBinder)
 {
     private const int MostShown = 300;
 
     /// <summary>Below it, dividing a table costs more than it gains.</summary>
     private const long WorthDividing = 64 << 20;
+
+    /// <summary>Each part's message has the list of all the query's files in stores.</summary>
+    private const int MostInputBytes = 32 << 20;
 
     private const string Whole = "One silo ran the query: ";
 
@@ -37,22 +43,44 @@ internal sealed class QueryRunner(
     private async Task<SqlAnswer> AnswerAsync(SqlQuestion question, CancellationToken cancellationToken)
     {
         var silos = hosts.ActiveMembers;
-        var (from, undivided) = DivideFrom(silos);
-        var frame = await workers
-            .AskAsync(question, request => request with { AnalyseFrom = from, ReportsNames = views is not null }, cancellationToken)
+        var from = DivideFrom(silos, question).Bytes;
+        var frame = await workers.AskAsync(question, request => request with { AnalyseFrom = from, ReportsNames = true }, cancellationToken)
             .ConfigureAwait(false);
-        if (frame.Kind == WorkerFrameKind.Names)
+        if (frame.Kind != WorkerFrameKind.Names)
         {
-            if (await AskWithViewsAsync(question, Encoding.UTF8.GetString(frame.Content).Split('\n'), cancellationToken)
-                .ConfigureAwait(false) is { } withViews)
-            {
-                return Answer(withViews, $"{Whole}it reads a stream's view.");
-            }
-
-            frame = await workers.AskAsync(question, request => request with { AnalyseFrom = from }, cancellationToken)
-                .ConfigureAwait(false);
+            return await AnswerAsync(question, frame, silos, cancellationToken).ConfigureAwait(false);
         }
 
+        BoundQuery bound;
+        try
+        {
+            bound = await newBinder().BindAsync(question, frame, cancellationToken).ConfigureAwait(false);
+            await CheckViewsAsync(bound, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is ClusterException or StoreException or TableException)
+        {
+            return Answer(QueryWorkers.Failure(e.Message), $"{Whole}its tables cannot be read.");
+        }
+
+        var answer = bound.StreamViews.Count > 0
+            ? Answer(await AskWithViewsAsync(bound, cancellationToken).ConfigureAwait(false), $"{Whole}it reads a stream's view.")
+            : await AnswerAsync(bound.Question, null, silos, cancellationToken).ConfigureAwait(false);
+        return answer with
+        {
+            Plan = answer.Plan! with { Reason = answer.Plan.Reason + bound.Notes },
+            Error = answer.Error is { } error && bound.Question.Text != question.Text
+                ? MarkedPlace.Move(error, question.Text)
+                : answer.Error,
+        };
+    }
+
+    /// <summary>Answers a query whose names are resolved, from the worker's first reply if there has been one.</summary>
+    private async Task<SqlAnswer> AnswerAsync(
+        SqlQuestion question, WorkerFrame? reply, IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
+    {
+        var (from, undivided) = DivideFrom(silos, question);
+        var frame = reply
+            ?? await workers.AskAsync(question, request => request with { AnalyseFrom = from }, cancellationToken).ConfigureAwait(false);
         if (frame.Kind != WorkerFrameKind.Analysis)
         {
             return Answer(frame, $"{Whole}{undivided}.");
@@ -84,26 +112,28 @@ internal sealed class QueryRunner(
         return Answer(frame, $"{Whole}{obstacle}.");
     }
 
-    /// <summary>Runs a query with the rows of the views that it names; null when no name is a view's.</summary>
-    private async Task<WorkerFrame?> AskWithViewsAsync(SqlQuestion question, string[] names, CancellationToken cancellationToken)
+    /// <summary>Binds each view alone. As a subquery, it would take a column that its table has lost from the query around it.</summary>
+    private async Task CheckViewsAsync(BoundQuery query, CancellationToken cancellationToken)
     {
-        List<NamedTable> tables;
-        try
+        foreach (var (name, text) in query.Views)
         {
-            tables =
-            [
-                .. (await Task.WhenAll(names.Select(name => views!.ReadAsync(name, cancellationToken))).ConfigureAwait(false))
-                    .OfType<NamedTable>(),
-            ];
+            var question = new SqlQuestion($"DESCRIBE ({text}\n)", query.Question.Parameters, query.Question.Folder, MaxRows: 1)
+            {
+                Inputs = query.Question.Inputs!.WithoutRows(),
+            };
+            var frame = await AskWithViewsAsync(query with { Question = question }, cancellationToken).ConfigureAwait(false);
+            if (QueryWorkers.Answer(frame).Error is { } error)
+            {
+                throw new TableException($"The view {name} cannot be read: {error.Split("\n\nLINE ")[0]}");
+            }
         }
-        catch (ClusterException e)
-        {
-            return QueryWorkers.Failure(e.Message);
-        }
+    }
 
-        return tables.Count == 0
-            ? null
-            : await workers.UseAsync(question, AskAsync, QueryWorkers.Failure, cancellationToken).ConfigureAwait(false);
+    /// <summary>Runs a query with the rows of the streams' views that it names.</summary>
+    private Task<WorkerFrame> AskWithViewsAsync(BoundQuery query, CancellationToken cancellationToken)
+    {
+        var tables = query.StreamViews;
+        return workers.UseAsync(query.Question, AskAsync, QueryWorkers.Failure, cancellationToken);
 
         async Task<WorkerFrame> AskAsync(QueryWorker worker, WorkerRequest request, CancellationToken stop)
         {
@@ -125,9 +155,9 @@ internal sealed class QueryRunner(
         }
 
         var frame = await workers.AskAsync(
-            question with { Output = null }, request => request with { Text = sample.Query, IsTree = true, AsArrow = false, MaxRows = 1 },
-            cancellationToken)
-            .ConfigureAwait(false);
+            question with { Output = null },
+            request => request with { Text = sample.Query, Slice = sample.Slice, IsTree = true, AsArrow = false, MaxRows = 1 },
+            cancellationToken).ConfigureAwait(false);
         var hasManyGroups = frame.Kind == WorkerFrameKind.Table && (long)SqlTable.Read(frame.Content).Rows[0][0]! >= sample.Many;
         return hasManyGroups && sample.Instead() is { } byKeys ? byKeys with { Types = split.Types } : split;
     }
@@ -170,7 +200,7 @@ internal sealed class QueryRunner(
     }
 
     /// <summary>The size from which on a table is divided, and why smaller ones are not.</summary>
-    private (long Bytes, string Reason) DivideFrom(IReadOnlyList<ClusterMember> silos)
+    private (long Bytes, string Reason) DivideFrom(IReadOnlyList<ClusterMember> silos, SqlQuestion question)
     {
         if (silos.Count < 2)
         {
@@ -180,6 +210,11 @@ internal sealed class QueryRunner(
         if (options.Value.SplitBytes is null && silos.Select(member => member.SiloAddress.Endpoint.Address).Distinct().Count() == 1)
         {
             return (long.MaxValue, "all run on the same machine");
+        }
+
+        if (question.Inputs?.ToBytes().Length > MostInputBytes)
+        {
+            return (long.MaxValue, "the list of its files is too long to send to other silos");
         }
 
         var bytes = options.Value.SplitBytes ?? WorthDividing;

@@ -47,6 +47,10 @@ internal sealed record SqlQuestion(
     /// <summary>See <see cref="Protocol.WorkerRequest.Output"/>. It never travels, so a client cannot make a query write.</summary>
     [field: NonSerialized]
     public string? Output { get; init; }
+
+    /// <summary>What the silo has resolved the query's names to. It never comes from a client.</summary>
+    [field: NonSerialized]
+    public Protocol.QueryInputs? Inputs { get; init; }
 }
 
 /// <summary>How a query ended: with a table or with an error.</summary>

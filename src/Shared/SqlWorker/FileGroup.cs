@@ -12,6 +12,15 @@ internal sealed record FileGroup(IReadOnlyList<string> Files, string Function, s
 {
     /// <summary>The dialect of CSV files; null for other formats. Their options begin with <c>skip</c> and <c>header</c>.</summary>
     public CsvLines? Csv { get; init; }
+
+    /// <summary>The catalog table whose files these are. Its schema then takes the place of the options and the select list.</summary>
+    public string? Table { get; init; }
+
+    /// <summary>Whether the files are Parquet files in a store that parts may divide with <see cref="Where"/>.</summary>
+    public bool HasRowNumbers { get; init; }
+
+    /// <summary>A condition on <c>file_row_number</c>; null for all rows. Only queries over stores have one.</summary>
+    public string? Where { get; init; }
 }
 
 /// <summary>The dialect of a CSV file.</summary>

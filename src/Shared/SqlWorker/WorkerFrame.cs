@@ -100,9 +100,15 @@ internal enum WorkerFrameKind : byte
     /// </summary>
     Stored,
 
-    /// <summary>The query was not run: it reads tables that may be views, whose names these are, one a line.</summary>
+    /// <summary>The query was not run: the silo must first resolve these <see cref="QueryNames"/>.</summary>
     Names,
 
     /// <summary>The <see cref="WorkerFrame.Warnings"/> of the next frame, as a JSON list.</summary>
     Warnings,
+
+    /// <summary>
+    /// The running query needs these files of its inputs, a JSON list of store paths. The silo replies with an empty frame of this kind, or
+    /// with a <see cref="Failure"/>.
+    /// </summary>
+    Fetch,
 }

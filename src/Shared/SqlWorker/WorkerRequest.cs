@@ -45,8 +45,17 @@ internal sealed record WorkerRequest
     /// <summary>Stored rows that the query reads.</summary>
     public IReadOnlyList<RowsFile> Stored { get; init; } = [];
 
-    /// <summary>Whether a query that reads tables which are no files gets <see cref="WorkerFrameKind.Names"/> for an answer.</summary>
+    /// <summary>Whether a query that may read stores, tables or views gets <see cref="WorkerFrameKind.Names"/> for an answer.</summary>
     public bool ReportsNames { get; init; }
+
+    /// <summary>Whether the answer is <see cref="WorkerFrameKind.Names"/> whatever the query reads.</summary>
+    public bool OnlyNames { get; init; }
+
+    /// <summary>What the query may read from stores. With inputs, the text has no relative local path, and may omit parameters.</summary>
+    public QueryInputs? Inputs { get; init; }
+
+    /// <summary>The folder where the silo links the inputs for this worker; empty until a query has had inputs.</summary>
+    public string InputFolder { get; init; } = "";
 
     /// <summary>Views that the query reads. Their files lie in <see cref="StoredFolder"/>.</summary>
     public IReadOnlyList<ViewFile> Views { get; init; } = [];
@@ -111,6 +120,11 @@ internal sealed record WorkerRequest
         Write(writer, [.. Stored.Select(file => file.Table)]);
         Write(writer, [.. Stored.Select(file => file.Path)]);
         writer.Write(ReportsNames);
+        writer.Write(OnlyNames);
+        var inputs = Inputs?.ToBytes() ?? [];
+        writer.Write(inputs.Length);
+        writer.Write(inputs);
+        writer.Write(InputFolder);
         Write(writer, [.. Views.SelectMany(view => new[] { view.Name, view.Columns, view.Path })]);
         writer.Write(OnlyBucket);
         writer.Write(Folder);
@@ -146,6 +160,9 @@ internal sealed record WorkerRequest
             StoreBytes = reader.ReadInt64(),
             Stored = [.. ReadTexts(reader).Zip(ReadTexts(reader), (table, path) => new RowsFile(table, path))],
             ReportsNames = reader.ReadBoolean(),
+            OnlyNames = reader.ReadBoolean(),
+            Inputs = QueryInputs.Read(reader.ReadBytes(reader.ReadInt32())),
+            InputFolder = reader.ReadString(),
             Views = [.. ReadTexts(reader).Chunk(3).Select(view => new ViewFile(view[0], view[1], view[2]))],
             OnlyBucket = reader.ReadInt32(),
             Folder = reader.ReadString(),

@@ -12,12 +12,17 @@ namespace Cluster.Tests.Sql;
 /// <summary>Two silos in this process that answer queries, and a client.</summary>
 public class SqlCluster : IAsyncLifetime
 {
+    private readonly TemporaryFolder _store = new();
+
     public ClusterClient Client { get; private set; } = null!;
 
     internal InProcessTestCluster Silos { get; private set; } = null!;
 
     /// <summary>Whether the test kills a silo. Only then are time-outs short, since a stall of the machine outlasts them too.</summary>
     internal bool LosesASilo { get; init; }
+
+    /// <summary>The folder of the store <c>main</c>. The store <c>data</c> is <see cref="QueryFiles.Folder"/>.</summary>
+    internal string StoreFolder => _store.Path;
 
     internal int Running => Silos.Silos.Sum(Workers);
 
@@ -30,6 +35,9 @@ public class SqlCluster : IAsyncLifetime
             options.Worker = QueryFiles.Worker;
             Configure(options);
         }));
+        builder.ConfigureSilo((_, silo) => silo.AddMemoryGrainStorageAsDefault()
+            .AddClusterStore("main", store => store.Url = StoreFolder)
+            .AddClusterStore("data", store => (store.Url, store.ReadOnly) = (QueryFiles.Folder, true)));
         if (LosesASilo)
         {
             builder.ConfigureSilo((_, silo) => silo.Configure<ClusterMembershipOptions>(membership =>
@@ -50,6 +58,7 @@ public class SqlCluster : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         await Silos.DisposeAsync();
+        _store.Dispose();
         GC.SuppressFinalize(this);
     }
 

@@ -1,4 +1,5 @@
 using Cluster.Sql;
+using Cluster.Sql.Protocol;
 using Orleans.Concurrency;
 using Orleans.Services;
 
@@ -46,7 +47,27 @@ internal sealed record SqlPart(
     [property: Id(0)] Guid Id, [property: Id(1)] SqlQuestion Question, [property: Id(2)] IReadOnlyList<string> Columns,
     [property: Id(3)] string Slice, [property: Id(4)] int Neighbours,
     [property: Id(5)] int Buckets, [property: Id(6)] int OnlyBucket, [property: Id(7)] IReadOnlyList<SqlPartRows> Reads, [property: Id(
-        8)] bool GivesResult);
+        8)] bool GivesResult)
+{
+    /// <summary>The query's <see cref="QueryInputs"/>, if it has any.</summary>
+    [Id(9)]
+    public byte[]? Inputs { get; init; }
+
+    /// <summary>
+    /// The tree of a part with inputs. Its question then has no text, so that an older silo fails instead of reading a local folder with
+    /// a table's name.
+    /// </summary>
+    [Id(10)]
+    public string? Tree { get; init; }
+
+    /// <summary>The part as it is sent.</summary>
+    public SqlPart Pack() => Question.Inputs is { } inputs
+        ? this with { Inputs = inputs.ToBytes(), Tree = Question.Text, Question = Question with { Text = "", Inputs = null } }
+        : this;
+
+    /// <summary>The question as it was before <see cref="Pack"/>.</summary>
+    public SqlQuestion Unpack() => Question with { Text = Tree ?? Question.Text, Inputs = QueryInputs.Read(Inputs) };
+}
 
 /// <summary>How a part of a query ended: with rows or with an error.</summary>
 /// <param name="Bytes">The length of each file of rows.</param>

@@ -117,7 +117,7 @@ internal sealed class SqlPartHost(
         try
         {
             var (rows, error) = await workers.UseAsync(
-                part.Question, (worker, request, ending) => StoreAsync(part, worker, request, ending), message => (null, message), stop);
+                part.Unpack(), (worker, request, ending) => StoreAsync(part, worker, request, ending), message => (null, message), stop);
             var few = rows is { Bytes: [<= FewBytes] } ? await rows.ReadAsync(0, 0) : null;
             return new Outcome(new SqlPartAnswer(rows?.Bytes ?? [], few, error, null, time.GetElapsedTime(start)), rows);
         }

@@ -57,12 +57,23 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
             long Cut(int piece) => Math.Max(1, table.Bytes * piece / count);
         }
 
-        return groups.Count == 0 ? [new InputPart([]) { IsRest = true }] : [.. ByFiles(table, silos).Select(part =>
+        return groups.Count == 0
+            ? [new InputPart([]) { IsRest = true }]
+            : [.. ByFiles(table, silos).Select(part => part.SliceOf(groups)).Where(part => part.Slice!.Groups.Count > 0)];
+    }
+
+    /// <summary>The same rows as a slice of a table's groups.</summary>
+    public InputPart SliceOf(IReadOnlyList<FileGroup> groups)
+    {
+        var names = Files.ToHashSet();
+        var own = groups.Select(group => group with
         {
-            var names = part.Files.ToHashSet();
-            var own = groups.Select(group => group with { Files = [.. group.Files.Where(file => names.Contains(file) != part.IsRest)] });
-            return part with { Slice = new FileSlice([.. own.Where(group => group.Files.Count > 0)]) };
-        })];
+            Files = [.. group.Files.Where(file => names.Count == 0 || names.Contains(file) != IsRest)],
+            Where = HasRows
+                ? string.Create(CultureInfo.InvariantCulture, $"file_row_number BETWEEN {FromRow ?? 0} AND {(ToRow ?? long.MaxValue) - 1}")
+                : null,
+        });
+        return this with { Slice = new FileSlice([.. own.Where(group => group.Files.Count > 0)]) };
     }
 
     private static List<InputPart> ByFiles(TableFiles table, int silos)

@@ -74,9 +74,10 @@ internal static class KeyShares
 /// travel.
 /// </summary>
 /// <param name="Query">Counts the groups of these rows.</param>
+/// <param name="Slice">See <see cref="WorkerRequest.Slice"/>.</param>
 /// <param name="Many">From this count on, <paramref name="Instead"/> is the better way.</param>
 /// <param name="Instead">The same query, split by <see cref="KeyShares"/>.</param>
-internal sealed record GroupSample(string Query, long Many, Func<SplitQuery?> Instead)
+internal sealed record GroupSample(string Query, string Slice, long Many, Func<SplitQuery?> Instead)
 {
     /// <summary>A sample of a sixth as many rows as there are groups has 92 different groups in 100 rows.</summary>
     private const int GroupsPerRow = 6;
@@ -93,9 +94,12 @@ internal sealed record GroupSample(string Query, long Many, Func<SplitQuery?> In
             return null;
         }
 
-        var groups = table.Over(steps.Part, new InputPart(files.Count == 1 ? [] : [files[0].Name]) { ToRow = rows });
+        var first = new InputPart(files.Count == 1 ? [] : [files[0].Name]) { ToRow = rows };
+        first = table.Files.Groups is { } layouts ? first.SliceOf(layouts) : first;
+        var groups = table.Over(steps.Part, first);
         return new GroupSample(
             QueryTree.ToStatement(QueryTree.Select([Tree.Call("count_star")], Tree.Subquery(groups, null, null))),
+            first.Slice?.ToText() ?? "",
             (long)(rows * Different),
             () => new AggregateSteps(query, givesValues: true).Split(out _) is { } values
                 ? KeyShares.Split(query, values, table.Name, sharing)

@@ -24,8 +24,9 @@ internal sealed class QueryWorker : IDisposable
         ];
 
     private readonly Process _process;
+    private readonly WorkerFiles? _files;
 
-    private QueryWorker(Process process, string folder) => (_process, Folder) = (process, folder);
+    private QueryWorker(Process process, string folder, WorkerFiles? files) => (_process, Folder, _files) = (process, folder, files);
 
     /// <summary>Where the worker keeps what exceeds its memory, and other files of its queries. Only this account can read it.</summary>
     public string Folder { get; }
@@ -36,7 +37,7 @@ internal sealed class QueryWorker : IDisposable
     public int Queries { get; private set; }
 
     /// <exception cref="WorkerFailedException">There is no program at <paramref name="program"/>, or it cannot be started.</exception>
-    public static QueryWorker Start(string program)
+    public static QueryWorker Start(string program, WorkerFiles? files)
     {
         if (!File.Exists(program))
         {
@@ -59,7 +60,7 @@ internal sealed class QueryWorker : IDisposable
 
         try
         {
-            return new QueryWorker(Process.Start(start)!, folder);
+            return new QueryWorker(Process.Start(start)!, folder, files);
         }
         catch (Win32Exception e)
         {
@@ -76,9 +77,23 @@ internal sealed class QueryWorker : IDisposable
         using var kill = cancellationToken.Register(Kill);
         try
         {
-            await new WorkerFrame(WorkerFrameKind.Request, request.ToBytes())
-                .WriteAsync(_process.StandardInput.BaseStream, cancellationToken).ConfigureAwait(false);
-            return await WorkerFrame.ReadAsync(_process.StandardOutput.BaseStream, cancellationToken).ConfigureAwait(false);
+            if (request.Inputs is not null)
+            {
+                _files!.Prepare();
+            }
+
+            var sent = new WorkerFrame(WorkerFrameKind.Request, (request with { InputFolder = _files?.Folder ?? "" }).ToBytes());
+            while (true)
+            {
+                await sent.WriteAsync(_process.StandardInput.BaseStream, cancellationToken).ConfigureAwait(false);
+                var reply = await WorkerFrame.ReadAsync(_process.StandardOutput.BaseStream, cancellationToken).ConfigureAwait(false);
+                if (reply.Kind != WorkerFrameKind.Fetch)
+                {
+                    return reply;
+                }
+
+                sent = await _files!.FetchAsync(reply, request.Inputs!, cancellationToken).ConfigureAwait(false);
+            }
         }
         catch (IOException e)
         {
@@ -97,6 +112,10 @@ internal sealed class QueryWorker : IDisposable
                     + $"machine. Other queries and the silo keep running.",
                 e);
         }
+        finally
+        {
+            _files?.Release();
+        }
     }
 
     public void Dispose()
@@ -104,6 +123,7 @@ internal sealed class QueryWorker : IDisposable
         Kill();
         _process.WaitForExit();
         _process.Dispose();
+        _files?.Dispose();
         if (Directory.Exists(Folder))
         {
             Directory.Delete(Folder, recursive: true);

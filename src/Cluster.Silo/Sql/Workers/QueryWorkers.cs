@@ -1,5 +1,6 @@
 using System.Text;
 using Cluster.Silo.Files;
+using Cluster.Silo.Stores;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
 using Microsoft.Extensions.Options;
@@ -10,7 +11,9 @@ namespace Cluster.Silo.Sql.Workers;
 /// The query workers of this silo. Each runs one query at a time, so that a query which exhausts or crashes its process fails alone, and
 /// one that is cancelled ends with its process. A worker that has done well is used again.
 /// </summary>
-internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProvider time, FileGuard? files = null) : IDisposable
+internal sealed class QueryWorkers(
+    IOptions<ClusterSqlOptions> options, TimeProvider time, FileGuard? files = null, FileStores? stores = null, FileCache? cache = null)
+    : IDisposable
 {
     /// <summary>Orleans sends messages of up to 100 MB.</summary>
     private const int MostInOneMessage = 64 << 20;
@@ -77,7 +80,7 @@ internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProv
         QueryWorker? worker = null;
         try
         {
-            worker = Take() ?? QueryWorker.Start(_options.Worker);
+            worker = Take() ?? QueryWorker.Start(_options.Worker, stores is null || cache is null ? null : new WorkerFiles(stores, cache));
             var result = await work(worker, Request(question), either.Token).ConfigureAwait(false);
             Return(worker);
             worker = null;
@@ -119,6 +122,7 @@ internal sealed class QueryWorkers(IOptions<ClusterSqlOptions> options, TimeProv
     {
         Text = question.Text,
         Folder = question.Folder,
+        Inputs = question.Inputs,
         Parameters = question.Parameters,
         AsArrow = question.AsArrow,
         Output = question.Output ?? "",

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Cluster.Sql;
+using Cluster.Tests.Sql.Inputs;
 
 namespace Cluster.Tests.Sql.Splitting;
 
@@ -21,6 +22,36 @@ public sealed class RandomQueryTests(SplittingCluster cluster)
     {
         var (query, files) = RandomFiles.Write(seed, folder);
         return ($"{query} over {files}", new SplitAndWhole(cluster, folder) { MayFail = true }.CompareAsync(query));
+    });
+
+    [LongFact]
+    public async Task RandomQueries_OverAStoreAndATable_GiveTheAnswersOfOneDuckDb()
+    {
+        var table = await new TestTable(cluster).CreateAsync($"FROM '{QueryFiles.Folder}/trips/*.parquet'", "id % 2", "is_late");
+        await TryAsync(IsFull ? 1000 : 24, leastSplit: 0.6, (seed, _) =>
+        {
+            var query = RandomQuery.Write(seed, out var isOrdered);
+            var comparison = new SplitAndWhole(cluster)
+            {
+                ForCluster = text => text.Replace("'trips'", seed % 2 == 0 ? table : "'trips'", StringComparison.Ordinal)
+                    .Replace("'trips", "'store://data/trips", StringComparison.Ordinal),
+            };
+            return (comparison.ForCluster(query), comparison.CompareAsync(query, isOrdered));
+        });
+    }
+
+    [LongFact]
+    public Task RandomFiles_InAStore_GiveTheAnswersAndErrorsOfLocalFiles() => TryAsync(IsFull ? 400 : 24, leastSplit: 0.4, (seed, _) =>
+    {
+        var (folder, prefix) = (Path.Combine(cluster.StoreFolder, $"random-{seed}"), $"store://main/random-{seed}/");
+        var (query, files) = RandomFiles.Write(seed, folder);
+        var comparison = new SplitAndWhole(cluster, folder)
+        {
+            MayFail = true,
+            Prefix = prefix,
+            ForCluster = text => text.Replace("'data", $"'{prefix}data", StringComparison.Ordinal),
+        };
+        return ($"{query} over {files}", comparison.CompareAsync(query));
     });
 
     /// <param name="count">How many seeds are tried.</param>

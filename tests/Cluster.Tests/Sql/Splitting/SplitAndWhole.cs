@@ -17,6 +17,12 @@ internal sealed class SplitAndWhole(SplittingCluster cluster, string? folder = n
     /// <summary>Whether a query may fail. Both must then give the same error.</summary>
     public bool MayFail { get; init; }
 
+    /// <summary>Changes the text that the cluster gets, so that it reads the same rows from elsewhere.</summary>
+    public Func<string, string> ForCluster { get; init; } = text => text;
+
+    /// <summary>The store path of the folder, which the cluster's errors have before each relative path.</summary>
+    public string Prefix { get; init; } = "store://data/";
+
     /// <summary>
     /// Fails unless both give the same columns and rows, in the same order if the query has one. Returns how the cluster ran it.
     /// </summary>
@@ -26,11 +32,13 @@ internal sealed class SplitAndWhole(SplittingCluster cluster, string? folder = n
         var query = SqlQuery.FromText(text, parameters);
         (query.Folder, query.MaxRows) = (folder ?? QueryFiles.Folder, maxRows);
         var whole = await WholeAsync(query);
+        query = SqlQuery.FromText(ForCluster(text), parameters);
+        (query.Folder, query.MaxRows) = (folder ?? QueryFiles.Folder, maxRows);
         if (MayFail && whole.Error is { } error)
         {
             var failure = await Record.ExceptionAsync(async () => await AskAsync(query));
             Assert.True(failure is SqlFailedException, $"The cluster gave {failure?.ToString() ?? "an answer"}, and one silo: {error}");
-            Assert.Equal(error, failure!.Message);
+            Assert.Equal(Comparable(error), Comparable(failure!.Message));
             return new SqlPlan($"It failed: {error}", []);
         }
 
@@ -42,6 +50,9 @@ internal sealed class SplitAndWhole(SplittingCluster cluster, string? folder = n
         Assert.Equal(expected.IsCut, answer.IsCut);
         Assert.Equal(Rows(expected, isOrdered), Rows(answer, isOrdered));
         return answer.Plan!;
+
+        string Comparable(string message) =>
+            query.Text == text ? message : message.Replace(Prefix, "", StringComparison.Ordinal).Split("\n\nLINE ")[0];
     }
 
     private async Task<SqlTable> AskAsync(SqlQuery query) =>

@@ -1,0 +1,212 @@
+using System.Text;
+using System.Text.Json;
+using Cluster.Formats;
+using Cluster.Silo.Sql.Workers;
+using Cluster.Silo.Stores;
+using Cluster.Silo.Tables;
+using Cluster.Sql;
+using Cluster.Sql.Protocol;
+
+namespace Cluster.Silo.Sql.Inputs;
+
+/// <summary>A query whose names are resolved.</summary>
+/// <param name="Question">Its new text and its inputs.</param>
+/// <param name="Views">The text that replaced each catalog view, innermost first.</param>
+/// <param name="StreamViews">The streams' views that it reads.</param>
+/// <param name="Notes">Sentences about its tables, for the plan.</param>
+internal sealed record BoundQuery(
+    SqlQuestion Question, OrderedDictionary<string, string> Views, IReadOnlyList<NamedTable> StreamViews, string Notes);
+
+/// <summary>
+/// Resolves the names of one query: lists its store paths, chooses its tables' files, and replaces catalog views with their text.
+/// </summary>
+internal sealed class QueryBinder
+{
+    private const int MostViewDepth = 32;
+
+    /// <summary>Views that each name the next one twice double the text at every level.</summary>
+    private const int MostViewUses = 1000;
+
+    private readonly QueryInputs _inputs = new();
+    private readonly Dictionary<string, NamedTable?> _streamViews = new(StringComparer.OrdinalIgnoreCase);
+    private readonly OrderedDictionary<string, string> _views = [];
+    private readonly QueryWorkers _workers;
+    private readonly TableCatalog _catalog;
+    private readonly INamedTables? _streams;
+    private readonly StoreListing _listing;
+    private readonly TableInputs _tables;
+    private IReadOnlyList<CatalogEntry>? _entries;
+    private string? _opaque;
+    private int _viewUses;
+
+    public QueryBinder(QueryWorkers workers, FileStores stores, TableCatalog catalog, DeltaTables logs, INamedTables? streams = null)
+    {
+        (_workers, _catalog, _streams) = (workers, catalog, streams);
+        (_listing, _tables) = (new StoreListing(stores, _inputs), new TableInputs(logs));
+    }
+
+    /// <summary>Resolves the names that a worker has reported for a query.</summary>
+    /// <exception cref="TableException">A table or view cannot be read in this way.</exception>
+    /// <exception cref="StoreException">A path has no files, or a store has failed.</exception>
+    /// <exception cref="ClusterException">A stream's view cannot be read.</exception>
+    public async Task<BoundQuery> BindAsync(SqlQuestion question, WorkerFrame names, CancellationToken cancellationToken)
+    {
+        var text = await BindAsync(question.Text, names, new Scope([], [], false), cancellationToken).ConfigureAwait(false);
+        var notes = await _tables.PinAsync(_inputs, _listing, cancellationToken).ConfigureAwait(false);
+        var readsStores = _inputs.Files.Count + _inputs.Tables.Count > 0;
+
+        // Such a function would silently see only the files that were fetched for the rest of the query.
+        if (readsStores && _opaque is not null)
+        {
+            throw Opaque();
+        }
+
+        return new BoundQuery(
+            question with { Text = text, Inputs = readsStores || text != question.Text ? _inputs : null },
+            _views,
+            [.. _streamViews.Values.OfType<NamedTable>()],
+            notes);
+    }
+
+    private async Task<string> BindAsync(string text, WorkerFrame frame, Scope scope, CancellationToken cancellationToken)
+    {
+        var found = JsonSerializer.Deserialize<QueryNames>(frame.Content)!;
+        _opaque ??= found.Opaque;
+        var (edits, local) = (new Dictionary<TextRange, string>(), new List<QueryName>());
+        foreach (var name in found.Names)
+        {
+            var entry = await FindAsync(name.Table, cancellationToken).ConfigureAwait(false);
+            if (name.At is not null && entry?.Location is null)
+            {
+                throw new TableException($"{name.Table ?? name.Paths[0]} is not a table, and only tables have versions. Remove AT.");
+            }
+
+            if (entry?.ViewSql is not null)
+            {
+                var inner = new Scope([.. scope.Views, entry.Name], [.. scope.Defined, .. found.Defined], IsDescribed(name));
+                Replace(edits, name, $"({await ViewAsync(entry, inner, cancellationToken).ConfigureAwait(false)}\n)", name.Table);
+            }
+            else if (entry is not null)
+            {
+                // Under its own name, a table in a view could be hidden by a WITH of the query around the view.
+                var renames = name.At is not null || name.IsQualified || scope.Views.Length > 0
+                    || !SqlText.IsSameName(name.Table, entry.Name);
+                var table = await _tables.AddAsync(entry, name with { IsDescribed = IsDescribed(name) }, renames, cancellationToken)
+                    .ConfigureAwait(false);
+                Replace(edits, name, renames ? $"\"{table}\"" : null, name.Table);
+            }
+            else if (name.Paths.Any(StorePaths.IsStorePath))
+            {
+                var paths = await ListAsync(name, cancellationToken).ConfigureAwait(false);
+                Replace(edits, name, name.IsRelative || !paths.SequenceEqual(name.Paths) ? Literal(paths) : null, alias: null);
+            }
+            else if (!await IsStreamViewAsync(name, cancellationToken).ConfigureAwait(false)
+                && name is { IsRelative: true, Place: not null })
+            {
+                local.Add(name);
+            }
+            else if (name.Function is null && scope.Defined.Contains(name.Paths[0], StringComparer.OrdinalIgnoreCase))
+            {
+                throw new TableException($"The view {scope.Views[^1]} reads {name.Paths[0]}, which WITH also defines. Rename it in WITH.");
+            }
+        }
+
+        // A query over stores runs in another directory, and a view has that of its author.
+        if (scope.Views.Length > 0 || _viewUses > 0 || _inputs.Files.Count > 0 || !_tables.IsEmpty)
+        {
+            local.ForEach(name => Replace(edits, name, Literal(name.Paths), name.IsQualified ? null : name.Table));
+        }
+
+        var bound = new StringBuilder(text);
+        foreach (var (place, replacement) in edits.OrderByDescending(edit => edit.Key.Start))
+        {
+            bound.Remove(place.Start, place.Length).Insert(place.Start, replacement);
+        }
+
+        return bound.ToString();
+
+        bool IsDescribed(QueryName name) => scope.IsDescribed || name.IsDescribed;
+    }
+
+    private static string Literal(IReadOnlyList<string> paths) =>
+        paths is [var only] ? SqlText.Quoted(only) : $"[{string.Join(", ", paths.Select(SqlText.Quoted))}]";
+
+    private void Replace(Dictionary<TextRange, string> edits, QueryName name, string? replacement, string? alias)
+    {
+        if (replacement is null)
+        {
+            return;
+        }
+
+        edits[name.Place ?? throw Opaque()] = alias is null || name.HasAlias ? replacement : $"{replacement} AS \"{alias}\"";
+        if (name.At is { } at)
+        {
+            edits[at.Place] = "";
+        }
+
+        if (name.Keyword is { } keyword)
+        {
+            edits[keyword] = " FROM ";
+        }
+    }
+
+    private async Task<CatalogEntry?> FindAsync(string? name, CancellationToken cancellationToken) => name is null
+        ? null
+        : (_entries ??= await _catalog.ListAsync(cancellationToken).ConfigureAwait(false))
+            .FirstOrDefault(entry => entry.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+
+    private async Task<bool> IsStreamViewAsync(QueryName name, CancellationToken cancellationToken) =>
+        name.Table is { } table && Ascii.IsValid(table) && _streams is not null
+        && (_streamViews[table] = _streamViews.GetValueOrDefault(table)
+            ?? await _streams.ReadAsync(table, cancellationToken).ConfigureAwait(false)) is not null;
+
+    private async Task<string> ViewAsync(CatalogEntry view, Scope scope, CancellationToken cancellationToken)
+    {
+        if (scope.Views.Count(name => name == view.Name) > 1)
+        {
+            throw new TableException($"The view {view.Name} reads itself ({string.Join(" -> ", scope.Views)}). Replace one of them.");
+        }
+
+        if (scope.Views.Length > MostViewDepth || ++_viewUses > MostViewUses)
+        {
+            throw new TableException(
+                $"A query may nest views {MostViewDepth} deep and use them {MostViewUses} times. Store some of them as tables.");
+        }
+
+        var question = new SqlQuestion(view.ViewSql!, new byte[sizeof(int)], view.ViewFolder ?? "", 0);
+        var names = await _workers.AskAsync(question, request => request with { OnlyNames = true }, cancellationToken)
+            .ConfigureAwait(false);
+        return names.Kind == WorkerFrameKind.Names
+            ? _views[view.Name] = await BindAsync(question.Text, names, scope, cancellationToken).ConfigureAwait(false)
+            : throw new TableException($"The view {view.Name} cannot be read: {Encoding.UTF8.GetString(names.Content)}");
+    }
+
+    private async Task<List<string>> ListAsync(QueryName name, CancellationToken cancellationToken)
+    {
+        if (SqlText.IsSameName(name.Function, "glob"))
+        {
+            throw new StoreException("glob cannot list a store. Use cluster files ls, or cluster.Files.ListAsync in a program.");
+        }
+
+        var paths = new List<string>();
+        foreach (var given in name.Paths)
+        {
+            var path = StorePaths.IsStorePath(given)
+                ? await _listing.AddAsync(given, allowsFolder: name.Function is null, cancellationToken).ConfigureAwait(false)
+                : given;
+
+            // DuckDB's own listing would turn store:// into store:/.
+            paths.AddRange(
+                name.IsLeftToDuckDb && _inputs.Listings.TryGetValue(path, out var files) ? files.Select(SqlText.WithoutWildcards) : [path]);
+        }
+
+        return paths;
+    }
+
+    private TableException Opaque() => new(
+        $"A query over stores, tables or views cannot call {_opaque}. Name each table in FROM, and give each path as a string literal "
+        + "or a named parameter.");
+
+    /// <summary>Where a text is: within which views, below which names of WITH, and whether in a DESCRIBE.</summary>
+    private sealed record Scope(string[] Views, string[] Defined, bool IsDescribed);
+}

@@ -1,0 +1,60 @@
+using System.Globalization;
+using Cluster.Formats;
+using Cluster.Silo.Tables;
+using Cluster.Sql.Protocol;
+
+namespace Cluster.Silo.Sql.Inputs;
+
+/// <summary>The catalog tables of one query. Each is read at one version, however often the query and its views name it.</summary>
+internal sealed class TableInputs(DeltaTables logs)
+{
+    private readonly Dictionary<(string Name, long? Version), TableSnapshot> _snapshots = [];
+    private readonly List<(string Name, TableSnapshot Table, QueryName Use)> _uses = [];
+
+    public bool IsEmpty => _uses.Count == 0;
+
+    /// <summary>Notes a use of a table, and returns its name for the query. A renamed table is called name@version.</summary>
+    public async Task<string> AddAsync(CatalogEntry entry, QueryName use, bool renames, CancellationToken cancellationToken)
+    {
+        var key = (entry.Name, use.At?.Version);
+        if (!_snapshots.TryGetValue(key, out var table))
+        {
+            table = _snapshots[key] = await logs.ReadAsync(entry.Location!, key.Version, cancellationToken).ConfigureAwait(false);
+        }
+
+        var name = renames ? string.Create(CultureInfo.InvariantCulture, $"{entry.Name}@{table.Version}") : entry.Name;
+        _uses.Add((name, table, use));
+        return name;
+    }
+
+    /// <summary>Adds the files that the uses need to the inputs. Returns a sentence about each table for the plan.</summary>
+    public async Task<string> PinAsync(QueryInputs inputs, StoreListing listing, CancellationToken cancellationToken)
+    {
+        var notes = new List<string>();
+        foreach (var uses in _uses.GroupBy(use => use.Name))
+        {
+            var (table, name) = (uses.First().Table, uses.Key.Split('@')[0]);
+            var partitions = table.Schema.PartitionColumns.Select(column => table.Schema.Find(column)!).ToList();
+            if (partitions.Find(column => column.Type == "binary") is { } binary)
+            {
+                throw new TableException($"The table {name} is partitioned by the binary column {binary.Name}, which writers encode in "
+                    + "different ways. Rewrite it with other partition columns.");
+            }
+
+            var files = FileSkipping.Keep(table, uses.Where(use => !use.Use.IsDescribed).Select(use => use.Use.Filter));
+            var stored = await table.LocateAsync(files, cancellationToken).ConfigureAwait(false);
+            inputs.Tables.Add(new PinnedTable(
+                uses.Key,
+                [.. table.Schema.Columns.Select(column => new ResultColumn(column.Name, column.SqlType))],
+                [.. partitions.Select(column => column.Name)],
+                [.. files.Zip(stored, (file, found) => new PinnedTableFile(listing.Pin(table.Store, found), file.Rows, Partition(file)))]));
+            notes.Add(string.Create(
+                CultureInfo.InvariantCulture,
+                $" Skipped {table.Files.Count - files.Count:N0} of {table.Files.Count:N0} files of {name}, version {table.Version}."));
+
+            string?[] Partition(TableFile file) => [.. table.Schema.PartitionColumns.Select(column => file.PartitionValues[column])];
+        }
+
+        return string.Concat(notes);
+    }
+}

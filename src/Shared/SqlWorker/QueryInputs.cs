@@ -1,0 +1,39 @@
+using System.Text.Json;
+
+namespace Cluster.Sql.Protocol;
+
+/// <summary>All that a query may read from stores. One silo lists it once, so that every part reads the same versions.</summary>
+internal sealed class QueryInputs
+{
+    private byte[]? _bytes;
+
+    /// <summary>The files by store path.</summary>
+    public Dictionary<string, PinnedFile> Files { get; init; } = [];
+
+    /// <summary>The store paths of the files in each folder or glob.</summary>
+    public Dictionary<string, string[]> Listings { get; init; } = [];
+
+    public List<PinnedTable> Tables { get; init; } = [];
+
+    /// <summary>The same inputs with empty tables.</summary>
+    public QueryInputs WithoutRows() =>
+        new() { Files = Files, Listings = Listings, Tables = Tables.ConvertAll(table => table with { Files = [] }) };
+
+    /// <summary>Serializes the inputs, which must not change afterwards.</summary>
+    public byte[] ToBytes() => _bytes ??= JsonSerializer.SerializeToUtf8Bytes(this);
+
+    public static QueryInputs? Read(byte[]? bytes) => bytes is null or [] ? null : JsonSerializer.Deserialize<QueryInputs>(bytes);
+}
+
+/// <summary>One version of a file in a store.</summary>
+internal sealed record PinnedFile(long Length, DateTimeOffset Modified, string Version);
+
+/// <summary>One version of a catalog table, without the files that the query's filters rule out.</summary>
+/// <param name="Name">Its name in the query's text.</param>
+/// <param name="Columns">All its columns.</param>
+/// <param name="Partitions">The columns whose values are in the log instead of the files.</param>
+/// <param name="Files">Its files.</param>
+internal sealed record PinnedTable(string Name, ResultColumn[] Columns, string[] Partitions, PinnedTableFile[] Files);
+
+/// <summary>A file of a table: its store path, its number of rows if known, and its value for each partition column.</summary>
+internal sealed record PinnedTableFile(string Path, long? Rows, string?[] Partition);

@@ -1,0 +1,18 @@
+using System.Text;
+
+namespace Cluster.Sql.Protocol;
+
+/// <summary>Strings, names and paths as DuckDB reads them.</summary>
+internal static class SqlText
+{
+    public static string Quoted(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
+
+    /// <summary>The glob that matches only this file.</summary>
+    public static string WithoutWildcards(string file) => file.AsSpan().ContainsAny("*?[")
+        ? string.Concat(file.Select(letter => letter is '*' or '?' or '[' ? $"[{letter}]" : $"{letter}"))
+        : file;
+
+    /// <summary>Whether two names are certainly the same. DuckDB ignores the case of ASCII letters only.</summary>
+    public static bool IsSameName(string? first, string second) =>
+        first is not null && (first == second || Ascii.EqualsIgnoreCase(first, second));
+}
