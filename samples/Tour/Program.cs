@@ -23,6 +23,7 @@ try
     await CountWordsAsync(cluster, deadline.Token);
     await CountInThreeLinesAsync(cluster, deadline.Token);
     await AskTheBookAsync(cluster, deadline.Token);
+    await KeepATableAsync(cluster, deadline.Token);
     await TakeALockAsync(cluster, deadline.Token);
     await RememberTheVisitAsync(cluster, deadline.Token);
     await MoveMoneyAsync(cluster, deadline.Token);
@@ -89,6 +90,24 @@ static async Task AskTheBookAsync(ClusterClient cluster, CancellationToken cance
     Console.WriteLine(
         $"SQL over the same book names its people: "
         + $"{string.Join(", ", people.Select(person => $"{person.Name} ({person.Times:N0} times)"))}.");
+}
+
+static async Task KeepATableAsync(ClusterClient cluster, CancellationToken cancellationToken)
+{
+    // All silos can read a store, even on different machines. A table there is in the Delta Lake format, which other engines read.
+    if (!(await cluster.Files.ListStoresAsync(cancellationToken)).Any(store => store is { Name: "main", IsReadOnly: false }))
+    {
+        return;
+    }
+
+    var file = $"store://main/tour/penguins-{Guid.NewGuid():N}.csv"; // several tours may run at once
+    await cluster.Files.PutAsync(Penguins, file, cancellationToken: cancellationToken);
+    await cluster.Sql.ExecuteAsync(
+        $"CREATE TABLE IF NOT EXISTS tour_penguins PARTITIONED BY (island) AS FROM read_csv({file})", cancellationToken);
+    await cluster.Files.DeleteAsync(file, cancellationToken);
+    var counts = await cluster.Sql.QueryAsync<long>($"SELECT count(*) FROM tour_penguins WHERE island = 'Biscoe'", cancellationToken);
+    Console.WriteLine();
+    Console.WriteLine($"An uploaded file became the table tour_penguins. Its partition for Biscoe has {counts[0]} penguins.");
 }
 
 static async Task CountInThreeLinesAsync(ClusterClient cluster, CancellationToken cancellationToken)

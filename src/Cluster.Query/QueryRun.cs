@@ -98,7 +98,13 @@ internal static class QueryRun
         }
 
         CatalogTables.Create(database, query.Tables, withRows: true);
-        tables.UseCopies(database);
+
+        // A statement that writes converts its input anyway.
+        if (request.Output.Length == 0)
+        {
+            tables.UseCopies(database);
+        }
+
         ResultColumns.Check(database, text, parameters, request.Types);
         using var command = database.CreateCommand();
         parameters.ForEach(parameter => command.Parameters.Add(parameter));

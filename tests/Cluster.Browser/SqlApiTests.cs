@@ -96,6 +96,18 @@ public sealed class SqlApiTests(RunningCluster cluster)
         Assert.Contains(says, (await ProblemAsync(body)).GetProperty("detail").GetString(), StringComparison.Ordinal);
 
     [Fact]
+    public async Task Statement_WithWrite_IsRun()
+    {
+        var created = await RunAsync(new { query = "CREATE TABLE posted AS SELECT $n AS n", parameters = new { n = 7 }, write = true });
+        await ProblemAsync("""{"query":"DROP TABLE posted"}""");
+        var rows = await RunAsync(new { query = "FROM posted", write = true });
+        await RunAsync(new { query = "DROP TABLE posted", write = true });
+
+        Assert.Equal(1, (await created.Content.ReadFromJsonAsync<JsonElement>(Cancel)).GetProperty("rows").GetInt32());
+        Assert.Equal("{\"n\":7}\n", await rows.Content.ReadAsStringAsync(Cancel));
+    }
+
+    [Fact]
     public async Task Format_ThatThereIsNot_IsRefused() =>
         Assert.Contains(
             "format is 'xml'; it must be json, csv or arrow",

@@ -25,6 +25,9 @@ public sealed class RefereedCluster : IAsyncLifetime
         private set;
     } = null!;
 
+    /// <summary>The folder of the store <c>main</c>.</summary>
+    public string StoreFolder { get; } = Directory.CreateTempSubdirectory("cluster-store-").FullName;
+
     public async ValueTask InitializeAsync()
     {
         if (!Python.IsInstalled)
@@ -39,6 +42,7 @@ public sealed class RefereedCluster : IAsyncLifetime
         builder.ConfigureSilo((_, silo) =>
         {
             silo.AddMemoryGrainStorage("Default");
+            silo.AddClusterStore("main", store => store.Url = StoreFolder);
             silo.AddClusterData(options => options.JobAssemblies = _jobs);
             silo.AddClusterSql(options => options.Worker = Path.GetFullPath(worker));
             silo.AddClusterLearning();
@@ -57,5 +61,6 @@ public sealed class RefereedCluster : IAsyncLifetime
         }
 
         Directory.Delete(_jobs, recursive: true);
+        Directory.Delete(StoreFolder, recursive: true);
     }
 }

@@ -10,6 +10,7 @@ using Cluster.LocalHosting.Control;
 using Cluster.Locks;
 using Cluster.Registers;
 using Cluster.Sagas;
+using Cluster.Sql;
 using Cluster.Streams;
 using Cluster.Transactions;
 
@@ -52,6 +53,7 @@ namespace Cluster.Cli.Json;
 [JsonSerializable(typeof(IReadOnlyList<SagaStatus>))]
 [JsonSerializable(typeof(IReadOnlyList<SagaStepRun>))]
 [JsonSerializable(typeof(SortedDictionary<string, string>))]
+[JsonSerializable(typeof(SqlStatementResult))]
 [JsonSerializable(typeof(StatusDocument))]
 [JsonSerializable(typeof(StreamStatus))]
 [JsonSerializable(typeof(DeadLetter))]

@@ -1,12 +1,13 @@
 using System.CommandLine;
 using System.Globalization;
+using Cluster.Cli.Json;
 using Cluster.Shared;
 using Cluster.Sql;
 using Spectre.Console;
 
 namespace Cluster.Cli.Sql;
 
-/// <summary><c>cluster sql [QUERY]</c>: runs a query over files, or several, and prints their results.</summary>
+/// <summary><c>cluster sql [QUERY]</c>: runs queries and statements, and prints their results.</summary>
 internal sealed class SqlCommand : CliCommand
 {
     /// <summary>As many rows as a person may want to scroll through.</summary>
@@ -14,7 +15,7 @@ internal sealed class SqlCommand : CliCommand
 
     private readonly Argument<string?> _query = new("QUERY")
     {
-        Description = "The query, in DuckDB's SQL. Use single-quoted files, folders and globs as tables. "
+        Description = "The query or statement, in DuckDB's SQL. Use single-quoted files, folders and globs as tables. "
             + "@FILE reads the query from a file. "
             + "If omitted, queries are read from a prompt or from piped input; end each with a semicolon.",
         Arity = ArgumentArity.ZeroOrOne,
@@ -39,13 +40,19 @@ internal sealed class SqlCommand : CliCommand
         Description = "Also report how the query was split across silos, or why one silo ran it alone.",
     };
 
-    public SqlCommand() : base("sql", "Runs an SQL query over CSV, JSON, Parquet and Excel files that the silos can read.")
+    private readonly Option<bool> _readOnly = new("--read-only")
+    {
+        Description = "Reject statements that write, such as CREATE TABLE, INSERT, DROP and COPY.",
+    };
+
+    public SqlCommand() : base("sql", "Runs SQL over tables, and over CSV, JSON, Parquet and Excel files that the silos can read.")
     {
         Add(_query);
         Add(_csv);
         Add(_spreadsheet);
         Add(_limit);
         Add(_plan);
+        Add(_readOnly);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -54,6 +61,7 @@ internal sealed class SqlCommand : CliCommand
         "cluster sql \"FROM 'events.jsonl' WHERE level = 'error'\" --csv > errors.csv",
         "cluster sql \"SUMMARIZE SELECT * FROM 'data/sales.parquet'\" --json",
         "cluster sql \"SELECT day, count(*) FROM 'events/*.parquet' GROUP BY day\" --plan",
+        "cluster sql \"CREATE TABLE sales PARTITIONED BY (day) AS FROM 'store://main/raw/*.csv'\"",
         "cluster sql",
         "cluster sql < report.sql",
     ];
@@ -83,7 +91,7 @@ internal sealed class SqlCommand : CliCommand
         var session = new SqlSession(context.Terminal, async (query, token) =>
         {
             var table = await RunAsync(context, connection.Client, query, token);
-            if (context.Terminal.HasPerson)
+            if (table is not null && context.Terminal.HasPerson)
             {
                 context.WriteNote(string.Create(CultureInfo.InvariantCulture,
                     $"{table.Rows.Count:N0} {(table.Rows.Count == 1 ? "row" : "rows")} in "
@@ -96,10 +104,17 @@ internal sealed class SqlCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    private async Task<SqlTable> RunAsync(CommandContext context, ClusterClient client, string text, CancellationToken cancellationToken)
+    /// <summary>Returns the table of a query, or null for a statement that writes.</summary>
+    private async Task<SqlTable?> RunAsync(CommandContext context, ClusterClient client, string text, CancellationToken cancellationToken)
     {
         var asCsv = IsCsv(context);
         var query = SqlQuery.FromText(text);
+        if (query.Writes)
+        {
+            await ExecuteAsync(context, client, query, cancellationToken);
+            return null;
+        }
+
         query.MaxRows = context.Arguments.GetValue(_limit) ?? (asCsv || context.Json ? null : ShownRows);
         var table = await client.Sql.QueryAsync(query, cancellationToken);
         if (context.Json)
@@ -117,11 +132,7 @@ internal sealed class SqlCommand : CliCommand
             WriteTable(context, table);
         }
 
-        foreach (var warning in table.Warnings)
-        {
-            context.Terminal.Error.WriteLine($"Warning: {CellText.OneLine(warning)}");
-        }
-
+        WriteWarnings(context, table.Warnings);
         if (table.IsCut)
         {
             context.WriteNote(string.Create(
@@ -140,6 +151,35 @@ internal sealed class SqlCommand : CliCommand
         }
 
         return table;
+    }
+
+    private async Task ExecuteAsync(CommandContext context, ClusterClient client, SqlQuery statement, CancellationToken cancellationToken)
+    {
+        if (context.Arguments.GetValue(_readOnly))
+        {
+            throw new SqlFailedException($"Only queries are answered with {_readOnly.Name}. Omit it to run a statement that writes.");
+        }
+
+        var result = await client.Sql.ExecuteAsync(statement, cancellationToken);
+        if (context.Json)
+        {
+            context.WriteDocument(result, CliJson.Documents.SqlStatementResult);
+        }
+        else
+        {
+            // A script's CSV output must contain only the rows of its queries.
+            (IsCsv(context) ? context.Terminal.Error : context.Terminal.Output).WriteLine(CellText.OneLine(result.Message));
+        }
+
+        WriteWarnings(context, result.Warnings);
+    }
+
+    private static void WriteWarnings(CommandContext context, IEnumerable<string> warnings)
+    {
+        foreach (var warning in warnings)
+        {
+            context.Terminal.Error.WriteLine($"Warning: {CellText.OneLine(warning)}");
+        }
     }
 
     private bool IsCsv(CommandContext context) => context.Arguments.GetValue(_csv) || context.Arguments.GetValue(_spreadsheet);

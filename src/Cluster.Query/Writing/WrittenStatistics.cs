@@ -5,7 +5,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Reads what <c>COPY ... (RETURN_STATS)</c> reports, and keeps only the bounds that are certain.</summary>
+/// <summary>Reads what <c>COPY ... (RETURN_STATS)</c> reports, and repairs the bounds that it gets wrong.</summary>
 internal static partial class WrittenStatistics
 {
     /// <summary>Runs the COPY statement in <paramref name="command"/>, and returns the files that have rows.</summary>
@@ -25,25 +25,37 @@ internal static partial class WrittenStatistics
         }
 
         files.RemoveAll(entry => entry.File.Rows == 0);
-        var withNaN = files.Count > 0 && columns.Exists(column => column.Type is "FLOAT" or "DOUBLE") ? WithNaN(database, folder) : [];
+        var footers = FooterBounds(database, files.Count > 0 ? columns.FindAll(column => NeedsFooter().IsMatch(column.Type)) : [], folder);
         return files.ConvertAll(entry => entry.File with
         {
             Ranges = columns.Where(column => !entry.File.Partition.ContainsKey(column.Name)).ToDictionary(
                 column => column.Name,
-                column => Range(column, entry.Statistics.GetValueOrDefault(Database.Identifier(column.Name)) ?? [], withNaN)),
+                column => Range(
+                    column, entry.Statistics.GetValueOrDefault(Database.Identifier(column.Name)) ?? [],
+                    footers.GetValueOrDefault((entry.File.Path, column.Name)))),
         });
     }
 
-    /// <summary>DuckDB's <c>has_nan</c> covers only a file's last row group. In the footer, a row group with NaN has no bounds.</summary>
-    private static List<string> WithNaN(DuckDBConnection database, string folder) => Database.Rows(
-        database,
-        $"SELECT DISTINCT path_in_schema FROM parquet_metadata({Database.Quoted(Path.Combine(folder, "**", "*.parquet"))}) "
-            + "WHERE type IN ('FLOAT', 'DOUBLE') AND stats_max_value IS NULL AND stats_null_count IS DISTINCT FROM num_values",
-        row => row.GetString(0));
-
-    private static WrittenRange Range(TargetColumn column, Dictionary<string, string> statistics, List<string> withNaN)
+    /// <summary>Merges the bounds of each file's row groups. A row group with NaN or infinity has none, and so has its file.</summary>
+    private static Dictionary<(string File, string Column), (string?, string?)> FooterBounds(
+        DuckDBConnection database, List<TargetColumn> columns, string folder)
     {
-        var (min, max) = (statistics.GetValueOrDefault("min"), statistics.GetValueOrDefault("max"));
+        var byType = columns.GroupBy(column => column.Type, column => column.Name).Select(names => $"""
+            SELECT file_name, path_in_schema, min(TRY_CAST(stats_min_value AS {names.Key}))::VARCHAR AS low,
+                max(TRY_CAST(stats_max_value AS {names.Key}))::VARCHAR AS high
+            FROM parquet_metadata({Database.Quoted(Path.Combine(folder, "**", "*.parquet"))})
+            WHERE path_in_schema IN {Database.List(names)} AND stats_null_count IS DISTINCT FROM num_values
+            GROUP BY ALL HAVING count(stats_min_value || stats_max_value) = count(*) AND low || high IS NOT NULL
+            """);
+        return byType.SelectMany(query => Database.Rows<((string, string), (string?, string?))>(database, query, row =>
+            ((Path.GetRelativePath(folder, row.GetString(0)), row.GetString(1)), (row.GetString(2), row.GetString(3))))).ToDictionary();
+    }
+
+    private static WrittenRange Range(TargetColumn column, Dictionary<string, string> statistics, (string?, string?) footer)
+    {
+        var (min, max) = NeedsFooter().IsMatch(column.Type)
+            ? footer
+            : (statistics.GetValueOrDefault("min"), statistics.GetValueOrDefault("max"));
         if (column.Type != "VARCHAR" && (min == "-infinity" || max == "infinity"))
         {
             throw new QueryException(
@@ -53,10 +65,10 @@ internal static partial class WrittenStatistics
         long? nulls = !column.IsNullable ? 0
             : statistics.TryGetValue("null_count", out var count) ? long.Parse(count, CultureInfo.InvariantCulture)
             : null;
-        return HasBounds().IsMatch(column.Type) && !withNaN.Contains(column.Name) ? new(min, max, nulls) : new(null, null, nulls);
+        return new WrittenRange(min, max, nulls);
     }
 
-    /// <summary>For decimals of more than 18 digits, DuckDB merges the bounds of a file's row groups wrongly.</summary>
-    [GeneratedRegex(@"^((TINY|SMALL|BIG)INT|INTEGER|FLOAT|DOUBLE|DECIMAL\((\d|1[0-8]),\d+\)|VARCHAR|DATE|TIMESTAMP( WITH TIME ZONE)?)$")]
-    private static partial Regex HasBounds();
+    /// <summary>DuckDB reports NaN only for a file's last row group, and merges the bounds of decimals above 18 digits wrongly.</summary>
+    [GeneratedRegex(@"^(FLOAT|DOUBLE|DECIMAL\((19|[23]\d),\d+\))$")]
+    private static partial Regex NeedsFooter();
 }

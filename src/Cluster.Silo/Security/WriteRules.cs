@@ -24,6 +24,16 @@ internal sealed class WriteRules(AccessRules? rules)
         }
     }
 
+    /// <summary>Checks that a program may write outside the stores, which no <c>files</c> rule allows.</summary>
+    /// <exception cref="AccessDeniedException">It is not a developer.</exception>
+    public void CheckLocal(string? program)
+    {
+        if (program is not null && rules?.Refuse(program, new("write to a silo's disk", [GuardedCall.Developer]), null) is { } refusal)
+        {
+            throw new AccessDeniedException(refusal);
+        }
+    }
+
     /// <summary>Checks that a program may write or delete a file. A key that ends with a slash means everything in that folder.</summary>
     /// <exception cref="AccessDeniedException">No rule allows it.</exception>
     public void Check(string? program, string store, string key)

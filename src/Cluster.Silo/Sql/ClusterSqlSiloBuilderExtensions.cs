@@ -4,6 +4,7 @@ using Cluster.Silo.Compute;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Parts;
+using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Sql.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -41,6 +42,11 @@ public static class ClusterSqlSiloBuilderExtensions
         services.AddSingleton<Func<QueryBinder>>(provider => provider.GetRequiredService<QueryBinder>);
         services.AddSingleton<RowsFetcher>();
         services.AddSingleton<QueryRunner>();
+        services.AddSingleton<CatalogStatements>();
+        services.AddSingleton<FileStatements>();
+        services.AddSingleton<TableStatements>();
+        services.AddSingleton<StatementRunner>();
+        services.AddSingleton<TableListing>();
         return builder.AddGrainService<SqlPartHost>();
     }
 }

@@ -93,7 +93,11 @@ internal sealed class QueryRunner(
         var sharing = new Sharing(silos.Count, question.MaxRows, options.Value.FewRows, ExchangesAll: options.Value.SplitBytes is not null);
         var split = SplitQuery.Create(query, sharing, out var obstacle)
             ?? await SplitNestedAsync(question, query, sharing, from, cancellationToken).ConfigureAwait(false);
-        if (split is not null)
+        if (question.Output is not null && split is { SharedSteps: [.., { GivesResult: true }] })
+        {
+            obstacle = "its parts would write every row, and this silo would write it again";
+        }
+        else if (split is not null)
         {
             split = await ChooseAsync(split, question, cancellationToken).ConfigureAwait(false);
             (var answer, obstacle) = await RunAsync(split, question, silos, cancellationToken).ConfigureAwait(false);

@@ -1,11 +1,12 @@
 using Cluster.Silo.Compute;
+using Cluster.Silo.Sql.Statements;
 using Cluster.Sql;
 
 namespace Cluster.Silo.Sql;
 
 /// <summary>Runs a client's queries on this silo, each for as long as the client asks for its answer.</summary>
 [GrainType("sqlquery")]
-internal sealed class SqlQueryGrain(QueryRunner runner, TimeProvider time) : Grain, ISqlQueryGrain, IDisposable
+internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, TimeProvider time) : Grain, ISqlQueryGrain, IDisposable
 {
     /// <summary>For how long a further or repeated call still finds the answer instead of starting the query again.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromSeconds(3);
@@ -30,7 +31,8 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TimeProvider time) : Gra
             _number = question.Number;
         }
 
-        var query = _query ??= new AttendedWork<SqlAnswer>(stop => runner.RunAsync(question, stop), time);
+        var query = _query ??= new AttendedWork<SqlAnswer>(
+            async stop => await runner.RunAsync(await tables.ExpandAsync(question, stop), stop), time);
         if (!await query.EndsWithinAsync(wait, cancellationToken) || query != _query)
         {
             cancellationToken.ThrowIfCancellationRequested();

@@ -118,9 +118,19 @@ public sealed class ClusterSql
     {
         var grain = Interlocked.Exchange(ref _idleWriter, null) ?? _grains.GetGrain<ISqlStatementGrain>(Guid.NewGuid());
         var order = new StatementOrder(Guid.NewGuid(), Question(statement) with { MaxRows = int.MaxValue }, purpose);
-        var end = await StatementCall.RunAsync(grain, order, cancellationToken).ConfigureAwait(false);
-        Volatile.Write(ref _idleWriter, grain);
-        return end.Result is null ? throw Failure(end.Error, statement.Text) : (grain, end);
+        try
+        {
+            var end = await StatementCall.RunAsync((next, wait) => grain.RunAsync(next, wait, cancellationToken), order, cancellationToken)
+                .ConfigureAwait(false);
+            Volatile.Write(ref _idleWriter, grain);
+            return end.Result is null ? throw Failure(end.Error, statement.Text) : (grain, end);
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            // A silo that is not reached stops by itself, and cannot commit without a permit.
+            await grain.CancelAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
     }
 
     /// <summary>The silos reject such a statement, too, but with a less helpful message.</summary>

@@ -6,12 +6,12 @@ internal static class StatementCall
     /// <summary>Returns the attempt that has ended the statement: with a result, or with an error and no effect.</summary>
     /// <exception cref="OutcomeUnknownException">An attempt had its permit, and its outcome could not be found out.</exception>
     public static async Task<StatementProgress> RunAsync(
-        ISqlStatementGrain grain, StatementOrder order, CancellationToken cancellationToken)
+        Func<StatementOrder, TimeSpan, Task<StatementProgress?>> ask, StatementOrder order, CancellationToken cancellationToken)
     {
         var permitted = new HashSet<Guid>();
         while (true)
         {
-            var progress = await NextAsync(grain, order, cancellationToken).ConfigureAwait(false);
+            var progress = await NextAsync(ask, order, cancellationToken).ConfigureAwait(false);
             var hasRival = permitted.Any(attempt => attempt != progress.Attempt);
             if (progress.Result is not null)
             {
@@ -34,12 +34,11 @@ internal static class StatementCall
     }
 
     private static async Task<StatementProgress> NextAsync(
-        ISqlStatementGrain grain, StatementOrder order, CancellationToken cancellationToken)
+        Func<StatementOrder, TimeSpan, Task<StatementProgress?>> ask, StatementOrder order, CancellationToken cancellationToken)
     {
         try
         {
-            return await ClusterSql.PollAsync(wait => grain.RunAsync(order, wait, cancellationToken), cancellationToken)
-                .ConfigureAwait(false);
+            return await ClusterSql.PollAsync(wait => ask(order, wait), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (order.Permit is not null)
         {
@@ -49,12 +48,6 @@ internal static class StatementCall
         {
             throw new ClusterUnreachableException(
                 "No silo answers, and the statement has changed no rows. Run it again when the cluster is healthy.", e);
-        }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-        {
-            // A silo that is not reached stops by itself, and cannot commit without a permit.
-            await grain.CancelAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            throw;
         }
     }
 

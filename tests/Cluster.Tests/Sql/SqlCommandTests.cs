@@ -18,6 +18,20 @@ public sealed class SqlCommandTests(SqlCluster cluster) : IAsyncLifetime
     public ValueTask DisposeAsync() => _appHost.DisposeAsync();
 
     [Fact]
+    public async Task Statement_IsRunAndReported_UnlessReadOnly()
+    {
+        var created = await RunAsync("sql", "CREATE TABLE commanded AS FROM range(1200)");
+        var refused = await RunAsync("sql", "DROP TABLE commanded", "--read-only");
+        var inserted = await RunAsync("sql", "INSERT INTO commanded VALUES (1)", "--json");
+        var dropped = await RunAsync("sql", "DROP TABLE commanded", "--csv");
+
+        Assert.Equal("Created the table commanded with 1,200 rows (version 0).", created.Output.Trim());
+        Assert.Equal(ExitCode.Failed, refused.ExitCode);
+        Assert.Equal(1, inserted.Document.GetProperty("version").GetInt32());
+        Assert.Equal(("", "Dropped the table commanded."), (dropped.Output, dropped.Error.Trim()));
+    }
+
+    [Fact]
     public async Task Table_ShowsRows_AndSaysWhenThereAreMore()
     {
         var run = await RunAsync("sql", "SELECT range AS id, 'x' AS name FROM range(5)", "--limit", "2");

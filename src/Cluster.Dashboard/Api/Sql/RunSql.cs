@@ -19,6 +19,9 @@ internal sealed record RunSql
     /// <summary>How many rows to give at most; all by default.</summary>
     public int? MaxRows { get; init; }
 
+    /// <summary>Whether the text may be a statement that writes, such as CREATE TABLE or INSERT; false by default.</summary>
+    public bool Write { get; init; }
+
     /// <exception cref="ArgumentException">It cannot be run as it is.</exception>
     public SqlQuery ToQuery(string? folder)
     {
@@ -35,7 +38,9 @@ internal sealed record RunSql
         var query = SqlQuery.FromText(
             Query, Parameters.ToDictionary(parameter => parameter.Key, parameter => Value(parameter.Key, parameter.Value)));
         (query.MaxRows, query.Folder) = (MaxRows, folder);
-        return query;
+        return query.Writes && !Write
+            ? throw new ArgumentException("Only queries are answered by default. To run a statement that writes, add \"write\": true.")
+            : query;
     }
 
     private static object? Value(string name, JsonElement value) => value.ValueKind switch

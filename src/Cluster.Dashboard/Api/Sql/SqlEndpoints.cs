@@ -8,14 +8,15 @@ namespace Cluster.Dashboard.Api;
 /// <summary>SQL over HTTP; what is wrong with a request or a query is said by <see cref="ProblemHandler"/>.</summary>
 internal static class SqlEndpoints
 {
-    // A POST, though it changes nothing: addresses are logged on their way, and a query may have secrets.
+    // A POST even for queries: addresses are logged on their way, and a query may have secrets.
     public static void MapSql(this IEndpointRouteBuilder api) => api.MapPost("/sql", RunAsync).WithTags("SQL").WithName("RunSql")
         .WithSummary(
-            "Run a query over files; its rows come as one JSON object per line, as CSV or as Arrow. It is cancelled when the caller leaves")
+            "Run a query, whose rows come as JSON lines, CSV or Arrow, or a statement that writes. It is canceled when the caller leaves")
         .Produces<Dictionary<string, JsonElement>>(
             StatusCodes.Status200OK, NdJson<object>.ContentType, SqlRowsResult.Csv, SqlArrowResult.ContentType)
         .ProducesProblem(StatusCodes.Status400BadRequest)
-        .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
+        .ProducesProblem(StatusCodes.Status503ServiceUnavailable)
+        .ProducesProblem(StatusCodes.Status504GatewayTimeout);
 
     private static async Task<IResult> RunAsync(
         RunSql request,
@@ -44,6 +45,11 @@ internal static class SqlEndpoints
         }
 
         var query = request.ToQuery(engine.Folder);
+        if (query.Writes)
+        {
+            return TypedResults.Ok(await cluster.Client.Sql.ExecuteAsync(query, cancellationToken));
+        }
+
         return type == SqlArrowResult.ContentType
             ? new SqlArrowResult(await cluster.Client.Sql.QueryArrowAsync(query, cancellationToken))
             : new SqlRowsResult(await cluster.Client.Sql.QueryAsync(query, cancellationToken), csv);

@@ -1,0 +1,100 @@
+using Cluster.Formats;
+using Cluster.Silo.Security;
+using Cluster.Silo.Stores;
+using Cluster.Silo.Tables;
+using Cluster.Sql;
+
+namespace Cluster.Silo.Sql.Statements;
+
+/// <summary>Runs the statements that add and remove names without writing rows.</summary>
+internal sealed class CatalogStatements(TableCatalog catalog, QueryRunner queries, FileStores stores, WriteRules rules)
+{
+    /// <summary>Applies IF NOT EXISTS to a statement that fails if the name is taken.</summary>
+    public async Task<SqlStatementResult> UnlessKeptAsync(
+        string name, IfExists ifExists, Func<Task<SqlStatementResult>> create, CancellationToken stop)
+    {
+        var kept = new SqlStatementResult { Message = $"{name} already exists, and was not changed." };
+        try
+        {
+            return await IsKeptAsync().ConfigureAwait(false) ? kept : await create().ConfigureAwait(false);
+        }
+        catch (TableException)
+        {
+            // Another statement may have created it meanwhile.
+            if (!await IsKeptAsync().ConfigureAwait(false))
+            {
+                throw;
+            }
+
+            return kept;
+        }
+
+        async Task<bool> IsKeptAsync() =>
+            ifExists == IfExists.Keep && await catalog.FindAsync(name, stop).ConfigureAwait(false) is not null;
+    }
+
+    public async Task<SqlStatementResult> AttachAsync(AttachTable table, StatementAttempt attempt, CancellationToken stop)
+    {
+        CheckAccess(table.Name, table.Location, attempt);
+        if (await catalog.FindAsync(table.Name, stop).ConfigureAwait(false) is { } replaced)
+        {
+            CheckAccess(table.Name, replaced.Location, attempt);
+        }
+
+        await attempt.WaitForPermitAsync(isIdempotent: true, stop).ConfigureAwait(false);
+        await catalog.AttachAsync(table.Name, table.Location, table.IfExists == IfExists.Replace, attempt.OperationId, stop)
+            .ConfigureAwait(false);
+        return new SqlStatementResult { Message = $"Created the table {table.Name} for the files in {table.Location}." };
+    }
+
+    public async Task<SqlStatementResult> CreateViewAsync(CreateView view, StatementAttempt attempt, CancellationToken stop)
+    {
+        CheckAccess(view.Name, null, attempt);
+        var answer = await queries.RunAsync(view.Query with { Text = $"DESCRIBE (\n{view.Query.Text}\n)" }, stop).ConfigureAwait(false);
+        var columns = SqlTable.Read(attempt.TableOf(answer)).Rows.Select(row => KeyValuePair.Create((string)row[0]!, (string)row[1]!))
+            .ToList();
+        if (columns.CountBy(column => column.Key, StringComparer.OrdinalIgnoreCase).FirstOrDefault(name => name.Value > 1).Key is { } twice)
+        {
+            throw new SqlFailedException($"Several columns of the view are named {twice}. Rename them with AS.");
+        }
+
+        var entry = new CatalogEntry(view.Name, null, view.Query.Text, IsManaged: false)
+        {
+            ViewFolder = view.Query.Folder,
+            ViewColumns = columns,
+        };
+        await attempt.WaitForPermitAsync(isIdempotent: true, stop).ConfigureAwait(false);
+        await catalog.CreateViewAsync(entry, view.IfExists == IfExists.Replace, attempt.OperationId, stop).ConfigureAwait(false);
+        return new SqlStatementResult { Message = $"Created the view {view.Name}." };
+    }
+
+    public async Task<SqlStatementResult> DropAsync(DropName drop, StatementAttempt attempt, CancellationToken stop)
+    {
+        var entry = await catalog.FindAsync(drop.Name, stop).ConfigureAwait(false);
+        CheckAccess(drop.Name, entry?.Location, attempt);
+        if (entry is { IsManaged: true, Location: { } location })
+        {
+            await stores.Resolve(location).Store.CheckWritableAsync(stop).ConfigureAwait(false);
+        }
+
+        await attempt.WaitForPermitAsync(isIdempotent: true, stop).ConfigureAwait(false);
+        var subject = $"{(drop.IsView ? "view" : "table")} {drop.Name}";
+        var files = entry is { IsManaged: false, Location: not null } ? $" Its files remain in {entry.Location}." : "";
+        return await catalog.DropAsync(drop.Name, drop.IsView, attempt.OperationId, stop).ConfigureAwait(false)
+            ? new SqlStatementResult { Message = $"Dropped the {subject}.{files}" }
+            : drop.MayBeAbsent ? new SqlStatementResult { Message = $"There is no {subject}." }
+            : throw new SqlFailedException($"There is no {subject}. SHOW TABLES lists the tables and views.");
+    }
+
+    /// <summary>Checks the access rules for a table's folder. A name without one counts as the folder that a table would get.</summary>
+    /// <exception cref="AccessDeniedException">The program may not write there.</exception>
+    public void CheckAccess(string name, string? location, StatementAttempt attempt)
+    {
+        TableCatalog.CheckName(name);
+        if (attempt.Program is not null)
+        {
+            var (store, key) = stores.Resolve($"{location?.TrimEnd('/') ?? TableWrites.ManagedRoot + name.ToLowerInvariant()}/");
+            rules.Check(attempt.Program, store.Name, key);
+        }
+    }
+}

@@ -1,0 +1,38 @@
+using Cluster.Sql;
+using Cluster.Sql.Protocol;
+
+namespace Cluster.Silo.Sql.Statements;
+
+/// <summary>A parsed statement that writes.</summary>
+/// <param name="Command">See <see cref="SqlStatementResult.Command"/>.</param>
+internal abstract record Statement(string Command);
+
+/// <summary>What CREATE does if the name is taken.</summary>
+internal enum IfExists
+{
+    Fail,
+    Replace,
+    Keep,
+}
+
+/// <summary>Creates a table from a query. A list of column definitions becomes a query without rows.</summary>
+internal sealed record CreateTable(string Name, IfExists IfExists, string? Location, SqlQuestion Query, QueryOutput Output)
+    : Statement("CREATE TABLE")
+{
+    public IReadOnlyList<string> NotNull { get; init; } = [];
+}
+
+/// <summary>Gives a name to a table that exists in a store.</summary>
+internal sealed record AttachTable(string Name, IfExists IfExists, string Location) : Statement("CREATE TABLE");
+
+internal sealed record CreateView(string Name, IfExists IfExists, SqlQuestion Query) : Statement("CREATE VIEW");
+
+internal sealed record InsertRows(string Name, SqlQuestion Query, QueryOutput Output) : Statement("INSERT");
+
+internal sealed record DropName(string Name, bool IsView, bool MayBeAbsent) : Statement(IsView ? "DROP VIEW" : "DROP TABLE");
+
+internal sealed record CopyRows(string Path, SqlQuestion Query, QueryOutput Output) : Statement("COPY");
+
+internal sealed record OptimizeTable(string Name) : Statement("OPTIMIZE");
+
+internal sealed record VacuumTable(string Name, TimeSpan? Retention) : Statement("VACUUM");

@@ -1,0 +1,163 @@
+using System.Globalization;
+using Cluster.Shared;
+using Cluster.Sql;
+using Cluster.Sql.Protocol;
+
+namespace Cluster.Silo.Sql.Statements;
+
+/// <summary>Parses a writing statement except for its query. DuckDB returns parse trees only for queries.</summary>
+internal static class StatementParser
+{
+    private const int MaxRetentionHours = 1_000_000;
+
+    private static readonly string[] Constraints =
+        ["PRIMARY", "UNIQUE", "CHECK", "FOREIGN", "REFERENCES", "CONSTRAINT", "DEFAULT", "GENERATED", "AS", "COLLATE", "COMMENT"];
+
+    /// <exception cref="SqlFailedException">The statement is malformed or not supported.</exception>
+    public static Statement Parse(SqlQuestion question)
+    {
+        var reader = new StatementReader(question);
+        Statement statement = reader.Take("CREATE") ? Create(reader)
+            : reader.Take("INSERT") ? Insert(reader)
+            : reader.Take("DROP") ? Drop(reader)
+            : reader.Take("COPY") ? CopyParser.Parse(reader)
+            : reader.Take("OPTIMIZE") ? new OptimizeTable(reader.TableName())
+            : reader.Take("VACUUM") ? new VacuumTable(reader.TableName(), reader.Take("RETAIN") ? Retention(reader) : null)
+            : throw Unsupported(reader);
+        reader.ExpectEnd();
+        return statement;
+    }
+
+    /// <summary>Returns a query without its final semicolon, so that it can be nested.</summary>
+    public static SqlQuestion ParseQuery(SqlQuestion question)
+    {
+        var reader = new StatementReader(question);
+        var query = Rest(reader);
+        reader.ExpectEnd();
+        return query;
+    }
+
+    private static SqlQuestion Rest(StatementReader reader) => reader.Query(reader.Until(() => false));
+
+    private static SqlFailedException Unsupported(StatementReader reader) => reader.Error(reader.Next.Text.ToUpperInvariant() switch
+    {
+        ("UPDATE" or "DELETE" or "MERGE" or "ALTER" or "TRUNCATE") and var keyword =>
+            $"{keyword} is not supported. Write the table again instead: CREATE OR REPLACE TABLE t AS SELECT ... FROM t.",
+        _ => "Expected CREATE, INSERT, DROP, COPY, OPTIMIZE or VACUUM. Run a query with Sql.QueryAsync.",
+    });
+
+    private static bool IsView(StatementReader reader, string verb) =>
+        !reader.Take("TABLE") && (reader.Take("VIEW") ? true : throw (reader.IsAtEnd
+            ? reader.Expected("TABLE or VIEW")
+            : reader.Error($"{verb} {reader.Next.Text.ToUpperInvariant()} is not supported. Use {verb} TABLE or {verb} VIEW.")));
+
+    private static Statement Create(StatementReader reader)
+    {
+        var ifExists = reader.Take("OR", "REPLACE") ? IfExists.Replace : IfExists.Fail;
+        var isView = IsView(reader, "CREATE");
+        if (reader.Take("IF", "NOT", "EXISTS"))
+        {
+            ifExists = ifExists == IfExists.Fail ? IfExists.Keep : throw reader.Error("Use either OR REPLACE or IF NOT EXISTS, not both.");
+        }
+
+        var name = reader.TableName();
+        if (!isView)
+        {
+            return Table(reader, name, ifExists);
+        }
+
+        reader.Expect("AS");
+        var query = Rest(reader);
+        return SqlToken.Read(query.Text).Any(token => token.Kind == SqlTokenKind.Parameter)
+            ? throw new SqlFailedException("A view cannot have parameters, because only its text is stored. Filter when you query it.")
+            : new CreateView(name, ifExists, query);
+    }
+
+    private static Statement Table(StatementReader reader, string name, IfExists ifExists)
+    {
+        var (types, notNull) = (new List<string>(), new List<string>());
+        var names = reader.Sees("(") ? reader.Names(column => types.Add(ColumnType(reader, column, notNull))) : [];
+        _ = reader.Take("USING", "DELTA");
+        var location = reader.Take("LOCATION") ? reader.Text() : null;
+        var output = new QueryOutput { Names = names, PartitionBy = reader.Take("PARTITIONED", "BY") ? reader.Names() : [] };
+        location ??= reader.Take("LOCATION") ? reader.Text() : null;
+        if (reader.Take("AS"))
+        {
+            return types.TrueForAll(type => type.Length == 0) && notNull.Count == 0
+                ? new CreateTable(name, ifExists, location, Rest(reader), output)
+                : throw reader.Error("With AS, the query decides the types. List only the names of the columns, and cast in the query.");
+        }
+
+        if (names.Count == 0)
+        {
+            return location is not null && output.PartitionBy.Count == 0
+                ? new AttachTable(name, ifExists, location)
+                : throw reader.Expected("AS and a query, a list of columns, PARTITIONED BY or LOCATION");
+        }
+
+        if (types.IndexOf("") is >= 0 and var untyped)
+        {
+            throw new SqlFailedException($"The column {names[untyped]} has no type. Give one, such as VARCHAR or BIGINT.");
+        }
+
+        var empty = reader.Query($"SELECT {string.Join(", ", types.Select(type => $"CAST(NULL AS {type})"))} LIMIT 0");
+        return new CreateTable(name, ifExists, location, empty, output) { NotNull = notNull };
+    }
+
+    /// <summary>Reads what follows a column's name. Returns its type, which may be empty.</summary>
+    private static string ColumnType(StatementReader reader, string column, List<string> notNull)
+    {
+        // These words are reserved, and begin a constraint of the whole table.
+        if (reader.Peek(-1).Text.ToUpperInvariant() is "PRIMARY" or "UNIQUE" or "CHECK" or "FOREIGN" or "CONSTRAINT")
+        {
+            throw Refusal(column);
+        }
+
+        var type = reader.Until(() => reader.Next.Text.ToUpperInvariant() is "," or ")" or "NOT" or "NULL" || IsConstraint());
+        if (!reader.Take("NULL") && reader.Take("NOT", "NULL"))
+        {
+            notNull.Add(column);
+        }
+
+        return IsConstraint() ? throw Refusal(reader.Next.Text) : type;
+
+        bool IsConstraint() => Array.Exists(Constraints, reader.Next.Is);
+
+        SqlFailedException Refusal(string word) =>
+            reader.Error($"{word.ToUpperInvariant()} is not supported. A column has a name, a type and optionally NOT NULL.");
+    }
+
+    private static InsertRows Insert(StatementReader reader)
+    {
+        if (reader.Sees("OVERWRITE") || reader.Sees("OR"))
+        {
+            throw reader.Error("INSERT OVERWRITE and INSERT OR ... are not supported. Use INSERT INTO or CREATE OR REPLACE TABLE.");
+        }
+
+        reader.Expect("INTO");
+        var name = reader.TableName();
+        var byName = !reader.Take("BY", "POSITION") && reader.Take("BY", "NAME");
+
+        // A query can begin with a parenthesis, too.
+        var names = !byName && reader.Sees("(") && reader.Peek(2).Text is "," or ")" ? reader.Names() : [];
+        var matching = byName ? ColumnMatching.ByName
+            : reader.Sees("VALUES") || reader.Sees("(", "VALUES") ? ColumnMatching.Values
+            : ColumnMatching.ByPosition;
+        var query = reader.Query(reader.Until(() => reader.Sees("RETURNING") || reader.Sees("ON", "CONFLICT")));
+        return reader.IsAtEnd
+            ? new InsertRows(name, query, new QueryOutput { Names = names, Matching = matching })
+            : throw reader.Error("RETURNING and ON CONFLICT are not supported. INSERT only appends rows.");
+    }
+
+    private static DropName Drop(StatementReader reader)
+    {
+        var (isView, mayBeAbsent) = (IsView(reader, "DROP"), reader.Take("IF", "EXISTS"));
+        return new DropName(reader.TableName(), isView, mayBeAbsent);
+    }
+
+    private static TimeSpan Retention(StatementReader reader) =>
+        int.TryParse(reader.Next.Text, CultureInfo.InvariantCulture, out var hours) && hours <= MaxRetentionHours
+        && reader.Take(reader.Next.Text, "HOURS")
+            ? TimeSpan.FromHours(hours)
+            : throw reader.Expected("a whole number of hours up to a million, as in RETAIN 168 HOURS");
+}

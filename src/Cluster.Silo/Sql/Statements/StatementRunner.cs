@@ -1,0 +1,61 @@
+using System.Diagnostics;
+using System.Globalization;
+using Cluster.Formats;
+using Cluster.Silo.Files;
+using Cluster.Sql;
+
+namespace Cluster.Silo.Sql.Statements;
+
+/// <summary>Runs an attempt at a statement, and reports how it ended.</summary>
+internal sealed class StatementRunner(
+    TableStatements tables, CatalogStatements catalog, FileStatements files, ILocalSiloDetails silo, TimeProvider time)
+{
+    /// <summary>Formats a count for a message, such as "1,200 rows".</summary>
+    public static string Count(long count, string noun) =>
+        string.Create(CultureInfo.InvariantCulture, $"{count:N0} {noun}{(count == 1 ? "" : "s")}");
+
+    /// <exception cref="AccessDeniedException">The program may not write there.</exception>
+    public async Task<StatementProgress> RunAsync(StatementAttempt attempt, CancellationToken cancellationToken)
+    {
+        var start = time.GetTimestamp();
+        try
+        {
+            var result = attempt.Order.Purpose == StatementPurpose.Execute
+                ? await ExecuteAsync(attempt, cancellationToken).ConfigureAwait(false)
+                : await files.ExportAsync(attempt, cancellationToken).ConfigureAwait(false);
+            return new StatementProgress(attempt.Id)
+            {
+                Result = result with { Warnings = attempt.Warnings, Silo = silo.Name, Duration = time.GetElapsedTime(start) },
+            };
+        }
+        catch (Exception e) when (e is SqlFailedException or TableException or ResultException)
+        {
+            return new StatementProgress(attempt.Id) { Error = e.Message };
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return new StatementProgress(attempt.Id) { Error = e.Message, IsInDoubt = attempt.IsPermitted };
+        }
+    }
+
+    private async Task<SqlStatementResult> ExecuteAsync(StatementAttempt attempt, CancellationToken cancellationToken)
+    {
+        var statement = StatementParser.Parse(attempt.Order.Question);
+        var running = statement switch
+        {
+            CreateTable create => catalog.UnlessKeptAsync(
+                create.Name, create.IfExists, () => tables.CreateAsync(create, attempt, cancellationToken), cancellationToken),
+            AttachTable attach => catalog.UnlessKeptAsync(
+                attach.Name, attach.IfExists, () => catalog.AttachAsync(attach, attempt, cancellationToken), cancellationToken),
+            CreateView view => catalog.UnlessKeptAsync(
+                view.Name, view.IfExists, () => catalog.CreateViewAsync(view, attempt, cancellationToken), cancellationToken),
+            InsertRows insert => tables.InsertAsync(insert, attempt, cancellationToken),
+            DropName drop => catalog.DropAsync(drop, attempt, cancellationToken),
+            CopyRows copy => files.CopyAsync(copy, attempt, cancellationToken),
+            OptimizeTable optimize => tables.OptimizeAsync(optimize, attempt, cancellationToken),
+            VacuumTable vacuum => tables.VacuumAsync(vacuum, attempt, cancellationToken),
+            _ => throw new UnreachableException(),
+        };
+        return await running.ConfigureAwait(false) with { Command = statement.Command };
+    }
+}
