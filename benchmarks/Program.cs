@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cluster.Benchmarks.Lake;
 using Cluster.Benchmarks.Learning;
 using Cluster.Benchmarks.Locks;
 using Cluster.Benchmarks.Measuring;
@@ -26,6 +27,8 @@ return await new RootCommand("Measures Cluster beside its peers, in the same run
     TransactionsCommand.Create(),
     OrleansSiloCommand.Create(),
     SqlBenchmarkCommand.Create(),
+    SparkCommand.Create(),
+    StoresCommand.Create(),
     StreamsBenchmarkCommand.Create(),
     LearningBenchmarkCommand.Create(),
 }.Parse(args).InvokeAsync();

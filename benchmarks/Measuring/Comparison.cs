@@ -19,11 +19,12 @@ internal static class Comparison
             {
                 GC.Collect();
                 PeakMemory.Begin();
-                var (processor, started) = (ProcessorTime.OfFamily(), Stopwatch.GetTimestamp());
+                var (processor, started) = (ProcessorTime.OfFamily(contender.Processes), Stopwatch.GetTimestamp());
                 var result = await contender.RunAsync(cancellationToken);
                 var elapsed = Stopwatch.GetElapsedTime(started).TotalSeconds;
                 all[contender].Add(new MeasuredRun(
-                    elapsed, (ProcessorTime.OfFamily() - processor)?.TotalSeconds ?? 0, PeakMemory.Bytes(own: !contender.IsOnSilos)));
+                    elapsed, (ProcessorTime.OfFamily(contender.Processes) - processor)?.TotalSeconds ?? 0,
+                    contender.Processes.Count > 0 ? PeakMemory.Total(contender.Processes) : PeakMemory.Bytes(own: !contender.IsOnSilos)));
                 expected ??= result;
                 if (result != expected)
                 {

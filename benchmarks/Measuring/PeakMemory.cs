@@ -23,10 +23,13 @@ internal static class PeakMemory
     /// <summary>The peak of this process, or the highest peak among those that it has started.</summary>
     public static long Bytes(bool own) => own ? Read("/proc/self") : Family().Skip(1).Select(Read).DefaultIfEmpty().Max();
 
-    /// <summary>The folders in <c>/proc</c> of this process and of all that it has started; this one comes first.</summary>
-    private static List<string> Family()
+    /// <summary>The sum of the peaks of some processes and their descendants.</summary>
+    public static long Total(IEnumerable<int> roots) => roots.SelectMany(id => Family($"/proc/{id}")).Sum(Read);
+
+    /// <summary>The folders in <c>/proc</c> of a process and of all that it has started; its own comes first.</summary>
+    private static List<string> Family(string root = "/proc/self")
     {
-        var family = new List<string> { "/proc/self" };
+        var family = new List<string> { root };
         for (var i = 0; i < family.Count; i++)
         {
             try

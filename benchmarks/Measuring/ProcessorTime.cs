@@ -11,8 +11,8 @@ internal static class ProcessorTime
 {
     private const int Parent = 1;
 
-    /// <summary>The sum so far; null where there is no <c>/proc</c>.</summary>
-    public static TimeSpan? OfFamily()
+    /// <summary>The sum so far, for this process unless others are given; null where there is no <c>/proc</c>.</summary>
+    public static TimeSpan? OfFamily(params IReadOnlyList<int> roots)
     {
         if (!OperatingSystem.IsLinux())
         {
@@ -21,7 +21,7 @@ internal static class ProcessorTime
 
         var children = Directory.EnumerateDirectories("/proc").Select(Read).OfType<(int Id, int Parent)>()
             .ToLookup(process => process.Parent, process => process.Id);
-        return Sum(Environment.ProcessId);
+        return roots.DefaultIfEmpty(Environment.ProcessId).Aggregate(TimeSpan.Zero, (sum, root) => sum + Sum(root));
 
         TimeSpan Sum(int process) => children[process].Aggregate(Of(process), (sum, child) => sum + Sum(child));
     }

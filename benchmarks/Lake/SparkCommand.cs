@@ -1,0 +1,139 @@
+using System.CommandLine;
+using System.Text.RegularExpressions;
+using Cluster.Benchmarks.Measuring;
+using Cluster.Benchmarks.Pipelines;
+using Cluster.Benchmarks.WordCount;
+using Cluster.TestKit.Silos;
+
+namespace Cluster.Benchmarks.Lake;
+
+/// <summary>Three everyday jobs on clusters of several sizes, beside Spark in local mode. Each job gets new processes.</summary>
+internal static partial class SparkCommand
+{
+    public static Command Create()
+    {
+        var megabytes = new Option<int>("--mb") { Description = "Size of the text and of the CSV file.", DefaultValueFactory = _ => 200 };
+        var scale = new Option<double>("--scale") { Description = "TPC-H's scale factor.", DefaultValueFactory = _ => 1 };
+        var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
+        var alone = new Option<bool>("--alone") { Description = "Measure Cluster without Spark." };
+        var only = new Option<string>("--only") { Description = "One of the jobs." }.AcceptOnlyFromAmong("words", "tpch", "table");
+        var silos = new Option<int[]>("--silos")
+        {
+            Description = "The sizes of the clusters.",
+            DefaultValueFactory = _ => [1],
+            AllowMultipleArgumentsPerToken = true,
+        };
+        var command = new Command("spark", "Word count, TPC-H, and CSV to a partitioned table, beside Spark.")
+        {
+            megabytes, scale, runs, alone, only, silos,
+        };
+        command.SetAction(async (arguments, cancellationToken) =>
+        {
+            foreach (var name in arguments.GetValue(only) is { } one ? [one] : new[] { "words", "tpch", "table" })
+            {
+                using var folder = new TemporaryFolder();
+                var job = name switch
+                {
+                    "words" => Words(folder.File("input.txt"), arguments.GetValue(megabytes) * 1_000_000L),
+                    "table" => Table(folder.File("sales.csv"), arguments.GetValue(megabytes) * 1_000_000L),
+                    _ => Queries(folder.Path, arguments.GetValue(scale)),
+                };
+                var bytes = new DirectoryInfo(folder.Path).GetFiles().Sum(file => file.Length);
+                await using var spark = arguments.GetValue(alone) ? null : new SparkProcess(folder.Path);
+                var measurements = await RunAsync(job, spark, arguments.GetValue(silos)!, arguments.GetValue(runs), cancellationToken);
+                Report.Print($"{name}, {bytes / 1e6:F0} MB, {arguments.GetValue(runs)} alternating runs", measurements, bytes);
+            }
+        });
+        return command;
+    }
+
+    private static async Task<IReadOnlyList<Measurement>> RunAsync(
+        Job job, SparkProcess? spark, int[] sizes, int runs, CancellationToken cancellationToken)
+    {
+        List<IContender> contenders = spark is null ? [] : [new LakeContender("Spark", [spark.Id], token => job.OnSpark(spark, token))];
+        List<SiloProcesses> clusters = [];
+        try
+        {
+            foreach (var size in sizes)
+            {
+                // Queries are split as they are on several machines. The silos share this machine's cores.
+                var cores = $"{Math.Max(1, Environment.ProcessorCount / size)}";
+                var settings = new Dictionary<string, string>
+                {
+                    ["Cluster__Sql__SplitBytes"] = $"{64 << 20}",
+                    ["Cluster__Sql__CopyBytes"] = "0",
+                    ["Cluster__Data__Workers"] = cores,
+                };
+                clusters.Add(await SiloProcesses.StartAsync(NodeAssembly.Path, size, cancellationToken, settings));
+                var cluster = await clusters[^1].ConnectAsync(cancellationToken);
+                contenders.Add(new LakeContender(
+                    $"Cluster of {size}", [.. clusters[^1].Silos.Select(silo => silo.Id)], token => job.OnCluster(cluster, token)));
+            }
+
+            return await Comparison.RunAsync(contenders, runs, (_, _, _) => { }, cancellationToken);
+        }
+        finally
+        {
+            await Task.WhenAll(clusters.Select(silos => silos.DisposeAsync().AsTask()));
+        }
+    }
+
+    private static Job Words(string file, long bytes)
+    {
+        Corpus.Write(file, bytes);
+        var query = $"""
+            SELECT word, count(*) AS n FROM (SELECT explode(split(value, '\\s+')) AS word FROM text.`{file}`)
+            WHERE word <> '' GROUP BY word ORDER BY n DESC, word LIMIT {TopWordsContender.Top}
+            """;
+        return new Job(
+            (cluster, token) => TopWordsContender.Job(cluster.Data, file).RunAsync(token),
+            async (spark, token) => string.Join('\n', (await spark.QueryAsync(query, token)).Select(row => $"{row[0]} {row[1]}")));
+    }
+
+    /// <summary>Spark is given the column types, and writes plain Parquet files, because pyspark includes no Delta Lake.</summary>
+    private static Job Table(string file, long bytes)
+    {
+        LakeWork.WriteSales(file, bytes);
+        return new Job((cluster, token) => LakeWork.LoadAsync(cluster, file, token), async (spark, token) =>
+        {
+            await spark.QueryAsync(
+                $"CREATE OR REPLACE TEMPORARY VIEW raw ({LakeWork.SalesColumns}) USING csv OPTIONS (path '{file}', header true)", token);
+            await spark.QueryAsync("DROP TABLE IF EXISTS sales", token);
+            await spark.QueryAsync("CREATE TABLE sales USING parquet PARTITIONED BY (month) AS SELECT * FROM raw", token);
+            return LakeWork.Digest(await spark.QueryAsync(LakeWork.CountByMonth, token));
+        });
+    }
+
+    private static Job Queries(string folder, double scale)
+    {
+        LakeWork.Execute(Tpch.WriteTables(folder, scale));
+        return new Job(
+            (cluster, token) => AllAsync($"'{folder}/$1.parquet'", query => LakeWork.QueryAsync(cluster, query, token)),
+            async (spark, token) =>
+            {
+                foreach (var name in Directory.GetFiles(folder, "*.parquet").Select(Path.GetFileNameWithoutExtension))
+                {
+                    await spark.QueryAsync($"CREATE TABLE IF NOT EXISTS {name} USING parquet LOCATION '{folder}/{name}.parquet'", token);
+                }
+
+                return await AllAsync("$1", async query => LakeWork.Digest(await spark.QueryAsync(query, token)));
+            });
+
+        static async Task<string> AllAsync(string table, Func<string, Task<string>> run)
+        {
+            var digests = "";
+            foreach (var query in Tpch.Queries)
+            {
+                digests += await run(TableFile().Replace(query.Text, table));
+            }
+
+            return digests;
+        }
+    }
+
+    [GeneratedRegex(@"'(\w+)\.parquet'")]
+    private static partial Regex TableFile();
+
+    private sealed record Job(
+        Func<ClusterClient, CancellationToken, Task<string>> OnCluster, Func<SparkProcess, CancellationToken, Task<string>> OnSpark);
+}

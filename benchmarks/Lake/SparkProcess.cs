@@ -1,0 +1,34 @@
+using System.Diagnostics;
+using System.Text.Json;
+
+namespace Cluster.Benchmarks.Lake;
+
+/// <summary>Spark in local mode, run by the Python that <c>CLUSTER_PYTHON</c> names.</summary>
+internal sealed class SparkProcess(string folder) : IAsyncDisposable
+{
+    private readonly Process _python = Process.Start(new ProcessStartInfo(
+        Environment.GetEnvironmentVariable("CLUSTER_PYTHON") ?? "python3", [Path.Combine(Repository.Root, "benchmarks/Lake/spark.py")])
+    {
+        WorkingDirectory = folder,
+        RedirectStandardInput = true,
+        RedirectStandardOutput = true,
+        Environment = { ["SPARK_LOCAL_IP"] = "127.0.0.1" },
+    })!;
+
+    public int Id => _python.Id;
+
+    public async Task<List<object?[]>> QueryAsync(string statement, CancellationToken cancellationToken)
+    {
+        await _python.StandardInput.WriteLineAsync(JsonSerializer.Serialize(statement).AsMemory(), cancellationToken);
+        var line = await _python.StandardOutput.ReadLineAsync(cancellationToken)
+            ?? throw new InvalidOperationException("Spark has ended. It needs Java 17, and pyspark in the Python of CLUSTER_PYTHON.");
+        return JsonSerializer.Deserialize<List<object?[]>>(line)!;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _python.StandardInput.Close();
+        await _python.WaitForExitAsync();
+        _python.Dispose();
+    }
+}
