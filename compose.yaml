@@ -1,5 +1,5 @@
 # A cluster of three silos on one machine, with encrypted connections:
-#   printf 'REDIS_PASSWORD=%s\nPOSTGRES_PASSWORD=%s\nDASHBOARD_TOKEN=%s\n' $(openssl rand -hex 16) $(openssl rand -hex 16) $(openssl rand -hex 16) > .env
+#   for name in REDIS_PASSWORD POSTGRES_PASSWORD OBJECTS_KEY DASHBOARD_TOKEN; do echo "$name=$(openssl rand -hex 16)"; done > .env
 #   docker compose up --build
 # docs/deploy.md describes it, and clusters of several machines.
 
@@ -19,7 +19,11 @@ x-silo-environment: &silo-environment
   ConnectionStrings__grains: Host=postgres;Username=cluster;Password=${POSTGRES_PASSWORD:?write it to .env};Database=cluster
   Cluster__Tls__CertificateFile: /tls/silo/silo.pem
   Cluster__Tls__TrustedIssuers: /tls/silo/issuer.pem
-  # Jobs, queries, streams and trainings use the volume "files" and nothing else.
+  Cluster__Stores__main__Url: s3://cluster
+  Cluster__Stores__main__Endpoint: http://objects:8333
+  Cluster__Stores__main__AccessKey: cluster
+  Cluster__Stores__main__SecretKey: ${OBJECTS_KEY:?write it to .env}
+  # Local paths reach the volume "files" and nothing else.
   Cluster__Files__Folders__0: /files
   Cluster__Files__WritableFolders__0: /files/out
 
@@ -35,6 +39,7 @@ x-silo: &silo
     certificates: { condition: service_completed_successfully }
     redis: { condition: service_healthy }
     postgres: { condition: service_healthy }
+    objects: { condition: service_healthy }
 
 services:
   # A service for each silo. Its host name is its name, and belongs to its volume: registers are stored under it.
@@ -90,4 +95,13 @@ services:
     restart: unless-stopped
     volumes: ["postgres:/var/lib/postgresql/data"]
 
-volumes: { silo-1: , silo-2: , silo-3: , files: , dashboard: , issuer: , silo-tls: , dashboard-tls: , redis: , postgres: }
+  # The S3 server behind store://main.
+  objects:
+    image: ${OBJECTS_IMAGE:-chrislusf/seaweedfs:4.18}
+    entrypoint: [sh, /start-objects]
+    environment: { AWS_ACCESS_KEY_ID: cluster, AWS_SECRET_ACCESS_KEY: "${OBJECTS_KEY}" }
+    healthcheck: { test: [CMD, test, -e, /tmp/ready], interval: 2s, retries: 60 }
+    restart: unless-stopped
+    volumes: ["objects:/data", "./deploy/start-objects:/start-objects:ro,z"]
+
+volumes: { silo-1: , silo-2: , silo-3: , files: , dashboard: , issuer: , silo-tls: , dashboard-tls: , redis: , postgres: , objects: }

@@ -42,7 +42,20 @@ spec:
             - { name: Orleans__Reminders__ServiceKey, value: redis }
             - { name: Orleans__GrainStorage__Default__ProviderType, value: PostgresDatabase }
             - { name: Orleans__GrainStorage__Default__ServiceKey, value: grains }
-            # Jobs, queries, streams and trainings use no other folders. Mount a volume that all silos share at /files.
+            # The bucket behind store://main. Without these keys in the secret, the cluster has no store.
+            - name: Cluster__Stores__main__Url
+              valueFrom: { secretKeyRef: { name: cluster-stores, key: bucket, optional: true } }
+            - name: Cluster__Stores__main__Endpoint
+              valueFrom: { secretKeyRef: { name: cluster-stores, key: endpoint, optional: true } }
+            - name: Cluster__Stores__main__Region
+              valueFrom: { secretKeyRef: { name: cluster-stores, key: region, optional: true } }
+            - name: Cluster__Stores__main__AccessKey
+              valueFrom: { secretKeyRef: { name: cluster-stores, key: access-key, optional: true } }
+            - name: Cluster__Stores__main__SecretKey
+              valueFrom: { secretKeyRef: { name: cluster-stores, key: secret-key, optional: true } }
+            - { name: Cluster__Files__CacheFolder, value: /cache }
+            - { name: Cluster__Files__CacheBytes, value: "10737418240" }
+            # Local paths reach no other folders. To use them, mount a volume that all silos share at /files.
             - { name: Cluster__Files__Folders__0, value: /files }
             - { name: Cluster__Files__WritableFolders__0, value: /files/out }
             # Queries fit into /tmp: Queries * (4 * SpillBytes + CopyBytes) is 18 GiB. Kubernetes evicts a pod that exceeds sizeLimit.
@@ -70,9 +83,11 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: temporary, mountPath: /tmp }
+            - { name: cache, mountPath: /cache }
             - { name: tls, mountPath: /tls, readOnly: true }
       volumes:
         - { name: temporary, emptyDir: { sizeLimit: 20Gi } }
+        - { name: cache, emptyDir: { sizeLimit: 11Gi } }
         - { name: tls, secret: { secretName: silo-tls, defaultMode: 0440 } }
   volumeClaimTemplates:
     - metadata: { name: data }
