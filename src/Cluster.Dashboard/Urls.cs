@@ -38,6 +38,10 @@ internal static class Urls
     public static string Register(string name, RegisterType type) =>
         $"{Registers}?name={Uri.EscapeDataString(name)}{(type == RegisterType.Value ? "" : $"&type={type}")}";
 
+    public static string Folder(string? path) => string.IsNullOrEmpty(path) ? "files" : $"files?path={Uri.EscapeDataString(path)}";
+
+    public static string File(string path) => $"api/file?path={Uri.EscapeDataString(path)}";
+
     public static string Saga(string id) => $"{Sagas}/{Uri.EscapeDataString(id)}";
 
     public static string Transaction(string name) => $"{Transactions}?name={Uri.EscapeDataString(name)}";

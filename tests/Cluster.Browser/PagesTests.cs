@@ -14,6 +14,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         { "/", "Overview" },
         { "/resources", "Resources" },
         { "/silos", "Silos" },
+        { "/files", "Files" },
         { "/jobs", "Jobs" },
         { "/jobs/new", "New job" },
         { "/streams", "Streams" },
@@ -53,7 +54,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         {
             await tab.GoAsync(at);
             await Expect(tab.Page.GetByText(new Regex("^(Asking|Looking) "))).ToHaveCountAsync(0);
-            foreach (var link in await tab.Page.Locator("a[href]")
+            foreach (var link in await tab.Page.Locator("a[href]:not([download])")
                 .EvaluateAllAsync<string[]>("links => links.map(link => link.href.split('#')[0])"))
             {
                 // One job, register and so on stands for all of its kind. Only what this machine serves is asked for.
@@ -110,7 +111,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
             await Expect(bar.GetByText(name, new() { Exact = true })).ToBeVisibleAsync();
         }
 
-        foreach (var name in new[] { "Resources", "Silos", "SQL", "Learning", "Transactions", "Registers" })
+        foreach (var name in new[] { "Resources", "Silos", "Files", "SQL", "Learning", "Transactions", "Registers" })
         {
             await bar.GetByRole(AriaRole.Button, new() { Name = "More" }).ClickAsync();
             await tab.ShootAsync("navigation-390", fullPage: false);

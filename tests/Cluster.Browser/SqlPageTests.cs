@@ -18,10 +18,7 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         var note = new string('n', 300);
         await WriteSalesAsync(note);
         await using var tab = await chromium.OpenAsync(cluster.Url);
-
-        // The page takes the text from the address after it has begun to listen for the key.
-        await tab.GoAsync("/sql#SELECT");
-        await Expect(Editor(tab)).ToHaveValueAsync("SELECT");
+        await tab.GoAsync("/sql");
         await Editor(tab).FillAsync(Sales);
         await Editor(tab).PressAsync("Control+Enter");
 
@@ -41,7 +38,7 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         // The address has the query where no server sees it, and whoever opens it decides whether to run it.
         Assert.Equal(Sales, Uri.UnescapeDataString(new Uri(tab.Page.Url).Fragment[1..]));
         await tab.Page.ReloadAsync();
-        await Expect(Editor(tab)).ToHaveValueAsync(Sales);
+        await Expect(Editor(tab).Locator(".cm-line")).ToHaveTextAsync(Sales.Split('\n'));
         await Expect(result).ToHaveCountAsync(0);
     }
 
@@ -56,6 +53,80 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
 
         var lines = await File.ReadAllLinesAsync(await download.PathAsync(), Cancel);
         Assert.Equal((601, "id,note", "-600,'=1+1"), (lines.Length, lines[0], lines[^1]));
+
+        download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Page.GetByText("JSON Lines").ClickAsync());
+        Assert.Equal("""{"id":-600,"note":"=1+1"}""", (await File.ReadAllLinesAsync(await download.PathAsync(), Cancel))[^1]);
+    }
+
+    [LongFact]
+    public async Task Table_CreatedOnThePage_IsListedAndCompleted()
+    {
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync("/sql");
+        await Editor(tab).FillAsync("""CREATE TABLE harvest AS SELECT 41 AS "net weight", 'pear' AS "order" """);
+        await Editor(tab).PressAsync("Control+Enter");
+        await Expect(tab.Page.Locator(".notice.good")).ToContainTextAsync("harvest");
+        await tab.Page.GetByLabel("Contents of harvest").ClickAsync();
+        await Expect(tab.Page.Locator(".source-column").First).ToContainTextAsync("INTEGER");
+
+        await Editor(tab).ClearAsync();
+        await CompleteAsync(tab, "FROM harv", "harvest");
+        await CompleteAsync(tab, " h sele", "SELECT");
+        await CompleteAsync(tab, " net", "net weight");
+        await CompleteAsync(tab, ", h.o", "order");
+        await Editor(tab).PressAsync("Control+Enter");
+
+        await Expect(Editor(tab).Locator(".tok-keyword")).ToHaveTextAsync(["FROM", "SELECT"]);
+        await Expect(tab.Page.Locator("tbody td")).ToHaveTextAsync(["41", "pear"]);
+        await Editor(tab).PressSequentiallyAsync(", ne");
+        await tab.Page.GetByRole(AriaRole.Listbox).WaitForAsync();
+        await tab.ShootAsync("sql-completion", fullPage: false);
+        await Editor(tab).FillAsync("DROP TABLE harvest");
+        await Editor(tab).PressAsync("Control+Enter");
+        await Expect(tab.Page.GetByLabel("Contents of harvest")).ToHaveCountAsync(0);
+    }
+
+    [LongFact]
+    public async Task File_OpenedInTheBrowser_IsInsertedAndCompleted()
+    {
+        using var content = new StringContent("species,legs\nspider,8\n");
+        using var put = await cluster.Http.PutAsync("api/file?path=store://main/zoo/noah's.csv", content, Cancel);
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync("/sql");
+        foreach (var name in new[] { "main/", "zoo/", "noah's.csv" })
+        {
+            await tab.Page.GetByLabel($"Contents of {name}").ClickAsync();
+        }
+
+        await tab.Page.GetByTitle("legs").WaitForAsync();
+        await tab.Page.GetByTitle("noah's.csv").ClickAsync();
+        await Expect(Editor(tab)).ToHaveTextAsync("FROM 'store://main/zoo/noah''s.csv'");
+        await CompleteAsync(tab, " SELECT spe", "species");
+        await Editor(tab).PressAsync("Control+Enter");
+
+        await Expect(tab.Page.Locator("tbody td")).ToHaveTextAsync(["spider"]);
+        await tab.ShootAsync("sql-files");
+    }
+
+    [LongFact]
+    public async Task History_SurvivesAReload_UntilItIsCleared()
+    {
+        const string Query = "SELECT '<b>first</b>'";
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        var entries = tab.Page.Locator(".sql-history button");
+        await tab.GoAsync("/sql");
+        await RunAsync(tab, Query);
+
+        // Too long for the history, and for one message to the server.
+        await RunAsync(tab, $"SELECT length('{new string('x', 40_000)}')");
+        await Expect(tab.Page.Locator("tbody td")).ToHaveTextAsync(["40000"]);
+
+        await tab.Page.ReloadAsync();
+        await Expect(entries).ToHaveTextAsync([Query]);
+        await entries.ClickAsync();
+        await Expect(Editor(tab)).ToHaveTextAsync(Query);
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Clear" }).ClickAsync();
+        await Expect(entries).ToHaveCountAsync(0);
     }
 
     [LongFact]
@@ -99,11 +170,10 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/sql");
         await Editor(tab).FillAsync("SELECT 1,\n  missing FROM range(3)");
-        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Run" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Run", Exact = true }).ClickAsync();
 
         await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("LINE 2:");
-        await tab.Page.WaitForFunctionAsync(
-            "() => { const at = document.activeElement; return at.value?.slice(at.selectionStart, at.selectionEnd) === 'missing'; }");
+        await tab.Page.WaitForFunctionAsync("() => getSelection().toString() === 'missing'");
         await tab.ShootAsync("sql-fault");
     }
 
@@ -114,7 +184,7 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/sql");
         await Editor(tab).FillAsync(endless.Query);
-        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Run" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Run", Exact = true }).ClickAsync();
         await endless.IsReadAsync();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Cancel" }).ClickAsync();
 
@@ -124,10 +194,16 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
 
     private static ILocator Editor(Tab tab) => tab.Page.GetByLabel("Query", new() { Exact = true });
 
+    private static async Task CompleteAsync(Tab tab, string typed, string choice)
+    {
+        await tab.Page.Keyboard.InsertTextAsync(typed);
+        await tab.Page.GetByRole(AriaRole.Option).GetByText(choice, new() { Exact = true }).ClickAsync();
+    }
+
     private static async Task RunAsync(Tab tab, string query)
     {
         await Editor(tab).FillAsync(query);
-        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Run" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Run", Exact = true }).ClickAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Result" }).Locator("tbody tr").First).ToBeVisibleAsync();
     }
 

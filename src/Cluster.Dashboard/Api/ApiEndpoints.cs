@@ -14,6 +14,7 @@ internal static class ApiEndpoints
         api.MapSilos();
         api.MapJobs();
         api.MapStreams();
+        api.MapFiles();
         api.MapSql();
         api.MapModels();
         api.MapLocks();

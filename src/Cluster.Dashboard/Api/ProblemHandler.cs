@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Cluster.Dashboard.Live;
+using Cluster.Files;
 using Cluster.Learning;
 using Cluster.Registers;
 using Cluster.Sagas;
@@ -48,6 +49,10 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
             StatusCodes.Status400BadRequest,
             argument.Message.Replace($" (Parameter '{argument.ParamName}')", "", StringComparison.Ordinal)),
         JobNotFoundException or ModelNotFoundException or StreamNotFoundException => (StatusCodes.Status404NotFound, exception.Message),
+        FileStoreException { Error: FileStoreError.NotFound } => (StatusCodes.Status404NotFound, exception.Message),
+        FileStoreException { Error: FileStoreError.Changed } => (StatusCodes.Status409Conflict, exception.Message),
+        FileStoreException { Error: FileStoreError.Unavailable } => (StatusCodes.Status503ServiceUnavailable, exception.Message),
+        FileStoreException => (StatusCodes.Status400BadRequest, exception.Message),
         MessageTooLargeException => (StatusCodes.Status413PayloadTooLarge, exception.Message),
         SagaNotFoundException => (StatusCodes.Status404NotFound, exception.Message),
         SagaInterventionException => (StatusCodes.Status409Conflict, exception.Message),

@@ -7,32 +7,30 @@ window.clusterPage = {
         new MutationObserver(() => { if (atEnd) element.scrollTop = element.scrollHeight; }).observe(element, { childList: true, subtree: true });
         element.scrollTop = element.scrollHeight;
     },
-    // Sends the form of a text field with Ctrl+Enter. Fields tell what was typed when they are left, so this one has to tell it first.
-    submitByKey: field => field.addEventListener('keydown', event => {
-        if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) {
-            event.preventDefault();
-            field.dispatchEvent(new Event('change', { bubbles: true }));
-            field.form.requestSubmit();
-        }
+    // The key of the SQL page's history in the browser's storage.
+    sqlHistory: 'cluster-sql-history',
+    chosenFile: (input, index) => input.files[index]?.name ?? null,
+    // Resolves to the reason for a failure, or null. Unlike fetch, XMLHttpRequest reports an upload's progress.
+    upload: (input, index, url, progress) => new Promise(resolve => {
+        if (!input.files[index]) return resolve('Cancelled.');
+        const request = input.request = new XMLHttpRequest();
+        request.open('PUT', url);
+        request.setRequestHeader('Content-Type', 'application/octet-stream');
+        request.responseType = 'json';
+        progress.value = 0;
+        request.upload.onprogress = event => { progress.value = event.loaded / (event.total || 1); };
+        request.onload = () => resolve(request.status === 200 ? null : request.response?.detail ?? `HTTP status ${request.status}.`);
+        request.onerror = () => resolve('The connection was lost, or the file could not be read.');
+        request.onabort = () => resolve('Cancelled.');
+        request.send(input.files[index]);
     }),
-    // Selects the word at a line and a column, both from 1.
-    goTo: (field, line, column) => {
-        const start = field.value.split('\n').slice(0, line - 1).reduce((sum, text) => sum + text.length + 1, 0) + column - 1;
-        field.focus();
-        field.setSelectionRange(start, start + (/^[\w$]+/.exec(field.value.slice(start))?.[0].length ?? 1));
-    },
-    // A text behind the # of the address: it outlives a reload and can be sent to others, and browsers send it to no server.
-    keepInAddress: text => history.replaceState(history.state, '', location.pathname + location.search + (text ? '#' + encodeURIComponent(text) : '')),
-    textInAddress: () => {
-        try {
-            return decodeURIComponent(location.hash.slice(1));
-        } catch {
-            return '';
-        }
+    cancelUpload: input => {
+        input.request?.abort();
+        input.value = '';
     },
     download: async (name, stream) => {
         const link = document.createElement('a');
-        link.href = URL.createObjectURL(new Blob([await stream.arrayBuffer()], { type: 'text/csv' }));
+        link.href = URL.createObjectURL(new Blob([await stream.arrayBuffer()], { type: 'application/octet-stream' }));
         link.download = name;
         link.click();
         URL.revokeObjectURL(link.href);
@@ -46,6 +44,7 @@ signOuts.onmessage = () => location.reload();
 if (location.pathname.endsWith('/sign-in') && location.hash === '#signed-out') {
     history.replaceState(history.state, '', location.pathname);
     signOuts.postMessage('');
+    localStorage.removeItem(clusterPage.sqlHistory);
 }
 
 // A restarted dashboard does not know this page's circuit any more: load the page anew rather than ask the reader to.

@@ -16,6 +16,7 @@ internal sealed record PageLink(string Href, string Icon, string Name, bool IsIn
         new("", Icons.Material.Outlined.SpaceDashboard, "Overview", IsInBar: true),
         new("resources", Icons.Material.Outlined.Dns, "Resources"),
         new("silos", Icons.Material.Outlined.Workspaces, "Silos"),
+        new("files", Icons.Material.Outlined.Folder, "Files"),
         new("jobs", Icons.Material.Outlined.Bolt, "Jobs", IsInBar: true),
         new("streams", Icons.Material.Outlined.Waves, "Streams"),
         new("sql", Icons.Material.Outlined.TableView, "SQL", Role: ApiRoles.OfPage(typeof(Pages.Sql))),

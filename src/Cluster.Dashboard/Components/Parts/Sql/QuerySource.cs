@@ -1,0 +1,17 @@
+using System.Text.RegularExpressions;
+using Cluster.Sql;
+
+namespace Cluster.Dashboard.Components.Parts.Sql;
+
+/// <summary>A table or a file whose columns the editor completes.</summary>
+/// <param name="Name">A table's name, or a file's path as a string literal.</param>
+/// <param name="IsTable">True for a table or a view.</param>
+/// <param name="Columns">The columns, if they are known.</param>
+public sealed partial record QuerySource(string Name, bool IsTable, IReadOnlyList<SqlTableColumn> Columns)
+{
+    public static string Literal(string path) => $"'{path.Replace("'", "''", StringComparison.Ordinal)}'";
+
+    /// <summary>Matches the names of files that a query can read without naming a reader.</summary>
+    [GeneratedRegex(@"\.((csv|tsv|json|jsonl|ndjson)(\.gz|\.zst)?|parquet|xlsx)$", RegexOptions.IgnoreCase)]
+    public static partial Regex Queryable { get; }
+}
