@@ -15,6 +15,9 @@ public sealed class ClusterFilesTests(FilesCluster cluster) : IDisposable
     private readonly TemporaryFolder _local = new();
     private readonly ClusterFiles _files = cluster.Client.Files;
 
+    public static TheoryData<string> Steps =>
+        [.. FullSize.OneOrAll([nameof(IFilesGrain.PutPartAsync), nameof(IFilesGrain.CompleteAsync), nameof(IFilesGrain.ReadAsync)])];
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     public void Dispose() => _local.Dispose();
@@ -128,9 +131,7 @@ public sealed class ClusterFilesTests(FilesCluster cluster) : IDisposable
     }
 
     [LongTheory]
-    [InlineData(nameof(IFilesGrain.PutPartAsync))]
-    [InlineData(nameof(IFilesGrain.CompleteAsync))]
-    [InlineData(nameof(IFilesGrain.ReadAsync))]
+    [MemberData(nameof(Steps))]
     public async Task Transfer_WhoseSiloDiesBeforeItResponds_ContinuesOnAnother(string method)
     {
         var victim = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -160,6 +161,27 @@ public sealed class ClusterFilesTests(FilesCluster cluster) : IDisposable
             await silos.Client.Files.PutAsync(new MemoryStream(content), "store://main/large", null, Cancel);
             await silos.Client.Files.GetAsync("store://main/large", _local.File("copy"), null, Cancel);
         }
+    }
+
+    [LongestFact]
+    public async Task Files_InS3_AreExchangedWithRclone()
+    {
+        await using var server = await ObjectServer.TryStartAsync();
+        Assert.SkipWhen(server is null, ObjectServer.WhyNot());
+        await using var silos = new EmbeddedCluster();
+        await silos.StartSiloAsync("one", silo => silo.AddS3Stores(), server.Settings);
+        var files = (await silos.StartClientAsync()).Files;
+        var content = RandomNumberGenerator.GetBytes(Piece + 1);
+
+        await files.PutAsync(new MemoryStream(content), "store://main/ours/a+b ü", null, Cancel);
+        await server.RcloneAsync("copyto", "server:lake/ours/a+b ü", _local.File("fetched"));
+        await server.RcloneAsync("copyto", _local.File("fetched"), "server:lake/theirs/c");
+        await files.GetAsync("s3://lake/theirs/c", _local.File("copy"), null, Cancel);
+
+        AssertContent(content, _local.File("fetched"));
+        AssertContent(content, _local.File("copy"));
+        Assert.Equal("store://main/theirs/", (await files.FindAsync("s3://lake/theirs", Cancel))?.Path);
+        Assert.Equal("a+b ü", Assert.Single(await files.ListAsync("store://main/ours", false, Cancel)).Name);
     }
 
     [LongFact]

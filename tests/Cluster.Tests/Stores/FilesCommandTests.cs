@@ -101,10 +101,10 @@ public sealed class FilesCommandTests(FilesCluster cluster) : IDisposable
     /// <summary>Runs <c>cluster files</c>. A tilde stands for this test's folder in the store.</summary>
     private async Task<CliRun> RunAsync(string line, int exitCode = ExitCode.Ok)
     {
-        var data = Path.GetDirectoryName(cluster.Folder.Write(".cluster/client.json", "{}"))!;
+        await using var appHost = await FakeAppHost.StartAsync();
         var run = await CliRun.RunAsync(
             _local.Path,
-            ["files", .. line.Replace("~", $"store://main/{_key}", StringComparison.Ordinal).Split(' '), "--data", data],
+            ["files", .. line.Replace("~", $"store://main/{_key}", StringComparison.Ordinal).Split(' '), "--data", appHost.Folder],
             (_, _, _) => Task.FromResult(new ClusterConnection(cluster.Client)));
         Assert.True(run.ExitCode == exitCode, run.ToString());
         return run;
