@@ -109,6 +109,7 @@ public sealed class FilesTests(RunningCluster cluster, Chromium chromium)
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Skip" }).ClickAsync();
         await dialog.Filter(new() { HasText = Name }).GetByRole(AriaRole.Button, new() { Name = "Replace" }).ClickAsync();
         await Expect(page.Locator("tbody")).ToContainTextAsync("12 B");
+        await tab.ShootAsync("files-uploaded");
         await chromium.ShootAllAsync(
             cluster.Url, "/files?path=store://main/new folder", "files-list", other => other.Page.GetByText(Name).WaitForAsync());
 
