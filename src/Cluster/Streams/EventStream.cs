@@ -216,6 +216,7 @@ public sealed class GroupedStream<TKey, T>
     public EventStream<TResult> Select<TResult>(Func<Group<TKey, T>, TResult> selector)
     {
         ArgumentNullException.ThrowIfNull(selector);
+        GroupCalls.ThrowIfPicks(selector);
         return new(new GroupNode<TKey, T, TResult>(new NodeParts([_events], [_keySelector, selector])));
     }
 }

@@ -80,6 +80,7 @@ public sealed class WindowGroupedStream<TKey, T>
     public EventStream<TResult> Select<TResult>(Func<WindowGroup<TKey, T>, TResult> selector)
     {
         ArgumentNullException.ThrowIfNull(selector);
+        GroupCalls.ThrowIfPicks(selector);
         return new(new WindowGroupNode<TKey, T, TResult>(new NodeParts([_events], [_keySelector, selector])));
     }
 }

@@ -8,27 +8,42 @@ internal enum AggregateKind : byte
     Sum,
     Least,
     Greatest,
+
+    /// <summary>The key holds a rank and an item. Only the aggregate's least key matters.</summary>
+    Pick,
+}
+
+/// <summary>The methods of a group that return one of its items.</summary>
+internal enum PickKind
+{
+    First = 1,
+    Last,
+    MinBy,
+    MaxBy,
 }
 
 /// <summary>Answers a group's questions for aggregates, in the order that they are asked in.</summary>
+/// <remarks>Where a selector wraps a function of the user's, <c>original</c> is that function. It identifies the aggregate.</remarks>
 internal interface IAggregates<T>
 {
-    long Count(Func<T, bool>? predicate);
+    long Count(Func<T, bool>? predicate, Delegate? original = null);
 
-    long Sum(Func<T, long> selector);
+    long Sum(Func<T, long> selector, Delegate? original = null);
 
-    double Sum(Func<T, double> selector);
+    double Sum(Func<T, double> selector, Delegate? original = null);
 
-    decimal Sum(Func<T, decimal> selector);
+    decimal Sum(Func<T, decimal> selector, Delegate? original = null);
 
     TValue Extreme<TValue>(Func<T, TValue> selector, AggregateKind kind);
+
+    T Pick<TValue>(Func<T, TValue>? selector, PickKind kind);
 }
 
 /// <summary>
 /// The aggregates of a single item, which it puts out as pairs. Sums of fractions are put out in digits of 32 bits, whose sums are whole
 /// numbers: so the result is exact, and the same in whatever order the silos add.
 /// </summary>
-internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggregates<T>
+internal sealed class ItemAggregates<T>(Flow flow, MapOutput output) : IAggregates<T>
 {
     /// <summary>What a pair's key ends with: the length of the group's key, and the kind.</summary>
     public const int TailBytes = sizeof(int) + 1;
@@ -36,9 +51,14 @@ internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggr
     /// <summary>Stands for the aggregate in the pair that counts the items of a group whose pairs are taken back.</summary>
     public const byte Members = 254;
 
+    /// <summary>Stands for the aggregate in a pair that lists all aggregates that an item has contributed to.</summary>
+    public const byte CallList = 253;
+
     private const int MostCalls = 250;
     private const byte NoCalls = 255;
     private readonly List<(Delegate? Function, int Number)> _functions = [];
+    private readonly int[] _asked = new int[MostCalls];
+    private readonly LeastPairs _picks = new(output);
     private readonly RowWriter _word = new();
     private readonly RowReader _reader = new();
     private T _item = default!;
@@ -59,8 +79,21 @@ internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggr
     }
 
     /// <summary>A group exists even when nothing but its key is asked for.</summary>
-    public void End()
+    /// <param name="listsCalls">Lets the whole group notice when it asks for an aggregate that lacks this item.</param>
+    public void End(bool listsCalls)
     {
+        if (listsCalls)
+        {
+            Key.Length = _keyLength;
+            Key.Write(CallList);
+            foreach (var number in _asked.AsSpan(0, _calls))
+            {
+                Key.WriteWord((uint)number, sizeof(int));
+            }
+
+            Emit(1, AggregateKind.Sum);
+        }
+
         if (_calls == 0 || output.TakesBack)
         {
             Key.Length = _keyLength;
@@ -69,26 +102,26 @@ internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggr
         }
     }
 
-    public long Count(Func<T, bool>? predicate)
+    public long Count(Func<T, bool>? predicate, Delegate? original)
     {
         var value = predicate is null || Call(predicate) ? 1 : 0;
-        Ask(predicate);
+        Ask(original ?? predicate);
         Emit(value, AggregateKind.Sum);
         return value;
     }
 
-    public long Sum(Func<T, long> selector)
+    public long Sum(Func<T, long> selector, Delegate? original)
     {
         var value = Call(selector);
-        Ask(selector);
+        Ask(original ?? selector);
         Emit(value, AggregateKind.Sum);
         return value;
     }
 
-    public double Sum(Func<T, double> selector)
+    public double Sum(Func<T, double> selector, Delegate? original)
     {
         var value = Call(selector);
-        var start = Ask(selector);
+        var start = Ask(original ?? selector);
         foreach (var (place, digit) in new DoubleDigits(value))
         {
             Key.Length = start;
@@ -99,10 +132,10 @@ internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggr
         return value;
     }
 
-    public decimal Sum(Func<T, decimal> selector)
+    public decimal Sum(Func<T, decimal> selector, Delegate? original)
     {
         var value = Call(selector);
-        var start = Ask(selector);
+        var start = Ask(original ?? selector);
         var mantissa = Decimals.Mantissa(value);
         var digits = BigInteger.Abs(mantissa);
         for (byte place = 0; place == 0 || !digits.IsZero; place++)
@@ -127,7 +160,7 @@ internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggr
             return value;
         }
 
-        var codec = keys.Get<TValue>();
+        var codec = flow.Keys.Get<TValue>();
         if (!codec.IsWord || output.TakesBack)
         {
             // Each different value is a pair of its own; they arrive sorted.
@@ -144,6 +177,40 @@ internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggr
         return value;
     }
 
+    public T Pick<TValue>(Func<T, TValue>? selector, PickKind kind)
+    {
+        HasFailed = true;
+        var start = flow.IsOrdered ? Ask(selector, kind) : throw GroupCalls.Unordered(kind.ToString());
+        if (selector is not null)
+        {
+            // As in LINQ, null wins only if there is nothing else, and the first of equal values wins.
+            var value = selector(_item);
+            Key.Write((byte)(value is null ? 1 : 0));
+            flow.Keys.Get<TValue>().Write(Key, value);
+            if (kind == PickKind.MaxBy)
+            {
+                Key.Invert(start + 1);
+            }
+        }
+
+        flow.WritePosition(Key);
+        if (kind == PickKind.Last)
+        {
+            Key.Invert(start);
+        }
+
+        var rankLength = Key.Length - start;
+        flow.Rows.Get<T>().Write(Key, _item);
+        Key.WriteWord((uint)rankLength, sizeof(int));
+        WriteTail(AggregateKind.Pick);
+        _picks.Add(Key.Written, start);
+        HasFailed = false;
+        return _item;
+    }
+
+    /// <summary>Call it after the last item.</summary>
+    public void Flush() => _picks.Flush();
+
     private TValue Call<TValue>(Func<T, TValue> selector)
     {
         HasFailed = true;
@@ -153,7 +220,7 @@ internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggr
     }
 
     /// <summary>Puts the aggregate's key behind the group's.</summary>
-    private int Ask(Delegate? function)
+    private int Ask(Delegate? function, PickKind pick = default)
     {
         if (_calls == MostCalls)
         {
@@ -163,15 +230,20 @@ internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggr
 
         Key.Length = _keyLength;
         Key.Write((byte)_calls);
-        Key.WriteWord((uint)NumberOf(_functions, _calls, function), sizeof(int));
-        _calls++;
+        _asked[_calls] = NumberOf(_functions, _calls, function) ^ (int)pick;
+        Key.WriteWord((uint)_asked[_calls++], sizeof(int));
         return Key.Length;
+    }
+
+    private void WriteTail(AggregateKind kind)
+    {
+        Key.WriteWord((uint)_keyLength, sizeof(int));
+        Key.Write((byte)kind);
     }
 
     private void Emit(long value, AggregateKind kind)
     {
-        Key.WriteWord((uint)_keyLength, sizeof(int));
-        Key.Write((byte)kind);
+        WriteTail(kind);
         HasFailed = true;
         output.Emit(Key.Written, value);
         HasFailed = false;
@@ -194,108 +266,4 @@ internal sealed class ItemAggregates<T>(CodecSet keys, MapOutput output) : IAggr
 
         return known[call].Number;
     }
-}
-
-/// <summary>The aggregates of a whole group, from its folded pairs.</summary>
-internal sealed class FoldedAggregates<T>(CodecSet keys) : IAggregates<T>
-{
-    private const int HeadBytes = 5;
-    private readonly List<(Delegate? Function, int Number)> _functions = [];
-    private readonly List<Folded> _pairs = [];
-    private readonly RowWriter _bytes = new();
-    private readonly RowReader _reader = new();
-    private int _calls;
-
-    // Known only where pairs are taken back. Those whose value is zero are then as good as none.
-    private long? _members;
-
-    /// <summary>Adds a pair: the aggregate's part of its key, without the tail, and its value.</summary>
-    public void Add(ReadOnlySpan<byte> key, long value)
-    {
-        if (key is [ItemAggregates<T>.Members])
-        {
-            _members = value;
-        }
-        else if (key.Length >= HeadBytes)
-        {
-            _reader.Load(key);
-            var call = _reader.ReadByte();
-            var number = (int)_reader.ReadWord(sizeof(int));
-            _pairs.Add(new Folded(call, number, _bytes.Length, key.Length - HeadBytes, value));
-            _bytes.Write(key[HeadBytes..]);
-        }
-    }
-
-    /// <summary>Begins to answer. False when all items of the group were taken back.</summary>
-    public bool Begin()
-    {
-        _calls = 0;
-        return _members != 0;
-    }
-
-    public void Clear()
-    {
-        _pairs.Clear();
-        (_bytes.Length, _members) = (0, null);
-    }
-
-    public long Count(Func<T, bool>? predicate) => Next(predicate, mayLack: false).FirstOrDefault().Value;
-
-    public long Sum(Func<T, long> selector) => Next(selector, mayLack: false).FirstOrDefault().Value;
-
-    public double Sum(Func<T, double> selector) =>
-        DoubleDigits.Sum(Next(selector, mayLack: false).ConvertAll(pair => (BytesOf(pair)[0], pair.Value)));
-
-    public decimal Sum(Func<T, decimal> selector)
-    {
-        var pairs = Next(selector, mayLack: false);
-        var places = pairs.Select(pair => BytesOf(pair)[0]).DefaultIfEmpty().Max();
-        var sum = BigInteger.Zero;
-        foreach (var pair in pairs)
-        {
-            sum += ((BigInteger)pair.Value << (32 * BytesOf(pair)[1])) * BigInteger.Pow(10, places - BytesOf(pair)[0]);
-        }
-
-        return Decimals.Of(sum, places, keepPlaces: true);
-    }
-
-    public TValue Extreme<TValue>(Func<T, TValue> selector, AggregateKind kind)
-    {
-        var pairs = Next(selector, mayLack: default(TValue) is null);
-        if (pairs.Count == 0)
-        {
-            return default!;
-        }
-
-        var codec = keys.Get<TValue>();
-        var pair = kind == AggregateKind.Least ? pairs[0] : pairs[^1];
-        if (codec.IsWord && _members is null)
-        {
-            var word = new RowWriter();
-            word.WriteWord((ulong)pair.Value ^ (1UL << 63), BytesOf(pair)[0]);
-            _reader.Load(word.Written);
-        }
-        else
-        {
-            _reader.Load(BytesOf(pair));
-        }
-
-        return codec.Read(_reader);
-    }
-
-    private ReadOnlySpan<byte> BytesOf(Folded pair) => _bytes.Written.Slice(pair.Start, pair.Length);
-
-    private List<Folded> Next(Delegate? function, bool mayLack)
-    {
-        var number = ItemAggregates<T>.NumberOf(_functions, _calls, function);
-        var call = _calls++;
-        var pairs = _pairs.FindAll(pair => pair.Call == call && pair.Number == number && (_members is null || pair.Value != 0));
-        return pairs.Count > 0 || mayLack || _members is not null
-            ? pairs
-            : throw new InvalidOperationException(
-                "The function given to Select asks a whole group for other aggregates than a group of one item. "
-                + "Ask for all aggregates first, and decide by their values then.");
-    }
-
-    private readonly record struct Folded(int Call, int Number, int Start, int Length, long Value);
 }

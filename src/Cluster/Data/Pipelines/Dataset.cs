@@ -46,6 +46,9 @@ public sealed class Dataset<T>
     /// <summary>Returns the distinct items, sorted.</summary>
     public Dataset<T> Distinct() => Then(new DistinctNode<T>(Parts()));
 
+    /// <summary>Returns the first item of each distinct key, sorted by key.</summary>
+    public Dataset<T> DistinctBy<TKey>(Func<T, TKey> keySelector) => Then(new DistinctByNode<T, TKey>(Parts(keySelector)));
+
     /// <summary>Counts the occurrences of each distinct item. The results are sorted by item.</summary>
     public Dataset<KeyValuePair<T, long>> CountByKey() => Then(new CountByKeyNode<T>(Parts()));
 
@@ -74,13 +77,38 @@ public sealed class Dataset<T>
     }
 
     /// <summary>
-    /// Sorts the items by key in ascending order. The sort is stable, and strings are compared by character code. To sort by several
-    /// values, use a tuple as the key.
+    /// Joins two datasets on equal keys, and pairs each item of this dataset that has no match with null, or with the default of a value
+    /// type. The results are sorted by key. For any one key, the items of the other dataset must fit in a silo's memory.
     /// </summary>
+    public Dataset<TResult> LeftJoin<TOther, TKey, TResult>(
+        Dataset<TOther> other, Func<T, TKey> keySelector, Func<TOther, TKey> otherKeySelector, Func<T, TOther?, TResult> resultSelector)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        var parts = Parts(otherKeySelector, keySelector, resultSelector) with { Inputs = [other.Node, Node] };
+        return Then(new LeftJoinNode<TOther, T, TKey, TResult>(parts));
+    }
+
+    /// <summary>Sorts the items by key in ascending order. The sort is stable, and strings are compared by character code.</summary>
     public Dataset<T> OrderBy<TKey>(Func<T, TKey> keySelector) => Order(keySelector, descending: false);
 
     /// <summary>Sorts the items by key in descending order. See <see cref="OrderBy"/>.</summary>
     public Dataset<T> OrderByDescending<TKey>(Func<T, TKey> keySelector) => Order(keySelector, descending: true);
+
+    /// <summary>Adds an ascending key to a sort. It orders the items whose earlier keys are equal.</summary>
+    /// <exception cref="InvalidOperationException">The previous operator is not a sort.</exception>
+    public Dataset<T> ThenBy<TKey>(Func<T, TKey> keySelector)
+    {
+        ArgumentNullException.ThrowIfNull(keySelector);
+        return Then(Node.ThenBy(keySelector, descending: false));
+    }
+
+    /// <summary>Adds a descending key to a sort. See <see cref="ThenBy"/>.</summary>
+    /// <inheritdoc cref="ThenBy" path="/exception"/>
+    public Dataset<T> ThenByDescending<TKey>(Func<T, TKey> keySelector)
+    {
+        ArgumentNullException.ThrowIfNull(keySelector);
+        return Then(Node.ThenBy(keySelector, descending: true));
+    }
 
     /// <summary>
     /// Returns the given number of items from the start. After <see cref="OrderBy"/>, each silo keeps at most that many items.

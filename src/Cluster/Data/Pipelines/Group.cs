@@ -42,6 +42,15 @@ public class Group<TKey, T>
     /// <summary>Computes the sum of decimals.</summary>
     public decimal Sum(Func<T, decimal> selector) => _aggregates.Sum(selector);
 
+    /// <summary>Computes the sum of integers, ignoring nulls. As in LINQ, it is 0 if all are null.</summary>
+    public long? Sum(Func<T, long?> selector) => _aggregates.Sum(item => selector(item) ?? 0, selector);
+
+    /// <summary>Computes the sum of floating-point numbers, ignoring nulls. As in LINQ, it is 0 if all are null.</summary>
+    public double? Sum(Func<T, double?> selector) => _aggregates.Sum(item => selector(item) ?? 0, selector);
+
+    /// <summary>Computes the sum of decimals, ignoring nulls. As in LINQ, it is 0 if all are null.</summary>
+    public decimal? Sum(Func<T, decimal?> selector) => _aggregates.Sum(item => selector(item) ?? 0, selector);
+
     /// <summary>Computes the mean of integers.</summary>
     public double Average(Func<T, long> selector) => (double)_aggregates.Sum(selector) / _aggregates.Count(null);
 
@@ -51,6 +60,15 @@ public class Group<TKey, T>
     /// <summary>Computes the mean of decimals.</summary>
     public decimal Average(Func<T, decimal> selector) => _aggregates.Sum(selector) / _aggregates.Count(null);
 
+    /// <summary>Computes the mean of integers, ignoring nulls. It is null if all are null.</summary>
+    public double? Average(Func<T, long?> selector) => (double?)Sum(selector) / CountOrNull(selector);
+
+    /// <summary>Computes the mean of floating-point numbers, ignoring nulls. It is null if all are null.</summary>
+    public double? Average(Func<T, double?> selector) => Sum(selector) / CountOrNull(selector);
+
+    /// <summary>Computes the mean of decimals, ignoring nulls. It is null if all are null.</summary>
+    public decimal? Average(Func<T, decimal?> selector) => Sum(selector) / CountOrNull(selector);
+
     /// <summary>
     /// Returns the minimum value, ignoring nulls. Strings are compared by character code. For numbers and dates, a silo keeps one value per
     /// group; for other types, it keeps every distinct value.
@@ -59,4 +77,24 @@ public class Group<TKey, T>
 
     /// <summary>Returns the maximum value. See <see cref="Min{TValue}"/>.</summary>
     public TValue Max<TValue>(Func<T, TValue> selector) => _aggregates.Extreme(selector, AggregateKind.Greatest);
+
+    /// <summary>Returns the first item, in the order of the dataset. Streams do not support it.</summary>
+    public T First() => _aggregates.Pick<int>(null, PickKind.First);
+
+    /// <summary>Returns the last item, in the order of the dataset. Streams do not support it.</summary>
+    public T Last() => _aggregates.Pick<int>(null, PickKind.Last);
+
+    /// <summary>
+    /// Returns the first item with the minimum key. Null keys are ignored unless all are null, and strings are compared by character code.
+    /// Streams do not support it.
+    /// </summary>
+    public T MinBy<TValue>(Func<T, TValue> keySelector) =>
+        _aggregates.Pick(keySelector ?? throw new ArgumentNullException(nameof(keySelector)), PickKind.MinBy);
+
+    /// <summary>Returns the first item with the maximum key. See <see cref="MinBy{TValue}"/>.</summary>
+    public T MaxBy<TValue>(Func<T, TValue> keySelector) =>
+        _aggregates.Pick(keySelector ?? throw new ArgumentNullException(nameof(keySelector)), PickKind.MaxBy);
+
+    private long? CountOrNull<TValue>(Func<T, TValue?> selector)
+        where TValue : struct => _aggregates.Count(item => selector(item).HasValue, selector) is > 0 and var count ? count : null;
 }

@@ -92,6 +92,8 @@ internal sealed class StreamFlow : Flow
     /// <summary>What the items at work mean to sinks: 1 adds them, -1 takes them back, 0 is nothing.</summary>
     public int Sign { get; private set; } = 1;
 
+    public override bool IsOrdered => false;
+
     public override void Connect<T>(Node<T> node, Receiver<T> next)
     {
         if (node is not GatheringNode<T> gathering)

@@ -72,14 +72,12 @@ internal static class StreamPieces
     }
 
     /// <summary>The aggregates that a function asks its group for, with their selectors. What it makes of them is not stored.</summary>
-    private static IEnumerable<string> AggregatesOf(MethodBase selector) => MethodListing
-        .Reached(
-            selector, called => called.Name.StartsWith('<') || called.GetParameters().Any(parameter => IsGroup(parameter.ParameterType)))
+    private static IEnumerable<string> AggregatesOf(MethodBase selector) => GroupCalls.Reached(selector)
         .SelectMany(MethodCode.Resolved)
         .Select(step => step.Operand switch
         {
             MethodBase function when step.Code == OpCodes.Ldftn => MethodListing.Of(function),
-            MethodInfo { IsSpecialName: false, DeclaringType: { } type } aggregate when IsGroup(type) =>
+            MethodInfo { IsSpecialName: false, DeclaringType: { } type } aggregate when GroupCalls.IsGroup(type) =>
                 $"{aggregate.Name} {ShapeOf(aggregate.ReturnType, [])}",
 
             // The code of a selector in a field is not known here, so no other build counts as equal.
@@ -88,10 +86,6 @@ internal static class StreamPieces
             _ => null,
         })
         .OfType<string>();
-
-    private static bool IsGroup(Type type) =>
-        type.IsGenericType && type.GetGenericTypeDefinition() is var definition
-            && (definition == typeof(Group<,>) || definition == typeof(WindowGroup<,>));
 
     private static string LineageOf(Node node) =>
         Hash([OperatorOf(node), node.Parts.Settings, .. node.Parts.Functions.Select(TextOf), .. node.Parts.Inputs.Select(LineageOf)]);

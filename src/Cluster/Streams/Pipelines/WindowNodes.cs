@@ -113,6 +113,8 @@ internal sealed class WindowGroupNode<TKey, T, TResult>(NodeParts parts) : Gathe
 
     public override bool Sums => false;
 
+    public override bool IsExtended => _any.IsExtended;
+
     public override void Feed(Flow flow, MapOutput output) => Within((StreamFlow)flow).Feed(flow, output);
 
     public override Draining Drain(Flow flow, Receiver<TResult> next) => Within((StreamFlow)flow).Drain(flow, next);

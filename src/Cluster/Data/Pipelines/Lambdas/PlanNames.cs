@@ -7,6 +7,9 @@ namespace Cluster.Data.Pipelines;
 /// <param name="Types">The types by their names.</param>
 internal sealed record PlanNames(IReadOnlyDictionary<string, Type> Operators, IReadOnlyDictionary<string, Type> Types)
 {
+    /// <summary>Follows the name of an operator that <see cref="Node.IsExtended"/>, so that older silos fail to find it.</summary>
+    public const string Extended = " of version 0.3";
+
     private static readonly Dictionary<string, Type> OperatorsOfDatasets = new(StringComparer.Ordinal)
     {
         ["text"] = typeof(TextNode),
@@ -26,6 +29,8 @@ internal sealed record PlanNames(IReadOnlyDictionary<string, Type> Operators, IR
         ["order"] = typeof(OrderNode<,>),
         ["countOrder"] = typeof(CountOrderNode<>),
         ["join"] = typeof(JoinNode<,,,>),
+        ["leftJoin"] = typeof(LeftJoinNode<,,,>),
+        ["distinctBy"] = typeof(DistinctByNode<,>),
     };
 
     private static readonly Dictionary<string, Type> TypesOfDatasets = new[]

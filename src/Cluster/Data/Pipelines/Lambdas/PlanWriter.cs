@@ -27,7 +27,7 @@ internal sealed class PlanWriter(PlanNames? names = null)
         var type = node.GetType();
         var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
         return new PlanNode(
-            _names.Operators.First(named => named.Value == definition).Key,
+            _names.Operators.First(named => named.Value == definition).Key + (node.IsExtended ? PlanNames.Extended : ""),
             [.. type.GetGenericArguments().Select(WriteType)],
             [.. node.Parts.Functions.Select(WriteFunction)],
             node.Parts.Settings,

@@ -11,10 +11,14 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
 {
     public override bool Sums => false;
 
+    public override bool IsExtended => GroupCalls.MayBeNew(Parts.Functions[1]);
+
     public override void Feed(Flow flow, MapOutput output) =>
         flow.Connect(
             Input<T>(),
-            new Grouping(flow.Keys, output, (Func<T, TKey>)Parts.Functions[0], (Func<Group<TKey, T>, TResult>)Parts.Functions[1]));
+            new Grouping(
+                flow, output, flow.IsOrdered && IsExtended, (Func<T, TKey>)Parts.Functions[0],
+                (Func<Group<TKey, T>, TResult>)Parts.Functions[1]));
 
     public override long Fold(ReadOnlySpan<byte> key, long left, long right) => (AggregateKind)key[^1] switch
     {
@@ -28,11 +32,12 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
     public override Draining Drain(Flow flow, Receiver<TResult> next) =>
         new Grouped(flow, (Func<Group<TKey, T>, TResult>)Parts.Functions[1], next);
 
-    private sealed class Grouping(CodecSet keys, MapOutput output, Func<T, TKey> keySelector, Func<Group<TKey, T>, TResult> resultSelector)
+    private sealed class Grouping(
+        Flow flow, MapOutput output, bool checksCalls, Func<T, TKey> keySelector, Func<Group<TKey, T>, TResult> resultSelector)
         : Feeding<T>(output)
     {
-        private readonly Codec<TKey> _keys = keys.Get<TKey>();
-        private readonly ItemAggregates<T> _aggregates = new(keys, output);
+        private readonly Codec<TKey> _keys = flow.Keys.Get<TKey>();
+        private readonly ItemAggregates<T> _aggregates = new(flow, output);
 
         public override void Take(T item)
         {
@@ -40,6 +45,7 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
             _aggregates.Key.Length = 0;
             _keys.Write(_aggregates.Key, key);
             _aggregates.Begin(item);
+            var threw = false;
             try
             {
                 resultSelector(new Group<TKey, T>(key, _aggregates));
@@ -48,16 +54,19 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
             {
                 // What the function makes of a single item's aggregates may fail where that of the whole group's does not, as a division by
                 // Count() - 1 does.
+                threw = true;
             }
 
-            _aggregates.End();
+            _aggregates.End(listsCalls: checksCalls || threw);
         }
+
+        public override void Complete() => _aggregates.Flush();
     }
 
     private sealed class Grouped(Flow flow, Func<Group<TKey, T>, TResult> resultSelector, Receiver<TResult> next) : Draining
     {
         private readonly Codec<TKey> _keys = flow.Keys.Get<TKey>();
-        private readonly FoldedAggregates<T> _aggregates = new(flow.Keys);
+        private readonly FoldedAggregates<T> _aggregates = new(flow);
         private readonly RowReader _reader = new();
         private readonly RowWriter _current = new();
         private TKey _key = default!;
@@ -73,7 +82,7 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
                 _current.Write(key[..length]);
             }
 
-            _aggregates.Add(key[length..^ItemAggregates<T>.TailBytes], value);
+            _aggregates.Add(key[length..^ItemAggregates<T>.TailBytes], value, (AggregateKind)key[^1]);
         }
 
         public override void Complete()

@@ -6,20 +6,25 @@ namespace Cluster.Data.Pipelines;
 /// <see cref="Dataset{T}.Join"/>: the pairs' keys are what is joined by, the side, the item's position, and the item. So of each key the
 /// items of the left side come first; they are kept until those of the right side have passed.
 /// </summary>
-internal sealed class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode<T>(parts)
+internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode<T>(parts)
 {
+    /// <summary>Whether an item of the right side that has no match is paired with the default value.</summary>
+    protected virtual bool IsOuter => false;
+
+    protected virtual Func<TLeft, TRight, T> Selector => (Func<TLeft, TRight, T>)Parts.Functions[2];
+
     public override void Feed(Flow flow, MapOutput output)
     {
-        flow.Connect(Input<TLeft>(0), new Side<TLeft>(flow, output, (Func<TLeft, TKey>)Parts.Functions[0], 0));
-        flow.Connect(Input<TRight>(1), new Side<TRight>(flow, output, (Func<TRight, TKey>)Parts.Functions[1], 1));
+        flow.Connect(Input<TLeft>(0), new Side<TLeft>(flow, output, (Func<TLeft, TKey>)Parts.Functions[0], 0, keepsNull: false));
+        flow.Connect(Input<TRight>(1), new Side<TRight>(flow, output, (Func<TRight, TKey>)Parts.Functions[1], 1, keepsNull: IsOuter));
     }
 
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]);
 
-    public override Draining Drain(Flow flow, Receiver<T> next) =>
-        new Matching(flow, (Func<TLeft, TRight, T>)Parts.Functions[2], next);
+    public override Draining Drain(Flow flow, Receiver<T> next) => new Matching(flow, Selector, IsOuter, next);
 
-    private sealed class Side<TItem>(Flow flow, MapOutput output, Func<TItem, TKey> selector, byte side) : Feeding<TItem>(output)
+    private sealed class Side<TItem>(Flow flow, MapOutput output, Func<TItem, TKey> selector, byte side, bool keepsNull)
+        : Feeding<TItem>(output)
     {
         private readonly Codec<TKey> _keys = flow.Keys.Get<TKey>();
         private readonly Codec<TItem> _rows = flow.Rows.Get<TItem>();
@@ -27,7 +32,8 @@ internal sealed class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : Gather
         public override void Take(TItem item)
         {
             // As in LINQ, null matches nothing.
-            if (selector(item) is not { } key)
+            var key = selector(item);
+            if (key is null && !keepsNull)
             {
                 return;
             }
@@ -43,7 +49,7 @@ internal sealed class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : Gather
         }
     }
 
-    private sealed class Matching(Flow flow, Func<TLeft, TRight, T> selector, Receiver<T> next) : Draining
+    private sealed class Matching(Flow flow, Func<TLeft, TRight, T> selector, bool isOuter, Receiver<T> next) : Draining
     {
         private readonly Codec<TLeft> _lefts = flow.Rows.Get<TLeft>();
         private readonly Codec<TRight> _rights = flow.Rows.Get<TRight>();
@@ -65,7 +71,12 @@ internal sealed class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : Gather
             var isLeft = key[length] == 0;
             if (!isLeft && _left.Count == 0)
             {
-                return;
+                if (!isOuter)
+                {
+                    return;
+                }
+
+                _left.Add(default!);
             }
 
             var item = key[(length + 1)..];
@@ -97,4 +108,17 @@ internal sealed class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : Gather
 
         public override void Complete() => next.Complete();
     }
+}
+
+/// <summary>
+/// <see cref="Dataset{T}.LeftJoin"/>: a join with its sides swapped. The matches of a key wait in memory, and the outer items pass in their
+/// order, however many of them have a null key.
+/// </summary>
+internal sealed class LeftJoinNode<TInner, TOuter, TKey, T>(NodeParts parts) : JoinNode<TInner, TOuter, TKey, T>(parts)
+{
+    private readonly Func<TOuter, TInner, T> _selector = (Func<TOuter, TInner, T>)parts.Functions[2];
+
+    protected override bool IsOuter => true;
+
+    protected override Func<TInner, TOuter, T> Selector => (inner, outer) => _selector(outer, inner);
 }

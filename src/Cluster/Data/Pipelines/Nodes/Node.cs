@@ -21,6 +21,9 @@ internal abstract class Node(NodeParts parts)
     /// </summary>
     public bool IsMapped => !IsGathering && Parts.Inputs.All(input => input.IsMapped);
 
+    /// <summary>True when a silo of version 0.2 knows the operator but would run this use of it wrongly.</summary>
+    public virtual bool IsExtended => false;
+
     /// <summary>The same operator over other inputs.</summary>
     public Node With(IReadOnlyList<Node> inputs) => (Node)Activator.CreateInstance(GetType(), Parts with { Inputs = inputs })!;
 
@@ -43,6 +46,10 @@ internal abstract class Node<T>(NodeParts parts) : Node(parts)
 
     /// <summary>The first items of this dataset.</summary>
     public virtual Node<T> First(int count) => new CarryNode<T>(new NodeParts([this], [], count.ToString(CultureInfo.InvariantCulture)));
+
+    /// <summary>This sort with one more key.</summary>
+    public virtual Node<T> ThenBy(Delegate keySelector, bool descending) =>
+        throw new InvalidOperationException("ThenBy and ThenByDescending must directly follow OrderBy, OrderByDescending or each other.");
 
     protected Node<TInput> Input<TInput>(int index = 0) => (Node<TInput>)Parts.Inputs[index];
 }
@@ -72,6 +79,9 @@ internal abstract class Flow
 
     /// <summary>Whether <see cref="Fail"/> gets what the user's functions throw. Otherwise that ends the task.</summary>
     public bool HandlesErrors { get; protected init; }
+
+    /// <summary>Whether positions give all items one order that is the same in every run. In a stream they do not.</summary>
+    public virtual bool IsOrdered => true;
 
     /// <summary>Sets an item aside for which a function has thrown, or throws an exception that names it.</summary>
     public virtual void Fail<T>(T item, Exception error) => throw new NotSupportedException("This flow handles no errors.");

@@ -8,6 +8,9 @@ namespace Cluster.Data.Pipelines;
 /// <param name="Limit">How many of the first items are wanted, or null for all.</param>
 internal sealed record OrderSettings(bool Descending, int? Limit)
 {
+    /// <summary>For each key after the first, whether it is descending.</summary>
+    public IReadOnlyList<bool> Then { get; init; } = [];
+
     public string Write() => JsonSerializer.Serialize(this);
 }
 
@@ -27,32 +30,42 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
     /// </summary>
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]);
 
+    public override bool IsExtended => _settings.Then.Count > 0;
+
     protected virtual Func<T, TKey> Selector => (Func<T, TKey>)Parts.Functions[0];
 
     public override Node<T> First(int count) =>
         (Node<T>)Activator.CreateInstance(
             GetType(), Parts with { Settings = (_settings with { Limit = Math.Min(count, _settings.Limit ?? count) }).Write() })!;
 
-    public override void Feed(Flow flow, MapOutput output) => flow.Connect(Input<T>(), new Sorting(flow, output, Selector, _settings));
+    public override Node<T> ThenBy(Delegate keySelector, bool descending) => _settings.Limit is null
+        ? new OrderNode<T, TKey>(new NodeParts(
+            Parts.Inputs, [.. Parts.Functions, keySelector], (_settings with { Then = [.. _settings.Then, descending] }).Write()))
+        : base.ThenBy(keySelector, descending);
+
+    public override void Feed(Flow flow, MapOutput output)
+    {
+        var further = Parts.Functions.Skip(1).Zip(_settings.Then, (selector, descending) => SortKey<T>.Of(flow, selector, descending));
+        SortKey<T>[] keys = [new SortKey<T, TKey>(flow.Keys.Get<TKey>(), Selector, _settings.Descending), .. further];
+        flow.Connect(Input<T>(), new Sorting(flow, output, keys, _settings));
+    }
 
     public override Draining Drain(Flow flow, Receiver<T> next) => new Sorted(flow, next, _settings.Limit ?? long.MaxValue);
 
-    private sealed class Sorting(Flow flow, MapOutput output, Func<T, TKey> selector, OrderSettings settings) : Feeding<T>(output)
+    private sealed class Sorting(Flow flow, MapOutput output, SortKey<T>[] keys, OrderSettings settings) : Feeding<T>(output)
     {
         private static readonly Comparer<byte[]> LastFirst = Comparer<byte[]>.Create(
             (left, right) => right.AsSpan().SequenceCompareTo(left));
         private readonly MapOutput _output = output;
-        private readonly Codec<TKey> _keys = flow.Keys.Get<TKey>();
         private readonly Codec<T> _rows = flow.Rows.Get<T>();
         private readonly PriorityQueue<byte[], byte[]>? _first = settings.Limit is null ? null : new(LastFirst);
 
         public override void Take(T item)
         {
             Key.Length = 0;
-            _keys.Write(Key, selector(item));
-            if (settings.Descending)
+            foreach (var key in keys)
             {
-                Key.Invert(0);
+                key.Write(Key, item);
             }
 
             flow.WritePosition(Key);
@@ -118,4 +131,31 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
 internal sealed class CountOrderNode<TKey>(NodeParts parts) : OrderNode<KeyValuePair<TKey, long>, long>(parts)
 {
     protected override Func<KeyValuePair<TKey, long>, long> Selector => pair => pair.Value;
+}
+
+/// <summary>Writes one key of a sort as bytes that compare in the wanted order.</summary>
+internal abstract class SortKey<T>
+{
+    public static SortKey<T> Of(Flow flow, Delegate selector, bool descending)
+    {
+        var key = selector.GetType().GetGenericArguments()[1];
+        var type = typeof(SortKey<,>).MakeGenericType(typeof(T), key);
+        return (SortKey<T>)Activator.CreateInstance(type, flow.Keys.Get(key), selector, descending)!;
+    }
+
+    public abstract void Write(RowWriter to, T item);
+}
+
+/// <inheritdoc cref="SortKey{T}"/>
+internal sealed class SortKey<T, TKey>(Codec<TKey> codec, Func<T, TKey> selector, bool descending) : SortKey<T>
+{
+    public override void Write(RowWriter to, T item)
+    {
+        var start = to.Length;
+        codec.Write(to, selector(item));
+        if (descending)
+        {
+            to.Invert(start);
+        }
+    }
 }

@@ -1,0 +1,132 @@
+using System.Buffers.Binary;
+using System.Numerics;
+
+namespace Cluster.Data.Pipelines;
+
+/// <summary>The aggregates of a whole group, from its folded pairs.</summary>
+internal sealed class FoldedAggregates<T>(Flow flow) : IAggregates<T>
+{
+    private const int HeadBytes = 5;
+    private readonly List<(Delegate? Function, int Number)> _functions = [];
+    private readonly List<Folded> _pairs = [];
+    private readonly List<byte[]> _callLists = [];
+    private readonly RowWriter _bytes = new();
+    private readonly RowReader _reader = new();
+    private int _calls;
+
+    // Known only where pairs are taken back. Those whose value is zero are then as good as none.
+    private long? _members;
+
+    /// <summary>Adds a pair: the aggregate's part of its key, without the tail, and its value.</summary>
+    public void Add(ReadOnlySpan<byte> key, long value, AggregateKind kind)
+    {
+        if (key is [ItemAggregates<T>.Members])
+        {
+            _members = value;
+        }
+        else if (key is [ItemAggregates<T>.CallList, .. var calls])
+        {
+            if (value != 0)
+            {
+                _callLists.Add(calls.ToArray());
+            }
+        }
+        else if (key.Length >= HeadBytes)
+        {
+            _reader.Load(key);
+            var call = _reader.ReadByte();
+            var number = (int)_reader.ReadWord(sizeof(int));
+            if (kind == AggregateKind.Pick && _pairs is [.., var winner] && (winner.Call, winner.Number) == (call, number))
+            {
+                return;
+            }
+
+            _pairs.Add(new Folded(call, number, _bytes.Length, key.Length - HeadBytes, value));
+            _bytes.Write(key[HeadBytes..]);
+        }
+    }
+
+    /// <summary>Begins to answer. False when all items of the group were taken back.</summary>
+    public bool Begin()
+    {
+        _calls = 0;
+        return _members != 0;
+    }
+
+    public void Clear()
+    {
+        _pairs.Clear();
+        _callLists.Clear();
+        (_bytes.Length, _members) = (0, null);
+    }
+
+    public long Count(Func<T, bool>? predicate, Delegate? original) =>
+        Next(original ?? predicate, mayLack: false).FirstOrDefault().Value;
+
+    public long Sum(Func<T, long> selector, Delegate? original) => Next(original ?? selector, mayLack: false).FirstOrDefault().Value;
+
+    public double Sum(Func<T, double> selector, Delegate? original) =>
+        DoubleDigits.Sum(Next(original ?? selector, mayLack: false).ConvertAll(pair => (BytesOf(pair)[0], pair.Value)));
+
+    public decimal Sum(Func<T, decimal> selector, Delegate? original)
+    {
+        var pairs = Next(original ?? selector, mayLack: false);
+        var places = pairs.Select(pair => BytesOf(pair)[0]).DefaultIfEmpty().Max();
+        var sum = BigInteger.Zero;
+        foreach (var pair in pairs)
+        {
+            sum += ((BigInteger)pair.Value << (32 * BytesOf(pair)[1])) * BigInteger.Pow(10, places - BytesOf(pair)[0]);
+        }
+
+        return Decimals.Of(sum, places, keepPlaces: true);
+    }
+
+    public TValue Extreme<TValue>(Func<T, TValue> selector, AggregateKind kind)
+    {
+        var pairs = Next(selector, mayLack: default(TValue) is null);
+        if (pairs.Count == 0)
+        {
+            return default!;
+        }
+
+        var codec = flow.Keys.Get<TValue>();
+        var pair = kind == AggregateKind.Least ? pairs[0] : pairs[^1];
+        if (codec.IsWord && _members is null)
+        {
+            var word = new RowWriter();
+            word.WriteWord((ulong)pair.Value ^ (1UL << 63), BytesOf(pair)[0]);
+            _reader.Load(word.Written);
+        }
+        else
+        {
+            _reader.Load(BytesOf(pair));
+        }
+
+        return codec.Read(_reader);
+    }
+
+    public T Pick<TValue>(Func<T, TValue>? selector, PickKind kind)
+    {
+        var winner = BytesOf(Next(selector, mayLack: false, kind)[0]);
+        _reader.Load(winner[BinaryPrimitives.ReadInt32BigEndian(winner[^sizeof(int)..])..]);
+        return flow.Rows.Get<T>().Read(_reader);
+    }
+
+    private ReadOnlySpan<byte> BytesOf(Folded pair) => _bytes.Written.Slice(pair.Start, pair.Length);
+
+    private List<Folded> Next(Delegate? function, bool mayLack, PickKind pick = default)
+    {
+        var number = ItemAggregates<T>.NumberOf(_functions, _calls, function) ^ (int)pick;
+        var call = _calls++;
+        var pairs = _pairs.FindAll(pair => pair.Call == call && pair.Number == number && (_members is null || pair.Value != 0));
+        var hasAllItems = _callLists.Count == 0 || _callLists.TrueForAll(
+            calls => BinaryPrimitives.TryReadInt32BigEndian(calls.AsSpan(call * sizeof(int)), out var asked) && asked == number);
+        return hasAllItems && (pairs.Count > 0 || mayLack || _members is not null)
+            ? pairs
+            : throw new InvalidOperationException(
+                "The function given to Select asks a whole group for other aggregates than a group of one item, or throws for one item "
+                + "before it has asked for all. Ask for all aggregates first, and decide by their values then.");
+    }
+
+    private readonly record struct Folded(int Call, int Number, int Start, int Length, long Value);
+}

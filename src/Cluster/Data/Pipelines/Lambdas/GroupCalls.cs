@@ -1,0 +1,42 @@
+using System.Reflection;
+
+namespace Cluster.Data.Pipelines;
+
+/// <summary>Reads from a function's code what it asks its group for.</summary>
+internal static class GroupCalls
+{
+    /// <summary>
+    /// Whether a function may call an aggregate that version 0.2 lacks. A silo of that version would mistake the missing method for a
+    /// harmless failure on a single item, and lose the item. A function that passes its group to a delegate or a virtual method may.
+    /// </summary>
+    public static bool MayBeNew(Delegate selector) => CallsOf(selector).Any(called => IsGroup(called.DeclaringType)
+        ? IsPick(called) || (!called.IsGenericMethod && !called.IsSpecialName && Nullable.GetUnderlyingType(called.ReturnType) is not null)
+        : called.IsVirtual && TakesGroup(called));
+
+    /// <exception cref="NotSupportedException">The function picks an item of its group.</exception>
+    public static void ThrowIfPicks(Delegate selector)
+    {
+        if (CallsOf(selector).FirstOrDefault(called => IsGroup(called.DeclaringType) && IsPick(called)) is { } pick)
+        {
+            throw Unordered(pick.Name);
+        }
+    }
+
+    public static NotSupportedException Unordered(string pick) => new(
+        $"{pick} is not supported in a stream, because the events of a group have no fixed order. "
+        + "Use Min or Max of a tuple, such as g.Max(e => (e.Time, e.Value)).");
+
+    /// <summary>The function, the lambdas in it, and the user's methods that it passes its group to.</summary>
+    public static IReadOnlyList<MethodBase> Reached(MethodBase selector) =>
+        MethodListing.Reached(selector, called => called.Name.StartsWith('<') || TakesGroup(called));
+
+    public static bool IsGroup(Type? type) =>
+        type is { IsGenericType: true } && (type.GetGenericTypeDefinition() == typeof(Group<,>) || IsGroup(type.BaseType));
+
+    private static bool TakesGroup(MethodBase method) => method.GetParameters().Any(parameter => IsGroup(parameter.ParameterType));
+
+    private static bool IsPick(MethodInfo aggregate) => Enum.TryParse<PickKind>(aggregate.Name, out _);
+
+    private static IEnumerable<MethodInfo> CallsOf(Delegate selector) =>
+        Reached(selector.Method).SelectMany(MethodCode.Resolved).Select(step => step.Operand).OfType<MethodInfo>();
+}

@@ -1,0 +1,140 @@
+using System.Text.Json;
+using Cluster.Data;
+using Cluster.Data.Pipelines;
+using Cluster.Streams;
+
+namespace Cluster.Tests.Data;
+
+/// <summary>Compares outer joins, sorts by several keys, picked rows and nullable aggregates with LINQ to Objects.</summary>
+[Collection(nameof(DataCluster))]
+public sealed class OperatorTests(DataCluster cluster) : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public Task Operators_InOneSplit_EqualLinq() => CompareAsync(300, 40);
+
+    /// <summary>More keys than the map tasks' cache has slots.</summary>
+    [LongFact]
+    public Task Operators_InSeveralSplits_EqualLinq() => CompareAsync(45_000, 9000);
+
+    [Fact]
+    public void ThenBy_NotAfterASort_IsRefused()
+    {
+        var lines = cluster.Data.ReadText(_folder.Path);
+
+        Assert.Throws<InvalidOperationException>(() => lines.ThenBy(line => line));
+        Assert.Throws<InvalidOperationException>(() => lines.OrderBy(line => line.Length).Take(3).ThenByDescending(line => line));
+    }
+
+    [Fact]
+    public async Task Aggregate_ThatSomeItemsNeverReach_FailsTheJob()
+    {
+        var groups = cluster.Data.ReadText(_folder.Write("lines.txt", "ab\n\nc\n")).GroupBy(_ => 0);
+        Dataset<long>[] lossy =
+        [
+            groups.Select(g => g.First()[0] + g.Count()),
+            groups.Select(g => g.First().Length > 1 ? g.Count() : 0),
+            groups.Select(g => (6 / g.Sum(line => line.Length)) + g.Count()),
+        ];
+
+        await Assert.AllAsync(lossy, async counts => Assert.Contains(
+            "Ask for all aggregates first",
+            (await Assert.ThrowsAsync<JobFailedException>(() => counts.ToListAsync(Token))).Message,
+            StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Plan_KeepsAReleasedOperatorName_OnlyIfReleasedSilosCanRunIt()
+    {
+        var rows = cluster.Data.ReadJson<Row>(_folder.Path);
+        var groups = rows.GroupBy(row => row.Key);
+
+        Assert.Equal("order", NameOf(rows.OrderBy(row => row.Id)));
+        Assert.Equal("group", NameOf(groups.Select(g => (g.Key, g.Max(row => row.Count), g.Sum(row => row.Id), g.Average(_ => 1f)))));
+        Assert.Equal("order of version 0.3", NameOf(rows.OrderBy(row => row.Id).ThenBy(row => row.Key).Take(1)));
+        Assert.Equal("group of version 0.3", NameOf(groups.Select(g => g.Sum(row => row.Count))));
+        Assert.Equal("group of version 0.3", NameOf(groups.Select(g => LastOf(g).Id)));
+
+        static string NameOf<T>(Dataset<T> items) => new PlanWriter().Write(items.Node).Root.Operator;
+    }
+
+    [Fact]
+    public void Stream_WithNullableAggregates_EqualsLinq()
+    {
+        var rows = Rows(60, 20, seed: 3);
+
+        var found = PipelineTest.Run(
+            events => events.GroupBy(row => row.Key).Select(g => (g.Key, g.Sum(row => row.Price), g.Average(row => row.Count))), rows, 3);
+
+        Assert.Equal(
+            rows.GroupBy(row => row.Key).Select(g => (g.Key, g.Sum(row => row.Price), g.Average(row => row.Count))).Order(), found.Order());
+    }
+
+    [Fact]
+    public void Stream_ThatPicksARow_IsRefusedByName()
+    {
+        var error = Assert.Throws<NotSupportedException>(
+            () => PipelineTest.Run(events => events.GroupBy(row => row.Key).Select(g => LastOf(g).Id), Rows(1, 1, seed: 1)));
+
+        Assert.StartsWith("Last is not supported in a stream", error.Message, StringComparison.Ordinal);
+    }
+
+    private static Row LastOf(Group<int?, Row> group) => group.Last();
+
+    private static List<Row> Rows(int count, int keys, int seed)
+    {
+        var random = new Random(seed);
+        string?[] notes = [null, "", "a", "a\0", "ab", "é"];
+        return
+        [
+            .. Enumerable.Range(0, count).Select(id => new Row(
+                id, Maybe(keys, 20), Maybe(5, 2) - 2, Maybe(99, 2) / 8.0, Maybe(999, 2) / 100m,
+                id % 250 == 7 ? new string('x', 3000) : notes[random.Next(notes.Length)])),
+        ];
+
+        int? Maybe(int below, int nullOneIn) => random.Next(nullOneIn) == 0 ? null : random.Next(below);
+    }
+
+    private Dataset<Row> Read(string name, List<Row> rows) =>
+        cluster.Data.ReadJson<Row>(_folder.Write(name, string.Join('\n', rows.Select(row => JsonSerializer.Serialize(row)))));
+
+    private async Task CompareAsync(int count, int keys)
+    {
+        var (rows, others) = (Rows(count, keys, seed: 1), Rows(keys, keys, seed: 2));
+        var (data, otherData) = (Read("rows.json", rows), Read("others.json", others));
+        var groups = rows.GroupBy(row => row.Key).OrderBy(g => g.Key).ToList();
+        var sorted = rows.OrderBy(row => row.Count).ThenByDescending(row => row.Note, StringComparer.Ordinal).ThenBy(row => row.Price);
+        var sortedData = data.OrderBy(row => row.Count).ThenByDescending(row => row.Note).ThenBy(row => row.Price);
+
+        await EqualAsync(
+            rows.LeftJoin(others, row => row.Key, other => other.Key, (row, other) => (row, other)).OrderBy(pair => pair.row.Key),
+            data.LeftJoin(otherData, row => row.Key, other => other.Key, (row, other) => (row, other)));
+        await EqualAsync(sorted, sortedData);
+        await EqualAsync(sorted.Take(25), sortedData.Take(25));
+        await EqualAsync(
+            others.Concat(rows).DistinctBy(row => row.Key).OrderBy(row => row.Key), otherData.Concat(data).DistinctBy(row => row.Key));
+        await EqualAsync(sorted.DistinctBy(row => row.Key).OrderBy(row => row.Key), sortedData.DistinctBy(row => row.Key));
+        await EqualAsync(
+            sorted.GroupBy(row => row.Key).OrderBy(g => g.Key).Select(g => g.Last()), sortedData.GroupBy(row => row.Key).Select(LastOf));
+        await EqualAsync(
+            groups.Select(g => (g.First(), g.Last(), g.MinBy(row => row.Count)!, g.MaxBy(row => row.Note, StringComparer.Ordinal)!)),
+            data.GroupBy(row => row.Key).Select(g => (g.First(), g.Last(), g.MinBy(row => row.Count), g.MaxBy(row => row.Note))));
+        await EqualAsync(
+            groups.Select(g => (
+                (long?)g.Sum(row => row.Count), g.Sum(row => row.Weight), g.Sum(row => row.Price),
+                g.Average(row => row.Count), g.Average(row => row.Weight), g.Average(row => row.Price))),
+            data.GroupBy(row => row.Key).Select(g => (
+                g.Sum(row => row.Count), g.Sum(row => row.Weight), g.Sum(row => row.Price),
+                g.Average(row => row.Count), g.Average(row => row.Weight), g.Average(row => row.Price))));
+
+        static async Task EqualAsync<T>(IEnumerable<T> expected, Dataset<T> found) =>
+            Assert.Equal(expected, await found.ToListAsync(Token), EqualityComparer<T>.Default);
+    }
+
+    public sealed record Row(int Id, int? Key, int? Count, double? Weight, decimal? Price, string? Note);
+}
