@@ -73,7 +73,9 @@ internal static class JobReport
         yield return $"{Number(result.Files)} {(result.Files == 1 ? "file" : "files")}, {ByteSize.Format(result.Bytes)} in "
             + $"{Duration.Format(result.Elapsed)}"
             + $" ({ByteSize.FormatRate(result.Bytes, result.Elapsed)}) on {string.Join(", ", JobDocument.SilosOf(status))}";
-        yield return $"sha256 {result.Sha256} over the {(isPipeline ? "items" : "sorted counts")}";
+        yield return result.TableVersion is { } version
+            ? $"committed as version {version} of the table"
+            : $"sha256 {result.Sha256} over the {(isPipeline ? "items" : "sorted counts")}";
         if (status.Output is { } output)
         {
             yield return $"written to {output}";

@@ -7,6 +7,7 @@ using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Jobs;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
+using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Uploads;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -47,6 +48,7 @@ public static class ClusterDataSiloBuilderExtensions
         services.AddSingleton<SiloCalls<IPartitionHost>>();
         services.AddSingleton<HostServices>();
         services.AddSingleton<JobPlanner>();
+        services.AddSingleton<PipelineTables>();
         services.AddSingleton<BuildStore>();
         services.AddSingleton<SiloUploads>();
         services.AddSingleton<IBuildUsers, JobBuilds>();

@@ -39,6 +39,10 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
     [Id(7)]
     public string? Version { get; init; }
 
+    /// <summary>For a data file of a table, the text of each partition column's value.</summary>
+    [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string?>? PartitionValues { get; init; }
+
     /// <summary>Opens a file in a store. It is not sent or stored: each silo sets its own with <see cref="ReadWith"/>.</summary>
     [JsonIgnore]
     [field: NonSerialized]

@@ -18,6 +18,8 @@ public sealed partial class ClusterData
 
     internal Uploader Uploader => new(_grains);
 
+    internal IGrainFactory Grains => _grains;
+
     private IJobIndexGrain Index => _grains.GetGrain<IJobIndexGrain>(0);
 
     /// <summary>
@@ -26,7 +28,7 @@ public sealed partial class ClusterData
     /// </summary>
     /// <exception cref="ArgumentException">An option is out of range. The message names the option and its range.</exception>
     public Task<DataJob> StartAsync(JobOptions options, CancellationToken cancellationToken = default) =>
-        StartAsync(Guid.CreateVersion7().ToString("N"), options, cancellationToken);
+        StartAsync(NewJobId(), options, cancellationToken);
 
     /// <summary>
     /// Starts a job with an ID that you choose. Calling this again with the same ID and options only returns the handle, so a program can
@@ -92,12 +94,15 @@ public sealed partial class ClusterData
     /// <exception cref="ArgumentException">An option is out of range. The message names the option and its range.</exception>
     public Task<JobResult> WordCountAsync(
         WordCountOptions options, IProgress<JobStatus>? progress = null, CancellationToken cancellationToken = default) =>
-        RunAsync(options, progress, cancellationToken);
+        RunAsync(NewJobId(), options, progress, cancellationToken);
+
+    internal static string NewJobId() => Guid.CreateVersion7().ToString("N");
 
     /// <summary>Runs a job to its end; cancelling stops the waiting and the job.</summary>
-    internal async Task<JobResult> RunAsync(JobOptions options, IProgress<JobStatus>? progress, CancellationToken cancellationToken)
+    internal async Task<JobResult> RunAsync(
+        string jobId, JobOptions options, IProgress<JobStatus>? progress, CancellationToken cancellationToken)
     {
-        var job = await StartAsync(options, cancellationToken).ConfigureAwait(true);
+        var job = await StartAsync(jobId, options, cancellationToken).ConfigureAwait(true);
         try
         {
             return await job.WaitAsync(progress, cancellationToken).ConfigureAwait(true);

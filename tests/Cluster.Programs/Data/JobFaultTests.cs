@@ -85,15 +85,9 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         var cluster = await _silos.ConnectAsync(Ended);
         var earlier = (await cluster.Data.ListAsync(cancellationToken: Ended)).Select(job => job.Id).ToHashSet();
         var yielded = SlowPipeline.Lengths(cluster.Data, Input, Gate).ToListAsync(Ended);
-        JobStatus? started;
-        while ((started = (await cluster.Data.ListAsync(cancellationToken: Ended))
-            .FirstOrDefault(job => !earlier.Contains(job.Id))) is null)
-        {
-            await Task.Delay(20, Ended);
-        }
+        var job = await NewJobAsync(cluster, earlier);
 
         // One task behind the first shuffle waits at the gate, so what the victim has done in both stages is still needed.
-        var job = cluster.Data.Get(started.Id);
         await WaitAsync(job, status => status.Partitions.Count(partition => partition is { Stage: "reduce", State: "done" }) >= 2);
         var driver = await SiloOfAsync(cluster, job);
         var (victim, _) = await SiloWithAsync(
@@ -103,6 +97,31 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         OpenGate();
 
         Assert.Equal(SlowPipeline.Lengths(File.ReadLines(Input)), await yielded);
+    }
+
+    [LongFact(Timeout = 240_000)]
+    public async Task Table_WhileASiloThatHasWrittenFilesIsKilled_GetsEachRowOnce()
+    {
+        var cluster = await _silos.ConnectAsync(Ended);
+        var earlier = (await cluster.Data.ListAsync(cancellationToken: Ended)).Select(job => job.Id).ToHashSet();
+        var writing = SlowPipeline.Lines(cluster.Data, Input, Gate).WriteTableAsync("lines", TableWriteMode.Append, ["Characters"], Ended);
+        var job = await NewJobAsync(cluster, earlier);
+        var before = await WaitAsync(job, status => status.Stages[0].Done == status.Stages[0].Total - 1);
+
+        // The driver, unless it has written nothing.
+        var driver = await SiloOfAsync(cluster, job);
+        var victim = _silos.Silos.Prepend(driver)
+            .First(silo => before.Partitions.Any(partition => partition.State == "done" && partition.Silo == silo.Name));
+        victim.Kill();
+        await WaitAsync(job, status => status.Partitions.Count > 0 && status.Partitions.All(partition => partition.Silo != victim.Name));
+        OpenGate();
+        var result = await writing;
+
+        Assert.Equal((JobSilos.Lines + 1L, (long?)0), (result.Total, result.TableVersion));
+        var rows = await cluster.Data.ReadTable<SlowPipeline.Line>("lines").OrderBy(line => line.Text).ToAsyncEnumerable(Ended)
+            .ToListAsync(Ended);
+        var lines = File.ReadLines(Input).Order(StringComparer.Ordinal);
+        Assert.True(rows.SequenceEqual(lines.Select(line => new SlowPipeline.Line(line, line.Length))));
     }
 
     [LongFact(Timeout = 240_000)]
@@ -170,6 +189,13 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
     };
 
     private void OpenGate() => File.WriteAllBytes(Gate, []);
+
+    private static async Task<DataJob> NewJobAsync(ClusterClient cluster, HashSet<string> earlier)
+    {
+        var jobs = await Eventually.GivesAsync(
+            () => cluster.Data.ListAsync(cancellationToken: Ended), listed => listed.Any(job => !earlier.Contains(job.Id)));
+        return cluster.Data.Get(jobs.First(job => !earlier.Contains(job.Id)).Id);
+    }
 
     private static Task WaitForMapsAsync(DataJob job, int atLeast) => WaitAsync(job, status => status.Stages[0].Done >= atLeast);
 

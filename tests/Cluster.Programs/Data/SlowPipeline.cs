@@ -27,6 +27,10 @@ public static class SlowPipeline
             words.Key, words.Count(), words.Sum(word => (long)word.Value), words.Select(word => word.Key).Max(StringComparer.Ordinal)!))
         .OrderByDescending(length => length.Words).ThenBy(length => length.Characters);
 
+    /// <summary>Each line with its length. The map task of the last line stops at the gate.</summary>
+    public static Dataset<Line> Lines(ClusterData data, string input, string gate) =>
+        data.ReadText(input).Select(line => new Line(Pass(line, gate), line.Length));
+
     private static string Pass(string word, string gate)
     {
         while (word == SlowWordMapper.Held && !File.Exists(gate))
@@ -39,4 +43,6 @@ public static class SlowPipeline
 
     /// <summary>The words of one length.</summary>
     public sealed record Length(int Characters, long Different, long Words, string Last);
+
+    public sealed record Line(string Text, int Characters);
 }

@@ -16,6 +16,9 @@ public sealed class DataCluster : IAsyncLifetime
 
     public string JobAssemblies { get; } = Directory.CreateTempSubdirectory("cluster-jobs-").FullName;
 
+    /// <summary>The folder of the store <c>main</c>.</summary>
+    public string StoreFolder { get; } = Directory.CreateTempSubdirectory("cluster-store-").FullName;
+
     public async ValueTask InitializeAsync()
     {
         _cluster = await StartAsync(3);
@@ -29,6 +32,7 @@ public sealed class DataCluster : IAsyncLifetime
         builder.ConfigureSilo((_, silo) =>
         {
             silo.WithSmallCaches().AddMemoryGrainStorage("Default");
+            silo.AddClusterStore("main", store => store.Url = StoreFolder);
             silo.AddClusterData(options =>
             {
                 options.Workers = 2;
@@ -44,5 +48,6 @@ public sealed class DataCluster : IAsyncLifetime
     {
         await _cluster.DisposeAsync();
         Directory.Delete(JobAssemblies, recursive: true);
+        Directory.Delete(StoreFolder, recursive: true);
     }
 }

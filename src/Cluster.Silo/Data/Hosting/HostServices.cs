@@ -2,6 +2,7 @@ using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
+using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Files;
 using Cluster.Silo.Stores;
@@ -19,6 +20,7 @@ internal sealed class HostServices(
     DataTelemetry telemetry,
     FileGuard files,
     FileStores stores,
+    PipelineTables pipelineTables,
     SiloUploads uploads,
     IOptions<ClusterDataOptions> options,
     TimeProvider time,
@@ -37,6 +39,8 @@ internal sealed class HostServices(
     public FileGuard Files { get; } = files;
 
     public FileStores Stores { get; } = stores;
+
+    public PipelineTables PipelineTables { get; } = pipelineTables;
 
     public SiloUploads Uploads { get; } = uploads;
 

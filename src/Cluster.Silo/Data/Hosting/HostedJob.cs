@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cluster.Formats;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Data.Results;
@@ -40,6 +41,9 @@ internal sealed class HostedJob : IDisposable
     }
 
     public JobPlan Plan { get; }
+
+    public JobTables Tables => Plan.Tables ?? throw new InputException(
+        "A silo of an earlier version has driven this job, and has lost its tables. Upgrade all silos, and run the job again.");
 
     public long Epoch { get; set; }
 
@@ -182,7 +186,7 @@ internal sealed class HostedJob : IDisposable
             outcome = "failed";
             activity?.SetStatus(ActivityStatusCode.Error, e.Message);
             Services.Logger.TaskFailed(e, Plan.JobId, task.Attempt.Task.Stage, task.Attempt.Task.Index);
-            var isExplained = e is InputException or KeyTooLongException or JobCodeException or ResultException;
+            var isExplained = e is InputException or KeyTooLongException or JobCodeException or ResultException or TableException;
             var isFatal = isExplained && !StoreInputs.IsTransient(e);
             task.SetFailed(isExplained || e is MapFailedException ? e.Message : $"{e.GetType().Name}: {e.Message}", isFatal);
         }

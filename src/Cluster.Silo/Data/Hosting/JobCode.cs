@@ -26,11 +26,13 @@ internal abstract class JobCode(JobSpec spec, AssemblyLoadContext? context) : ID
             ? PipelineJobCode.Load(spec, plan, build, options)
             : MapReduceCode.LoadClasses(spec, build, options);
 
-    /// <summary>Lists the input files with their formats.</summary>
+    /// <summary>Lists the input files with their formats, and plans the use of tables.</summary>
     /// <exception cref="InputException">An input is missing, unreadable, or not text.</exception>
-    public abstract IReadOnlyList<InputFile> ListInputs(StoreInputs stores, CancellationToken cancellationToken);
+    public abstract (IReadOnlyList<InputFile> Files, JobTables? Tables) ListInputs(
+        StoreInputs stores, PipelineTables tables, CancellationToken cancellationToken);
 
-    public abstract SplitMap CreateMap(int split);
+    /// <summary>Creates the map of a split. Without tables, it only shows that the code can be connected.</summary>
+    public abstract SplitMap CreateMap(int split, TaskTables? tables);
 
     /// <summary>The shuffles that the tasks of a stage write to. The map tasks are stage 0.</summary>
     public abstract IReadOnlyList<ShuffleTarget?> TargetsOf(int stage);

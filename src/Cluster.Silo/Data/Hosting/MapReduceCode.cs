@@ -4,6 +4,7 @@ using Cluster.Data;
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
+using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Files;
 
@@ -33,10 +34,11 @@ internal sealed class MapReduceCode(JobSpec spec, AssemblyLoadContext? context, 
         return code;
     }
 
-    public override IReadOnlyList<InputFile> ListInputs(StoreInputs stores, CancellationToken cancellationToken) =>
-        TextInspection.Inspect(InputListing.List(Spec.Paths, stores, cancellationToken), Spec.Encoding, cancellationToken);
+    public override (IReadOnlyList<InputFile> Files, JobTables? Tables) ListInputs(
+        StoreInputs stores, PipelineTables tables, CancellationToken cancellationToken) =>
+            (TextInspection.Inspect(InputListing.List(Spec.Paths, stores, cancellationToken), Spec.Encoding, cancellationToken), null);
 
-    public override SplitMap CreateMap(int split) => new LineMap(CreateMapper(mapper), maxLineBytes);
+    public override SplitMap CreateMap(int split, TaskTables? tables) => new LineMap(CreateMapper(mapper), maxLineBytes);
 
     public override IReadOnlyList<ShuffleTarget?> TargetsOf(int stage) => [new ShuffleTarget(CreateReducer(reducer), null)];
 

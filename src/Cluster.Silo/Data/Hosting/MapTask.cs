@@ -1,5 +1,6 @@
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Pairs;
+using Cluster.Silo.Data.Pipelines;
 
 namespace Cluster.Silo.Data.Hosting;
 
@@ -27,7 +28,8 @@ internal sealed class MapTask(HostedJob job, HostedTask task)
             var services = job.Services;
             using var writer = new ShuffleWriter(
                 job.Code.TargetsOf(0), job.Plan.Partitions, services.Blocks, services.Tables, services.Options.TableBytes);
-            var map = job.Code.CreateMap(split.Index);
+            using var tables = new TaskTables(job, cancellationToken);
+            var map = job.Code.CreateMap(split.Index, tables);
             return (map.Run(split, writer, task.AddBytes, cancellationToken), map);
         }
     }

@@ -28,6 +28,12 @@ internal abstract class WriteTask(HostedJob job, HostedTask task)
         task.SetReady(result, file?.Bytes ?? 0);
 
         await task.Committed.Task.WaitAsync(Stopping);
+        await CommitAsync(file);
+    }
+
+    /// <summary>Publishes the result, and reports the task as done.</summary>
+    protected virtual async Task CommitAsync(ResultFile? file)
+    {
         if (file is not null)
         {
             await Workers.RunAsync(file.Commit, Stopping);

@@ -58,7 +58,8 @@ internal sealed partial class JobGrain
             await SaveAsync(_job with { Breakdowns = breakdowns });
             if (breakdowns >= MaxBreakdowns)
             {
-                var written = _isCommitting && _job.Spec.Output is { } output ? $" The result may or may not be in {output}." : "";
+                var output = _job.Spec.Output ?? _job.Tables?.Write?.Name;
+                var written = _isCommitting && output is not null ? $" The result may or may not be in {output}." : "";
                 await EndAsync(
                     JobState.Failed,
                     $"The job's driver failed {breakdowns} times, the last time with {failure.GetType().Name}: "
@@ -112,6 +113,16 @@ internal sealed partial class JobGrain
         try
         {
             return await driver.RunAsync(CommitAsync, _isCommitting, cancellationToken);
+        }
+        catch (JobErrorException) when (_isCommitting && _job!.Tables?.Write is { } write)
+        {
+            // A silo may have committed and died, and a task that was repeated for its sake may then have failed.
+            if (await Task.Run(() => tables.FindCommitAsync(write, cancellationToken), cancellationToken) is { } committed)
+            {
+                return committed;
+            }
+
+            throw;
         }
         finally
         {
@@ -189,6 +200,7 @@ internal sealed partial class JobGrain
                 {
                     Warnings = tracker!.Warnings(),
                     Rows = written.Rows,
+                    TableVersion = written.TableVersion,
                 },
             Stages = tracker?.Stages(),
             FinalPartitions = partitions?.Count <= JobRecord.RememberedPartitions ? partitions : null,

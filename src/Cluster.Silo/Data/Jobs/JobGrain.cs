@@ -4,6 +4,7 @@ using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
+using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Planning;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Messaging;
@@ -28,6 +29,7 @@ internal sealed partial class JobGrain(
     [PersistentState(JobGrain.ProgressName, "Default")] IPersistentState<StoredDocument> progress,
     [FromKeyedServices("Default")] IGrainStorage grainStorage,
     JobPlanner planner,
+    PipelineTables tables,
     FileStores stores,
     WriteRules rules,
     BuildStore builds,
@@ -89,6 +91,7 @@ internal sealed partial class JobGrain(
         JobOptionsValidation.ThrowIfInvalid(Id, options);
         var spec = JobSpecs.Of(options);
         CheckAccess(spec.Output);
+        await tables.CheckCallerAsync(spec, cancellationToken);
         await _submitting.WaitAsync(cancellationToken);
         try
         {

@@ -1,6 +1,7 @@
 using Cluster.Data;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
+using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Results;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Files;
@@ -10,7 +11,8 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Data.Jobs;
 
 /// <summary>Finds out what a job has to read, and refuses at once what could only fail later.</summary>
-internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard guard, FileStores stores, SiloUploads uploads)
+internal sealed class JobPlanner(
+    IOptions<ClusterDataOptions> options, FileGuard guard, FileStores stores, PipelineTables tables, SiloUploads uploads)
 {
     private const int PartitionsASilo = 2;
     private const int MostPartitions = 1024;
@@ -24,7 +26,7 @@ internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard
         using var code = JobCode.Load(spec, build, options.Value);
         var output = CheckOutputAsync(spec.Output, cancellationToken).GetAwaiter().GetResult();
         guard.CheckInputs(spec.Paths, cancellationToken);
-        var files = code.ListInputs(new StoreInputs(stores, cancellationToken), cancellationToken);
+        var (files, planned) = code.ListInputs(new StoreInputs(stores, cancellationToken), tables, cancellationToken);
         if (files.Any(file => file.Path == output))
         {
             throw new ResultException($"The output {spec.Output} is among the inputs. Give it another name or another folder.");
@@ -33,6 +35,7 @@ internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard
         return job with
         {
             Files = files,
+            Tables = planned,
             SplitBytes = SplitPlanner.EffectiveSize(spec.SplitBytes, files.Sum(file => file.Length), silos * options.Value.Workers),
             Partitions = spec.Partitions ?? Math.Clamp(silos * PartitionsASilo, 1, MostPartitions),
             Shuffles = code.Shuffles,
@@ -50,7 +53,7 @@ internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard
             JobCode.Load(spec, await uploads.FetchAsync(spec.Assembly), options.Value).Dispose();
             await CheckOutputAsync(spec.Output, cancellationToken);
             guard.CheckRead(spec.Paths);
-            InputListing.Check(spec.Paths.Where(path => !StorePaths.IsStorePath(path)), cancellationToken);
+            InputListing.Check(spec.Paths.Where(Path.IsPathFullyQualified), cancellationToken);
             InputListing.List([.. spec.Paths.Where(StorePaths.IsStorePath)], new StoreInputs(stores, cancellationToken), cancellationToken);
             return null;
         }
@@ -82,6 +85,7 @@ internal sealed class JobPlanner(IOptions<ClusterDataOptions> options, FileGuard
         JobId = jobId,
         Spec = job.Spec,
         Files = job.Files!,
+        Tables = job.Tables,
         SplitBytes = job.SplitBytes,
         Partitions = job.Partitions,
         Shuffles = job.Shuffles,

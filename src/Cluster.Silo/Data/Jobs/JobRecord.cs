@@ -34,6 +34,8 @@ internal sealed record JobRecord
 
     public IReadOnlyList<InputFile>? Files { get; init; }
 
+    public JobTables? Tables { get; init; }
+
     public long SplitBytes { get; init; }
 
     public int Partitions { get; init; }

@@ -29,6 +29,10 @@ internal sealed record JobPlan
     [Id(6)]
     public int Shuffles { get; init; } = 1;
 
+    /// <summary>Null unless the job reads or writes a table.</summary>
+    [Id(7)]
+    public JobTables? Tables { get; init; }
+
     public long TotalBytes => Files.Sum(file => file.Length);
 
     /// <summary>The shuffle that a reduce task takes a partition of.</summary>

@@ -14,4 +14,8 @@ internal sealed record WrittenResult(
     /// <summary>The items of a pipeline for the client, compressed.</summary>
     [Id(5)]
     public byte[]? Rows { get; init; }
+
+    /// <inheritdoc cref="JobResult.TableVersion"/>
+    [Id(6)]
+    public long? TableVersion { get; init; }
 }

@@ -18,7 +18,7 @@ internal sealed class PipelineCode
 
     public PipelineCode(PipelinePlan plan, IReadOnlyList<Assembly> assemblies)
     {
-        var root = new PlanReader(assemblies).Read(plan.Root);
+        var root = Root = new PlanReader(assemblies).Read(plan.Root);
         IsCarried = root.IsMapped;
         Result = IsCarried ? root.Carried() : Gathered(root).Carried();
         StagesOf(Result);
@@ -28,6 +28,11 @@ internal sealed class PipelineCode
 
     /// <summary>How the result file is written; null when there is none.</summary>
     public string? Format { get; }
+
+    /// <summary>The last node of the plan.</summary>
+    public Node Root { get; }
+
+    public IReadOnlyList<Node> Sources => _sources;
 
     /// <summary>The last node. The write task merges its pairs, which come sorted from each task.</summary>
     public Node Result { get; }

@@ -16,9 +16,9 @@ internal static class PipelineInputs
     /// <summary>The files in the order of the sources, with their formats.</summary>
     /// <exception cref="InputException">An input is missing, unreadable, or no text.</exception>
     public static IReadOnlyList<InputFile> List(
-        PipelinePlan plan, int maxLineBytes, StoreInputs stores, CancellationToken cancellationToken)
+        PipelinePlan plan, Dictionary<int, InputFile[]> tables, int maxLineBytes, StoreInputs stores, CancellationToken cancellationToken)
     {
-        var sources = SourcesOf(plan.Root).ToList();
+        var sources = plan.Root.Sources().ToList();
         if (sources.Count > MostSources)
         {
             throw new InputException(
@@ -29,15 +29,8 @@ internal static class PipelineInputs
         var files = new Dictionary<(string Path, string? Sheet), InputFile>();
         for (var source = 0; source < sources.Count; source++)
         {
-            var kind = sources[source].Operator;
-            var settings = System.Text.Json.JsonSerializer.Deserialize<SourceSettings>(sources[source].Settings!)!;
-            var all = kind == Text
-                ? InputListing.List([settings.Path], stores, cancellationToken)
-                : InputListing.ListTable([settings.Path], stores, cancellationToken);
-            var inspected = settings.IsParquet ? ParquetFiles.Inspect(all, settings.Path)
-                : settings.Csv is not null ? TextInspection.InspectTable(all, settings.Encoding, settings.Csv.Sheet, cancellationToken)
-                : TextInspection.Inspect(all, settings.Encoding, cancellationToken);
-            foreach (var listed in inspected)
+            var (kind, settings) = sources[source];
+            foreach (var listed in tables.GetValueOrDefault(source) ?? Inspect(kind, settings, stores, cancellationToken))
             {
                 // A value with a line break must not be cut.
                 var isWhole = settings.Csv is { } csv
@@ -57,8 +50,11 @@ internal static class PipelineInputs
                         $"The input file {file.Path} is read twice, in different encodings. Name the same one in both places.");
                 }
 
-                files[(file.Path, file.Format?.Sheet)] =
-                    (known is { Format.CanSplit: false } ? known : file) with { Sources = (known?.Sources ?? 0) | (1u << source) };
+                files[(file.Path, file.Format?.Sheet)] = (known is { Format.CanSplit: false } ? known : file) with
+                {
+                    Sources = (known?.Sources ?? 0) | (1u << source),
+                    PartitionValues = file.PartitionValues ?? known?.PartitionValues,
+                };
             }
         }
 
@@ -68,6 +64,14 @@ internal static class PipelineInputs
         ];
     }
 
-    /// <summary>In the order in which a <see cref="PipelineMap"/> connects them.</summary>
-    private static IEnumerable<PlanNode> SourcesOf(PlanNode node) => node.Inputs.Count > 0 ? node.Inputs.SelectMany(SourcesOf) : [node];
+    private static IReadOnlyList<InputFile> Inspect(
+        string kind, SourceSettings settings, StoreInputs stores, CancellationToken cancellationToken)
+    {
+        var all = kind == Text
+            ? InputListing.List([settings.Path], stores, cancellationToken)
+            : InputListing.ListTable([settings.Path], stores, cancellationToken);
+        return settings.IsParquet ? ParquetFiles.Inspect(all, settings.Path)
+            : settings.Csv is not null ? TextInspection.InspectTable(all, settings.Encoding, settings.Csv.Sheet, cancellationToken)
+            : TextInspection.Inspect(all, settings.Encoding, cancellationToken);
+    }
 }

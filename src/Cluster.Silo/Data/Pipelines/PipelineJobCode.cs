@@ -28,7 +28,7 @@ internal sealed class PipelineJobCode(
             (context, var assemblies) = PipelineAssemblies.Load(plan, spec.Assembly, build, options);
             var mapper = spec.Mapper == PipelinePlan.Name ? null : Find<Mapper>(spec.Mapper, null, null);
             var code = new PipelineJobCode(spec, context, plan, new PipelineCode(plan, assemblies), mapper, options.MaxLineBytes);
-            code.CreateMap(0);
+            code.CreateMap(0, null);
             return code;
         }
         catch (Exception e)
@@ -39,11 +39,15 @@ internal sealed class PipelineJobCode(
         }
     }
 
-    public override IReadOnlyList<InputFile> ListInputs(StoreInputs stores, CancellationToken cancellationToken) =>
-        PipelineInputs.List(plan, maxLineBytes, stores, cancellationToken);
+    public override (IReadOnlyList<InputFile> Files, JobTables? Tables) ListInputs(
+        StoreInputs stores, PipelineTables tables, CancellationToken cancellationToken)
+    {
+        var (planned, tableFiles) = tables.PlanAsync(plan, pipeline, cancellationToken).GetAwaiter().GetResult();
+        return (PipelineInputs.List(plan, tableFiles, maxLineBytes, stores, cancellationToken), planned);
+    }
 
-    public override SplitMap CreateMap(int split) =>
-        mapper is null ? new PipelineMap(pipeline, split, maxLineBytes) : new LineMap(CreateMapper(mapper), maxLineBytes);
+    public override SplitMap CreateMap(int split, TaskTables? tables) =>
+        mapper is null ? new PipelineMap(pipeline, split, tables, maxLineBytes) : new LineMap(CreateMapper(mapper), maxLineBytes);
 
     public override IReadOnlyList<ShuffleTarget?> TargetsOf(int stage) => pipeline.TargetsOf(stage);
 
@@ -62,13 +66,15 @@ internal sealed class PipelineJobCode(
         var stage = job.Plan.ShuffleOf(task.Attempt.Task) + 1;
         using var writer = new ShuffleWriter(
             pipeline.TargetsOf(stage), job.Plan.Partitions, job.Services.Blocks, job.Services.Tables, TableBytes(job.Services));
-        var run = StageRun.Between(pipeline, stage, job.Plan.PartitionOf(task.Attempt.Task), writer, task.Stopping.Token);
+        using var tables = new TaskTables(job, task.Stopping.Token);
+        var run = StageRun.Between(pipeline, stage, job.Plan.PartitionOf(task.Attempt.Task), writer, tables, task.Stopping.Token);
         merge.ForEach(run.Take);
         run.Complete();
         return writer.Complete();
     }
 
-    public override WriteTask CreateWriteTask(HostedJob job, HostedTask task) => new PipelineWriteTask(job, task, pipeline);
+    public override WriteTask CreateWriteTask(HostedJob job, HostedTask task) =>
+        new PipelineWriteTask(job, task, pipeline, writesTable: TableTarget.Of(plan) is not null);
 
     /// <summary>A reduce task that runs a further stage shares its memory between the table it reads and the table it writes.</summary>
     private long TableBytes(HostServices services) => pipeline.IsCarried ? services.Options.TableBytes : services.Options.TableBytes / 2;

@@ -13,10 +13,10 @@ internal sealed class PipelineMap : SplitMap
     private readonly RowWriter _part = new();
     private FileRange _range;
 
-    public PipelineMap(PipelineCode code, int split, int maxLineBytes)
+    public PipelineMap(PipelineCode code, int split, TaskTables? tables, int maxLineBytes)
         : base(maxLineBytes)
     {
-        _flow = new StageFlow(code, 0, maxLineBytes);
+        _flow = new StageFlow(code, 0, tables, maxLineBytes);
         _flow.ConnectOutputs();
         _readings = [.. _flow.Readers.Select(reader => new Reading(reader.Key, reader.Value.Origin, reader.Value.Reader))];
         _part.WriteNumber((ulong)split);

@@ -124,7 +124,7 @@ internal sealed class RowsResult : PipelineResult
         {
             throw new ResultException(
                 $"The pipeline yields more than {MostBytes >> 20} MiB, compressed, to the program that runs it. "
-                + $"Ask for fewer items, with Take or TopAsync, or write them to a file: "
+                + "Read it with ToAsyncEnumerable, ask for fewer items with Take or TopAsync, or write them to a file: "
                 + "WriteParquetAsync, WriteCsvAsync, WriteJsonAsync.");
         }
     }

@@ -1,3 +1,4 @@
+using Cluster.Data;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Files.Records;
@@ -7,7 +8,7 @@ namespace Cluster.Silo.Data.Pipelines;
 /// <summary>
 /// Connects what one stage of a pipeline does: from its files, or the pairs that it takes, to the pairs that it puts out.
 /// </summary>
-internal sealed class StageFlow(PipelineCode code, int stage, int maxLineBytes) : Flow
+internal sealed class StageFlow(PipelineCode code, int stage, TaskTables? tables, int maxLineBytes) : Flow
 {
     private readonly List<(Node Node, ChannelOutput Output, int? Target)> _outputs = [];
 
@@ -51,6 +52,8 @@ internal sealed class StageFlow(PipelineCode code, int stage, int maxLineBytes) 
         }
     }
 
+    public override Receiver<T> WriteTable<T>(MapOutput files) => new TableWriting<T>(() => tables!.CreateWriter<T>(), files);
+
     public override void Read<T>(SourceNode<T> source, Receiver<T> next)
     {
         if (stage > 0)
@@ -63,6 +66,7 @@ internal sealed class StageFlow(PipelineCode code, int stage, int maxLineBytes) 
             TextNode => new LineRecordReader((Receiver<string>)(object)next),
             CsvNode<T> => new CsvReader<T>(next, source.Settings.Csv!, maxLineBytes),
             ParquetNode<T> => new ParquetRecords<T>(next),
+            TableNode<T> => new ParquetRecords<T>(next, tables?.BindingOf(code.IndexOf(source))),
             JsonNode<T> => new JsonReader<T>(next, maxLineBytes),
             _ => throw new InvalidOperationException($"No reader is known for {source.GetType().Name}."),
         }));

@@ -25,9 +25,10 @@ internal sealed class StageRun
     }
 
     /// <summary>A run between two shuffles.</summary>
-    public static StageRun Between(PipelineCode code, int stage, int partition, ShuffleWriter output, CancellationToken cancellationToken)
+    public static StageRun Between(
+        PipelineCode code, int stage, int partition, ShuffleWriter output, TaskTables tables, CancellationToken cancellationToken)
     {
-        var flow = new StageFlow(code, stage, 0);
+        var flow = new StageFlow(code, stage, tables, 0);
         flow.ConnectOutputs();
         flow.WriteTo(output);
         return new StageRun(flow, partition, cancellationToken);
@@ -36,7 +37,7 @@ internal sealed class StageRun
     /// <summary>The run that writes the result.</summary>
     public static StageRun Last(PipelineCode code, ResultSink result, CancellationToken cancellationToken)
     {
-        var flow = new StageFlow(code, code.Shuffles + 1, 0);
+        var flow = new StageFlow(code, code.Shuffles + 1, null, 0);
         code.Result.Connect(flow, result);
         return new StageRun(flow, 0, cancellationToken);
     }

@@ -32,6 +32,12 @@ internal abstract class ParquetProperty(string name)
     /// <summary>Takes the value of all rows from a folder of the file's path.</summary>
     public abstract void Use(HivePartition partition, string path, Type record);
 
+    /// <summary>Gives all rows one value, converted as if a column had stored it.</summary>
+    public abstract void Use(DataField column, object stored);
+
+    /// <summary>Makes the value missing in all rows.</summary>
+    public abstract void UseNull(string column);
+
     public abstract void Load(ParquetRowGroupReader group, CancellationToken cancellationToken);
 }
 
@@ -53,6 +59,14 @@ internal sealed class ParquetProperty<T>(string name, bool mayLack) : ParquetPro
     public override void Use(HivePartition partition, string path, Type record) =>
         _column = new Constant((T)FolderColumns.ValueOf(partition, typeof(T), mayLack, path, record)!);
 
+    public override void Use(DataField column, object stored)
+    {
+        Use(column);
+        _column = new Constant(ParquetColumns.Create<T>(column, mayLack).ValueOf(stored));
+    }
+
+    public override void UseNull(string column) => _column = new Constant(ParquetColumns.Missing<T>(column, mayLack));
+
     public override void Load(ParquetRowGroupReader group, CancellationToken cancellationToken)
     {
         _column ??= ParquetColumns.Create<T>(_field, mayLack);
@@ -68,6 +82,8 @@ internal sealed class ParquetProperty<T>(string name, bool mayLack) : ParquetPro
         }
 
         public override T Read(int row) => value;
+
+        public override T ValueOf(object stored) => value;
     }
 }
 
@@ -77,6 +93,8 @@ internal abstract class ParquetColumn<T>
     public abstract void Load(ParquetRowGroupReader group, CancellationToken cancellationToken);
 
     public abstract T Read(int row);
+
+    public abstract T ValueOf(object stored);
 }
 
 /// <summary>A column that is stored in a type, and read as another.</summary>
@@ -134,21 +152,20 @@ internal sealed class ParquetColumn<TStored, T>(DataField column, Func<TStored, 
         }
     }
 
-    public override T Read(int row)
-    {
-        if (IsOptional && _levels[row] != column.MaxDefinitionLevel)
-        {
-            return missing();
-        }
+    public override T Read(int row) => IsOptional && _levels[row] != column.MaxDefinitionLevel ? missing() : Converted(_values[row]);
 
+    public override T ValueOf(object stored) => Converted((TStored)stored);
+
+    private T Converted(TStored stored)
+    {
         try
         {
-            return convert(_values[row]);
+            return convert(stored);
         }
         catch (Exception e) when (e is OverflowException or FormatException)
         {
             throw new ParquetValueException(
-                column.Name, $"'{Convert.ToString(_values[row], CultureInfo.InvariantCulture)}' is not a valid {TypeNames.Of(typeof(T))}.");
+                column.Name, $"'{Convert.ToString(stored, CultureInfo.InvariantCulture)}' is not a valid {TypeNames.Of(typeof(T))}.");
         }
     }
 }
@@ -168,15 +185,13 @@ internal static class ParquetColumns
             .Invoke(null, BindingFlags.DoNotWrapExceptions, null, value is null ? [field, mayLack] : [field], null)!;
     }
 
+    /// <summary>What a property gets for a missing value.</summary>
+    public static T Missing<T>(string column, bool mayLack) => default(T) is null
+        ? typeof(T) == typeof(string) && !mayLack ? (T)(object)"" : default!
+        : throw new ParquetValueException(column, $"the value is missing. Make the property {TypeNames.Of(typeof(T))}? if it may be.");
+
     private static ParquetColumn<TStored, T> Required<TStored, T>(DataField field, bool mayLack)
-        where TStored : struct
-    {
-        var isText = typeof(T) == typeof(string);
-        return new(field, Conversion<TStored, T>(field), () => isText || !typeof(T).IsValueType
-            ? (T)(object)(isText && !mayLack ? "" : null!)
-            : throw new ParquetValueException(
-                field.Name, $"the value is missing. Make the property {TypeNames.Of(typeof(T))}? if it may be."));
-    }
+        where TStored : struct => new(field, Conversion<TStored, T>(field), () => Missing<T>(field.Name, mayLack));
 
     private static ParquetColumn<TStored, T?> Optional<TStored, T>(DataField field)
         where TStored : struct

@@ -13,13 +13,15 @@ namespace Cluster.Silo.Files.Records;
 internal sealed class ParquetRecords<T> : RecordReader
 {
     private readonly Receiver<T> _next;
+    private readonly BindColumn _bind;
     private readonly ParquetProperty[] _properties;
     private readonly Func<ParquetRow, T> _make;
     private readonly ParquetRow _row = new();
     private FileRange _range;
 
-    public ParquetRecords(Receiver<T> next)
+    public ParquetRecords(Receiver<T> next, BindColumn? bind = null)
     {
+        _bind = bind ?? Bind;
         _next = next;
         var shape = CsvColumns.ShapeOf(typeof(T));
         _properties = [.. shape.Members.Select(ParquetProperty.Of)];
@@ -39,7 +41,18 @@ internal sealed class ParquetRecords<T> : RecordReader
         var file = ParquetFiles.ReaderOf(_range.File, stream, cancellationToken);
         foreach (var property in _properties)
         {
-            Bind(property, file.Schema);
+            try
+            {
+                _bind(property, _range.File, file.Schema);
+            }
+            catch (ParquetTypeException e)
+            {
+                throw Unfit($"its column '{property.Column}' {e.Message}");
+            }
+            catch (ParquetValueException e)
+            {
+                throw Unfit($"in its column '{e.Column}', {e.Message}");
+            }
         }
 
         long before = 0;
@@ -95,9 +108,9 @@ internal sealed class ParquetRecords<T> : RecordReader
     }
 
     /// <summary>Gives a property its column: one of the file, or else a <c>key=value</c> folder of its path.</summary>
-    private void Bind(ParquetProperty property, ParquetSchema schema)
+    private void Bind(ParquetProperty property, InputFile file, ParquetSchema schema)
     {
-        var path = _range.File.Path;
+        var path = file.Path;
         var names = schema.Fields.Select(field => field.Name).ToArray();
         var index = ColumnNames.Find(property.Name, names, out var rival);
         if (rival >= 0)
@@ -121,6 +134,9 @@ internal sealed class ParquetRecords<T> : RecordReader
     private InputException Unfit(string reason) =>
         new($"The input file {_range.File.Path} does not fit {TypeNames.Of(typeof(T))}: {reason}");
 }
+
+/// <summary>Tells a property where its values come from while a file is read.</summary>
+internal delegate void BindColumn(ParquetProperty property, InputFile file, ParquetSchema schema);
 
 /// <summary>The row that a record is made of, by its number within the row group.</summary>
 internal sealed class ParquetRow

@@ -1,3 +1,5 @@
+using Cluster.Data.Pipelines;
+
 namespace Cluster.Data;
 
 /// <summary>Holds a job's options against their ranges, before they are sent.</summary>
@@ -26,7 +28,8 @@ internal static class JobOptionsValidation
     {
         ArgumentNullException.ThrowIfNull(options);
         Check(options.Paths is { Count: > 0 }, nameof(options.Paths), "At least one path must be given.");
-        foreach (var path in options.Paths)
+        var isPipeline = options is MapReduceOptions { Settings: { } settings } && settings.ContainsKey(PipelinePlan.Setting);
+        foreach (var path in options.Paths.Where(path => !(isPipeline && path.AsSpan().StartsWith(SourceSettings.TablePrefix))))
         {
             CheckPath(path, nameof(options.Paths));
         }

@@ -12,7 +12,7 @@ namespace Cluster.Data;
 /// <param name="Top">The entries with the highest values, sorted by value descending, then by key bytes ascending.</param>
 /// <param name="Sha256">
 /// The SHA-256, in lowercase hexadecimal, of the lines <c>key TAB value LF</c> for all entries except the empty key, sorted by key bytes.
-/// Two results are equal if and only if their hashes are equal.
+/// Two results are equal if and only if their hashes are equal. It is empty if the job wrote a table.
 /// </param>
 /// <param name="Files">The number of files read.</param>
 /// <param name="Bytes">The number of bytes read.</param>
@@ -31,6 +31,10 @@ public sealed record JobResult(
     /// <summary>The items of a pipeline, compressed; null of other jobs and of pipelines that write a file.</summary>
     [Id(9), JsonInclude]
     internal byte[]? Rows { get; init; }
+
+    /// <summary>Gets the table version that the job has committed, or null if it wrote no table.</summary>
+    [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? TableVersion { get; init; }
 
     [Id(8)]
     private readonly IReadOnlyList<string>? _warnings;

@@ -119,13 +119,23 @@ public sealed class Dataset<T>
         return Then(Node.First(count));
     }
 
-    /// <summary>Runs the pipeline and returns all items. They must fit in 4 MiB when compressed; write larger results to a file.</summary>
+    /// <summary>
+    /// Runs the pipeline and returns all items. They must fit in 4 MiB when compressed; use <see cref="ToAsyncEnumerable"/> for more.
+    /// </summary>
     /// <exception cref="JobFailedException">The job failed. The message gives the cause.</exception>
     /// <exception cref="ArgumentException">
     /// A function captures a variable that cannot be sent to the silos. The message names it.
     /// </exception>
     public Task<IReadOnlyList<T>> ToListAsync(CancellationToken cancellationToken = default) =>
         PipelineJob.ListAsync(Data, Node, cancellationToken);
+
+    /// <summary>
+    /// Runs the pipeline when it is enumerated, and then yields any number of items in order, holding about 2 MiB of them at a time. The
+    /// rest wait in the main store, for up to a day, and are deleted when the enumeration ends.
+    /// </summary>
+    /// <inheritdoc cref="ToListAsync" path="/exception"/>
+    public IAsyncEnumerable<T> ToAsyncEnumerable(CancellationToken cancellationToken = default) =>
+        PipelineJob.EnumerateAsync(Data, Node, cancellationToken);
 
     /// <summary>Runs the pipeline and returns the number of items.</summary>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
@@ -141,14 +151,14 @@ public sealed class Dataset<T>
     /// Runs the pipeline and writes its items to a UTF-8 CSV file, with a header row and one row per item. The file appears atomically and
     /// replaces any existing file.
     /// </summary>
-    /// <param name="path">An absolute path in an existing folder that all silos can write to.</param>
+    /// <param name="path">A path in a store, or an absolute path in an existing folder that all silos can write to.</param>
     /// <param name="cancellationToken">Cancels the wait and the job.</param>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
     public Task<JobResult> WriteCsvAsync(string path, CancellationToken cancellationToken = default) =>
         WriteAsync(path, ItemFormats.Csv, cancellationToken);
 
     /// <summary>Runs the pipeline and writes its items to a CSV file, optionally making it safe to open in a spreadsheet.</summary>
-    /// <param name="path">An absolute path in an existing folder that all silos can write to.</param>
+    /// <param name="path">A path in a store, or an absolute path in an existing folder that all silos can write to.</param>
     /// <param name="escapeFormulas">
     /// True to prefix an apostrophe to each string that begins with <c>=</c>, <c>+</c>, <c>-</c>, <c>@</c>, a tab or a carriage return, so
     /// that a spreadsheet does not run it as a formula. Strings of digits that a spreadsheet would alter, such as <c>007</c>, are also
@@ -176,6 +186,36 @@ public sealed class Dataset<T>
     /// <inheritdoc cref="ToListAsync" path="/exception"/>
     public Task<JobResult> WriteParquetAsync(string path, CancellationToken cancellationToken = default) =>
         WriteAsync(path, ItemFormats.Parquet, cancellationToken);
+
+    /// <summary>
+    /// Runs the pipeline and writes its items to a Delta Lake table, with one column per property. All silos write data files, and one
+    /// commit publishes them, exactly once. A table does not keep the order of the items.
+    /// </summary>
+    /// <param name="name">The table's name.</param>
+    /// <param name="mode">What to do if the table exists.</param>
+    /// <param name="partitionBy">The columns to partition by. An append uses the table's partitions, and need not name them.</param>
+    /// <param name="cancellationToken">Cancels the wait, and the job unless it has begun to commit.</param>
+    /// <returns>A result with the number of rows in <see cref="JobResult.Total"/>, and the <see cref="JobResult.TableVersion"/>.</returns>
+    /// <exception cref="JobFailedException">The job failed. The message gives the cause.</exception>
+    /// <exception cref="AccessDeniedException">The silos have access rules, and this program may not write the table.</exception>
+    public Task<JobResult> WriteTableAsync(
+        string name, TableWriteMode mode = TableWriteMode.Create, IReadOnlyList<string>? partitionBy = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        if (!Enum.IsDefined(mode))
+        {
+            throw new ArgumentOutOfRangeException(nameof(mode), mode, "The mode must be Create, Append or Replace.");
+        }
+
+        foreach (var column in partitionBy ??= [])
+        {
+            ArgumentException.ThrowIfNullOrEmpty(column, nameof(partitionBy));
+        }
+
+        var write = new TableWriteNode<T>(Parts() with { Settings = new TableTarget(name, mode, partitionBy).Write() });
+        return PipelineJob.RunAsync(Data, write, null, ItemFormats.Parquet, escapeFormulas: false, cancellationToken);
+    }
 
     private Task<JobResult> WriteAsync(string path, string format, CancellationToken cancellationToken, bool escapeFormulas = false)
     {

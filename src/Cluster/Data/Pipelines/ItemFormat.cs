@@ -31,6 +31,12 @@ internal static class ItemFormats
     /// <summary>Written by the silos, which have the library for it.</summary>
     public const string Parquet = "parquet";
 
+    /// <summary>
+    /// Rows for the program, in compressed pages. The job's result holds the attempt that has stored the pages (8 bytes), their number
+    /// (4 bytes), and the last page itself.
+    /// </summary>
+    public const string Pages = "pages";
+
     /// <exception cref="CannotTravelException">Items of the type cannot be written so.</exception>
     public static void Check<T>(string? name)
     {

@@ -34,6 +34,8 @@ internal static class PipelineCheck
             }
         }
 
+        public override Receiver<T> WriteTable<T>(MapOutput files) => new DryResult(ItemFormats.Parquet).Open<T>();
+
         public override void Read<T>(SourceNode<T> source, Receiver<T> next)
         {
         }

@@ -1,5 +1,7 @@
 using System.IO.Compression;
 using System.Reflection;
+using System.Runtime.CompilerServices;
+using Cluster.Sql;
 
 namespace Cluster.Data.Pipelines;
 
@@ -15,32 +17,78 @@ internal static class PipelineJob
             ?? throw new JobFailedException("The silos have run the pipeline without yielding its items: they are of an earlier version."));
     }
 
+    public static async IAsyncEnumerable<T> EnumerateAsync<T>(
+        ClusterData data, Node<T> node, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var jobId = ClusterData.NewJobId();
+        var pages = data.Grains.GetGrain<IResultPagesGrain>(0);
+        int? stored = null;
+        try
+        {
+            var result = await RunAsync(data, jobId, node, null, ItemFormats.Pages, false, cancellationToken).ConfigureAwait(false);
+            var head = RowReader.Over(result.Rows!);
+            var attempt = (long)head.ReadWord(sizeof(long));
+            stored = (int)head.ReadWord(sizeof(int));
+            for (var page = 0; page <= stored; page++)
+            {
+                var rows = page < stored
+                    ? await pages.ReadAsync(jobId, attempt, page, cancellationToken).ConfigureAwait(false)
+                    : head.ReadRest().ToArray();
+                foreach (var item in Unpack<T>(rows))
+                {
+                    cancellationToken.ThrowIfCancellationRequested();
+                    yield return item;
+                }
+            }
+        }
+        finally
+        {
+            if (stored != 0)
+            {
+                // Pages that cannot be deleted now are swept later. That must not hide the result, or the job's own error.
+                await pages.DeleteAsync(jobId, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
     /// <summary>Uploads the code of a pipeline and runs it as a job, with the mapper of word counts where it begins as one.</summary>
     /// <exception cref="ArgumentException">A function uses what cannot be sent.</exception>
     public static Task<JobResult> RunAsync(
-        ClusterData data, Node node, string? output, string? format, bool escapeFormulas, CancellationToken cancellationToken)
+        ClusterData data, Node node, string? output, string? format, bool escapeFormulas, CancellationToken cancellationToken) =>
+            RunAsync(data, ClusterData.NewJobId(), node, output, format, escapeFormulas, cancellationToken);
+
+    private static Task<JobResult> RunAsync(
+        ClusterData data, string jobId, Node node, string? output, string? format, bool escapeFormulas, CancellationToken cancellationToken)
     {
         PipelineCheck.ThrowIfUnsendable(node, format);
         var counted = WordCount(node);
         var writer = new PlanWriter();
         var plan = writer.Write(counted ?? node) with { Format = format, EscapeFormulas = escapeFormulas };
-        var options = new MapReduceOptions
-        {
-            Paths = [.. Sources(node).Select(source => source.Settings.Path).Distinct()],
-            Output = output,
-            Mapper = counted is null ? PipelinePlan.Name : "Cluster.Data.WordCountMapper",
-            Reducer = counted is null ? PipelinePlan.Name : "Cluster.Data.WordCountReducer",
-            Settings = new Dictionary<string, string> { [PipelinePlan.Setting] = plan.Write() },
-        };
         return ShipAndRunAsync();
 
         async Task<JobResult> ShipAndRunAsync()
         {
+            var queries = new QuerySources(new ClusterSql(data.Grains));
+            await using var disposal = queries.ConfigureAwait(false);
+            var root = await queries.ResolveAsync(counted ?? node, plan.Root, cancellationToken).ConfigureAwait(false);
+
+            // An older silo would ignore a format that it does not know.
+            root = format == ItemFormats.Pages ? root with { Operator = root.Name + PlanNames.Extended } : root;
+            var options = new MapReduceOptions
+            {
+                Paths = [.. root.Sources().Select(source => source.Settings.Path).Distinct()],
+                Output = output,
+                Mapper = counted is null ? PipelinePlan.Name : "Cluster.Data.WordCountMapper",
+                Reducer = counted is null ? PipelinePlan.Name : "Cluster.Data.WordCountReducer",
+                Settings = new Dictionary<string, string> { [PipelinePlan.Setting] = (plan with { Root = root }).Write() },
+            };
             JobOptionsValidation.ThrowIfInvalid(options);
             var code = await data.Uploader.ShipAsync(writer.Assemblies, cancellationToken).ConfigureAwait(false);
             try
             {
-                return await data.RunAsync(options with { Assembly = code.Assembly }, null, cancellationToken).ConfigureAwait(false);
+                var result = await data.RunAsync(jobId, options with { Assembly = code.Assembly }, null, cancellationToken)
+                    .ConfigureAwait(false);
+                return result with { Warnings = queries.Warnings.Concat(result.Warnings).ToArray() };
             }
             catch (JobFailedException e) when (code.Explains(e))
             {
@@ -60,9 +108,6 @@ internal static class PipelineJob
         { Parts.Inputs: [var input] } when WordCount(input) is { } counted => node.With([counted]),
         _ => null,
     };
-
-    private static IEnumerable<ISourceNode> Sources(Node node) =>
-        node is ISourceNode source ? [source] : node.Parts.Inputs.SelectMany(Sources);
 
     private static List<T> Unpack<T>(byte[] rows)
     {

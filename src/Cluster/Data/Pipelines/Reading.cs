@@ -1,4 +1,5 @@
 using Cluster.Data.Pipelines;
+using Cluster.Sql;
 
 namespace Cluster.Data;
 
@@ -49,6 +50,32 @@ public sealed partial class ClusterData
     {
         JobOptionsValidation.ThrowIfInvalid(path, encoding: null);
         return new(this, new ParquetNode<T>(new NodeParts([], [], new SourceSettings { Path = path, IsParquet = true }.Write())));
+    }
+
+    /// <summary>
+    /// Creates a dataset of the rows of a table, in no particular order. Properties match columns as in <see cref="ReadParquet{T}"/>. A job
+    /// reads one version of the table, whatever is written while it runs.
+    /// </summary>
+    /// <param name="name">The table's name. To read a view, use <see cref="ReadSql{T}"/>.</param>
+    /// <param name="version">The version to read, or null for the latest one when the job starts.</param>
+    public Dataset<T> ReadTable<T>(string name, long? version = null)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentOutOfRangeException.ThrowIfNegative(version ?? 0, nameof(version));
+        var settings = new SourceSettings { Path = SourceSettings.TablePrefix + name, Table = name, Version = version };
+        return new(this, new TableNode<T>(new NodeParts([], [], settings.Write())));
+    }
+
+    /// <summary>
+    /// Creates a dataset of a query's rows, in the query's order. Properties match columns as in <see cref="ReadParquet{T}"/>. The query
+    /// runs before each job, and its result stays in the main store until the job ends. If the query fails, the method that runs the
+    /// pipeline throws <see cref="SqlFailedException"/>.
+    /// </summary>
+    public Dataset<T> ReadSql<T>(SqlQuery query)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        var settings = new SourceSettings { Path = ExportedRows.Prefix, IsParquet = true };
+        return new(this, new ParquetNode<T>(new NodeParts([], [], settings.Write())) { Query = query });
     }
 
     private static NodeParts Source(string path, string? encoding)

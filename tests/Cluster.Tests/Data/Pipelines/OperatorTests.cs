@@ -49,6 +49,20 @@ public sealed class OperatorTests(DataCluster cluster) : IDisposable
     }
 
     [Fact]
+    public void Selector_ThatUsesAPickedRow_IsRefused()
+    {
+        var groups = cluster.Data.ReadJson<Row>(_folder.Path).GroupBy(row => row.Key);
+
+        _ = groups.Select(g => g.First().Id + g.Count(row => row.Id == g.Key));
+        Assert.Throws<NotSupportedException>(() => groups.Select(g => g.Count(row => row.Note == g.Last().Note)));
+        Assert.Throws<NotSupportedException>(() => groups.Select(g =>
+        {
+            var opening = g.First().Price;
+            return g.Sum(row => row.Price - opening);
+        }));
+    }
+
+    [Fact]
     public void Plan_KeepsAReleasedOperatorName_OnlyIfReleasedSilosCanRunIt()
     {
         var rows = cluster.Data.ReadJson<Row>(_folder.Path);

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Reflection.Emit;
 
 namespace Cluster.Data.Pipelines;
 
@@ -16,9 +17,30 @@ internal static class GroupCalls
     /// <exception cref="NotSupportedException">The function picks an item of its group.</exception>
     public static void ThrowIfPicks(Delegate selector)
     {
-        if (CallsOf(selector).FirstOrDefault(called => IsGroup(called.DeclaringType) && IsPick(called)) is { } pick)
+        if (CallsOf(selector).FirstOrDefault(called => IsPick(called)) is { } pick)
         {
             throw Unordered(pick.Name);
+        }
+    }
+
+    /// <summary>Finds the plain cases of a selector that uses a picked item. It would see each item as the picked one.</summary>
+    /// <exception cref="NotSupportedException">The function has such a selector.</exception>
+    public static void ThrowIfSelectorUsesPick(Delegate function)
+    {
+        var steps = Reached(function.Method).SelectMany(MethodCode.Resolved).ToArray();
+        var picked = steps.Index().Where(step => IsPick(step.Item.Operand))
+            .Select(pick => steps.Skip(pick.Index + 1).First(step => step.Operand is not MethodInfo { IsSpecialName: true }))
+            .Where(step => step.Code == OpCodes.Stfld).Select(step => step.Operand).ToHashSet();
+
+        // A lambda that captures variables is loaded, made into a delegate, and passed.
+        var selectors = steps.Zip(steps.Skip(2))
+            .Where(pair => pair.First.Code == OpCodes.Ldftn && IsGroup((pair.Second.Operand as MethodInfo)?.DeclaringType))
+            .Select(pair => (MethodBase)pair.First.Operand!);
+        if (selectors.SelectMany(MethodCode.Resolved).Any(step => IsPick(step.Operand) || picked.Contains(step.Operand)))
+        {
+            throw new NotSupportedException(
+                "An aggregate's selector cannot use the result of First, Last, MinBy or MaxBy, because it runs before the group is "
+                + "complete. Select that item first, and join it with the dataset.");
         }
     }
 
@@ -35,7 +57,8 @@ internal static class GroupCalls
 
     private static bool TakesGroup(MethodBase method) => method.GetParameters().Any(parameter => IsGroup(parameter.ParameterType));
 
-    private static bool IsPick(MethodInfo aggregate) => Enum.TryParse<PickKind>(aggregate.Name, out _);
+    private static bool IsPick(object? operand) =>
+        operand is MethodInfo called && IsGroup(called.DeclaringType) && Enum.TryParse<PickKind>(called.Name, out _);
 
     private static IEnumerable<MethodInfo> CallsOf(Delegate selector) =>
         Reached(selector.Method).SelectMany(MethodCode.Resolved).Select(step => step.Operand).OfType<MethodInfo>();

@@ -36,7 +36,16 @@ internal sealed record PlanAssembly(string Name, Guid Build);
 /// <summary>A node with those below it.</summary>
 internal sealed record PlanNode(
     string Operator, IReadOnlyList<PlanType> Types, IReadOnlyList<PlanFunction> Functions, string? Settings,
-    IReadOnlyList<PlanNode> Inputs);
+    IReadOnlyList<PlanNode> Inputs)
+{
+    /// <summary>The operator without <see cref="PlanNames.Extended"/>.</summary>
+    [JsonIgnore]
+    public string Name => Operator.Replace(PlanNames.Extended, "", StringComparison.Ordinal);
+
+    /// <summary>The sources below this node, in the order in which they are numbered.</summary>
+    public IEnumerable<(string Kind, SourceSettings Settings)> Sources() =>
+        Inputs.Count > 0 ? Inputs.SelectMany(input => input.Sources()) : [(Name, JsonSerializer.Deserialize<SourceSettings>(Settings!)!)];
+}
 
 /// <summary>A type: one that is known everywhere by its name, or one of an assembly of the plan by its number.</summary>
 internal sealed record PlanType(string? Name, int? Assembly, int Number, IReadOnlyList<PlanType>? Arguments);

@@ -16,6 +16,8 @@ internal sealed record PlanNames(IReadOnlyDictionary<string, Type> Operators, IR
         ["json"] = typeof(JsonNode<>),
         ["parquet"] = typeof(ParquetNode<>),
         ["csv"] = typeof(CsvNode<>),
+        ["table"] = typeof(TableNode<>),
+        [TableTarget.Operator] = typeof(TableWriteNode<>),
         ["select"] = typeof(SelectNode<,>),
         ["selectMany"] = typeof(SelectManyNode<,>),
         ["selectUtf8"] = typeof(SelectUtf8Node),

@@ -32,7 +32,7 @@ internal sealed class PlanReader(IReadOnlyList<Assembly> assemblies, PlanNames? 
 
     private Node Make(PlanNode node)
     {
-        var definition = _names.Operators[node.Operator.Replace(PlanNames.Extended, "", StringComparison.Ordinal)];
+        var definition = _names.Operators[node.Name];
         var type = node.Types.Count == 0 ? definition : definition.MakeGenericType([.. node.Types.Select(ReadType)]);
         var parts = new NodeParts([.. node.Inputs.Select(Read)], [.. node.Functions.Select(ReadFunction)], node.Settings);
         return (Node)Activator.CreateInstance(type, parts)!;

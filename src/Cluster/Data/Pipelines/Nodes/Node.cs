@@ -92,6 +92,9 @@ internal abstract class Flow
     /// <summary>Connects a source: its files will be read into the receiver.</summary>
     public abstract void Read<T>(SourceNode<T> source, Receiver<T> next);
 
+    /// <summary>Returns a receiver that writes items to a table's data files, and emits a description of each file.</summary>
+    public virtual Receiver<T> WriteTable<T>(MapOutput files) => throw new NotSupportedException("This flow writes no table.");
+
     /// <summary>
     /// Says what the next items are made of: a part of the input, or what a shuffle brought together. It sorts as the items do, and no
     /// other task of the stage has the same.

@@ -1,0 +1,114 @@
+using Cluster.Data;
+using Cluster.Data.Pipelines;
+using Cluster.Formats;
+using Cluster.Silo.Data.Messages;
+using Cluster.Silo.Files;
+using Cluster.Silo.Security;
+using Cluster.Silo.Stores;
+using Cluster.Silo.Tables;
+
+namespace Cluster.Silo.Data.Pipelines;
+
+/// <summary>Plans and commits what pipelines do with tables.</summary>
+internal sealed class PipelineTables(TableCatalog catalog, TableWrites writes, FileStores stores, WriteRules rules)
+{
+    /// <exception cref="AccessDeniedException">The job writes a table that the calling program may not write.</exception>
+    public async Task CheckCallerAsync(JobSpec spec, CancellationToken cancellationToken)
+    {
+        if (WriteRules.Caller is { } program && spec.Settings.TryGetValue(PipelinePlan.Setting, out var plan)
+            && TableTarget.Of(PipelinePlan.Read(plan)) is { Name: var name })
+        {
+            var location = (await catalog.FindAsync(name, cancellationToken))?.Location;
+            var path = $"{location ?? TableWrites.ManagedRoot + name.ToLowerInvariant()}/"["store://".Length..].Split('/', 2);
+            rules.Check(program, path[0], path[1]);
+        }
+    }
+
+    /// <summary>Begins the pipeline's write, and pins the versions that it reads. Returns their files by the source's number.</summary>
+    /// <exception cref="InputException">A table is missing, or cannot be read or written.</exception>
+    public async Task<(JobTables? Tables, Dictionary<int, InputFile[]> Files)> PlanAsync(
+        PipelinePlan plan, PipelineCode code, CancellationToken cancellationToken)
+    {
+        try
+        {
+            // The write begins first. A job that replaces its own input then fails, rather than lose rows appended in between.
+            var (write, written) = TableTarget.Of(plan) is { } target
+                ? await BeginAsync(target, RecordOf(code.Root), cancellationToken)
+                : default;
+            var pinned = new Dictionary<(string, long?), (TableSchema, InputFile[])>();
+            var (schemas, files) = (new Dictionary<int, TableSchema>(), new Dictionary<int, InputFile[]>());
+            foreach (var (source, (_, settings)) in plan.Root.Sources().Index().Where(source => source.Item.Settings.Table is not null))
+            {
+                var key = (settings.Table!.ToUpperInvariant(), settings.Version);
+                (schemas[source], files[source]) = pinned.TryGetValue(key, out var known)
+                    ? known
+                    : pinned[key] = await PinAsync(settings.Table, settings.Version, cancellationToken);
+                TableBinding.Check(settings.Table, schemas[source], RecordOf(code.Sources[source]));
+            }
+
+            // The plan of a pipeline without tables must name no type that older silos lack.
+            return (write is null && schemas.Count == 0 ? null : new JobTables(schemas, write, written), files);
+        }
+        catch (Exception e) when (e is TableException or StoreException)
+        {
+            throw new InputException(e.Message, e);
+        }
+    }
+
+    /// <summary>Commits the files, unless an earlier attempt has committed its own.</summary>
+    public async Task<WrittenResult> CommitAsync(JobTables tables, IReadOnlyList<TableFile> files, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return ResultOf(await writes.CommitAsync(tables.Write!, tables.Written!, files, cancellationToken));
+        }
+        catch (StoreException e)
+        {
+            throw new ResultException($"The rows may or may not be in the table {tables.Write!.Name}. {e.Message}", e);
+        }
+    }
+
+    /// <summary>The result of a write if the table has its commit, or else null.</summary>
+    public async Task<WrittenResult?> FindCommitAsync(TableWrite write, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var again = await writes.BeginAsync(write.Name, write.Mode, write.OperationId, null, cancellationToken);
+            return again.Earlier is { } commit ? ResultOf(commit) : null;
+        }
+        catch (TableException)
+        {
+            // The conflict that has failed the job.
+            return null;
+        }
+    }
+
+    private static Type RecordOf(Node node) => node.GetType().GetGenericArguments()[0];
+
+    private static WrittenResult ResultOf(TableCommit commit) => new(commit.Rows, commit.Rows, 0, [], "") { TableVersion = commit.Version };
+
+    private async Task<(TableWrite?, TableSchema?)> BeginAsync(
+        TableTarget target, Type record, CancellationToken cancellationToken)
+    {
+        var mode = target.Mode switch
+        {
+            TableWriteMode.Append => WriteMode.Append,
+            TableWriteMode.Replace => WriteMode.Replace,
+            _ => WriteMode.Create,
+        };
+
+        // Job IDs can be reused. This ID is stored with the plan before any task runs.
+        var write = await writes.BeginAsync(target.Name, mode, $"{Guid.NewGuid():N}", null, cancellationToken);
+        return (write, TableRecords.SchemaFor(record, target.PartitionBy, mode == WriteMode.Append ? write.Schema : null));
+    }
+
+    private async Task<(TableSchema, InputFile[])> PinAsync(string name, long? version, CancellationToken cancellationToken)
+    {
+        var table = await catalog.ReadAsync(name, version, cancellationToken);
+        var inputs = new StoreInputs(stores, cancellationToken);
+        var files = (await table.LocateAsync(table.Files, cancellationToken)).Zip(
+            table.Files,
+            (stored, file) => inputs.InputOf(table.Store, stored) with { IsParquet = true, PartitionValues = file.PartitionValues });
+        return (table.Schema, files.ToArray());
+    }
+}

@@ -1,0 +1,46 @@
+using System.Text.Json;
+using Cluster.Data;
+using Cluster.Data.Pipelines;
+using Cluster.Silo.Data.Hosting;
+using Cluster.Silo.Files.Records;
+using Cluster.Silo.Tables;
+
+namespace Cluster.Silo.Data.Pipelines;
+
+/// <summary>Gives one task the schemas of the tables that it reads, and a writer of data files. For one thread at a time.</summary>
+internal sealed class TaskTables(HostedJob job, CancellationToken cancellationToken) : IDisposable
+{
+    private IDisposable? _writer;
+
+    public BindColumn BindingOf(int source) => new TableBinding(job.Tables.Read[source]).Bind;
+
+    public TableWriter<T> CreateWriter<T>()
+    {
+        _writer?.Dispose();
+        var writer = new TableWriter<T>(
+            job.Services.Stores, job.Tables.Write!.Location, job.Tables.Written!, job.Services.Blocks.CreateScratchFile, cancellationToken);
+        _writer = writer;
+        return writer;
+    }
+
+    public void Dispose() => _writer?.Dispose();
+}
+
+/// <summary>Writes a task's items to data files, and emits each <see cref="TableFile"/> as JSON.</summary>
+internal sealed class TableWriting<T>(Func<TableWriter<T>> create, MapOutput files) : Receiver<T>
+{
+    private TableWriter<T>? _writer;
+
+    public override void Take(T item) => (_writer ??= create()).Add(item);
+
+    public override void Complete()
+    {
+        foreach (var file in _writer?.Complete() ?? [])
+        {
+            files.Emit(JsonSerializer.SerializeToUtf8Bytes(file), 1);
+        }
+
+        // After Concat, the items of another input may follow.
+        _writer = null;
+    }
+}
