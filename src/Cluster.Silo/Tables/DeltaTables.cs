@@ -63,13 +63,13 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
             var version = table?.Version + 1 ?? 0;
             if (await log.TryCommitAsync(version, actions, cancellationToken))
             {
-                var committed = await ReadAsync(log.Location, version, cancellationToken);
                 if (version > 0 && version % CheckpointInterval == 0)
                 {
+                    var committed = await ReadAsync(log.Location, version, cancellationToken);
                     await Task.Run(() => CheckpointAsync(committed, cancellationToken), cancellationToken);
                 }
 
-                return committed;
+                return await ReadAsync(log.Location, null, cancellationToken);
             }
         }
 

@@ -12,7 +12,7 @@ internal static class FileStatistics
 
     private const long Millisecond = TimeSpan.TicksPerMillisecond;
 
-    /// <summary>Takes true bounds. A column with NaN has none.</summary>
+    /// <summary>Takes the true bounds of all columns but the partition columns. A column with NaN has none.</summary>
     public static string Write(long rows, IEnumerable<(TableColumn Column, ColumnRange Range)> columns)
     {
         var least = new JsonObject();
@@ -24,8 +24,10 @@ internal static class FileStatistics
             Put(least, column, Written(column, range.Min, isUpper: false));
             Put(greatest, column, Written(column, range.Max, isUpper: true));
             Put(nulls, column, range.Nulls);
-            isComplete &= (least.ContainsKey(column.Name) && greatest.ContainsKey(column.Name)) || range.Nulls == rows
-                || column.Type is "boolean" or "binary" || column.IsNested;
+            isComplete &= column.IsNested
+                ? $"{JsonNode.Parse(column.Type)!["type"]}" != "struct"
+                : (least.ContainsKey(column.Name) && greatest.ContainsKey(column.Name)) || range.Nulls == rows
+                    || column.Type is "boolean" or "binary";
         }
 
         // If only some columns have bounds, deltalake takes the others' for null, and its filters on them lose every row.

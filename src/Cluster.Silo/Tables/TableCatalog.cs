@@ -59,7 +59,10 @@ internal sealed class TableCatalog(CatalogStorage storage, DeltaTables tables)
         if (dropped.Retired is { } location)
         {
             var folder = await TableFolder.ListAsync(tables.LogOf(location), cancellationToken);
-            await folder.DeleteAsync([.. folder.LogFiles, .. folder.DataFiles], cancellationToken);
+
+            // The data goes first. Otherwise a running query could take half a log for an older version, and return its rows.
+            await folder.DeleteAsync(folder.DataFiles, cancellationToken);
+            await folder.DeleteAsync(folder.LogFiles, cancellationToken);
         }
 
         return dropped.Existed;

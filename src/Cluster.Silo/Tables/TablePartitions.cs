@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.RegularExpressions;
 using Cluster.Formats;
 
@@ -12,8 +13,10 @@ internal static partial class TablePartitions
 
     public const string BatchStem = "part";
 
-    /// <summary>File systems limit names. Readers take the value from the log, so a folder need not hold all of it.</summary>
-    private const int LongestFolder = 120;
+    /// <summary>The limit of file systems. A value cannot be cut to fit, because Polars reads it from the folder's name.</summary>
+    private const int LongestFolder = 255;
+
+    private const string Null = "__HIVE_DEFAULT_PARTITION__";
 
     /// <summary>Converts DuckDB's text of a value to the log's.</summary>
     public static string? Value(TableColumn column, string? text) => text is null || TableTypes.AsDecimal(column.Type) is not null
@@ -24,8 +27,13 @@ internal static partial class TablePartitions
     public static string? Format(TableColumn column, object? value) => value switch
     {
         null => null,
-        "" => throw new TableException(
-            $"The partition column '{column.Name}' has an empty string, which Delta Lake reads as null. Replace it by null or other text."),
+        "" or Null => throw new TableException(
+            $"The partition column '{column.Name}' has {(value is "" ? "an empty string" : Null)}, which Delta Lake reads as null. "
+            + "Replace it by null or other text."),
+        string text when Encoding.UTF8.GetByteCount(EscapeName(column.Name)) + Uri.EscapeDataString(text).Length >= LongestFolder =>
+            throw new TableException(
+                $"A value of the partition column '{column.Name}' is too long for a folder name, which has at most {LongestFolder} "
+                + "characters after percent-encoding. Shorten it, or partition by another column."),
         bool flag => flag ? "true" : "false",
         decimal number => number.ToString($"F{TableTypes.AsDecimal(column.Type)?.Scale}", CultureInfo.InvariantCulture),
         DateOnly day => day.ToString("O", CultureInfo.InvariantCulture),
@@ -36,7 +44,7 @@ internal static partial class TablePartitions
 
     /// <summary>A path that no other writer uses.</summary>
     public static string NewPath(TableSchema schema, IReadOnlyDictionary<string, string?> values, string stem = BatchStem) =>
-        string.Concat(schema.PartitionColumns.Select(name => $"{Escape(name)}={Escape(values[name] ?? "__HIVE_DEFAULT_PARTITION__")}/"))
+        string.Concat(schema.PartitionColumns.Select(name => $"{EscapeName(name)}={Uri.EscapeDataString(values[name] ?? Null)}/"))
             + $"{stem}-{Guid.NewGuid():N}.parquet";
 
     /// <summary>The stem of a path that <see cref="NewPath"/> made, or null.</summary>
@@ -45,11 +53,11 @@ internal static partial class TablePartitions
     /// <summary>A text that is equal for equal lists of partition values.</summary>
     public static string KeyOf(IEnumerable<string?> values) => string.Concat(values.Select(value => $"{value?.Length}:{value}"));
 
-    private static string Escape(string text)
-    {
-        var escaped = Uri.EscapeDataString(text);
-        return escaped.Length <= LongestFolder ? escaped : Escape(text[..(text.Length / 2)]);
-    }
+    /// <summary>Escapes only what a path cannot hold, because Polars does not decode a column's name.</summary>
+    private static string EscapeName(string name) => Reserved().Replace(name, match => Uri.EscapeDataString(match.Value));
+
+    [GeneratedRegex("""[/\\=%:*?"<>|#\p{Cc}]""")]
+    private static partial Regex Reserved();
 
     [GeneratedRegex($@"^(?:[^/=]*=[^/]*/)*({BatchStem}|{StreamStem})-[0-9a-f]{{32}}\.parquet$")]
     private static partial Regex OwnPath();

@@ -53,7 +53,9 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
                 ? Plan(write, schema, files, table, new(application, table?.Version + 1 ?? 0))
                 : null,
             cancellationToken);
-        return await FinishAsync(write, committed.ProgressOf(application)!.Value, cancellationToken);
+        var version = committed.ProgressOf(application)
+            ?? throw new TableException($"The log of {write.Name} was deleted during this write, which had no effect. Run it again.");
+        return await FinishAsync(write, version, cancellationToken);
     }
 
     /// <summary>Appends a stream's epoch to an existing table, unless the table has that epoch or a later one.</summary>

@@ -62,6 +62,56 @@ public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>,
         AssertEachOnce();
     }
 
+    [LongFact(Timeout = 400_000)]
+    public async Task Table_WhileDriversAreKilledAndDeltaLakeAppends_HasEachEventOnce()
+    {
+        const string Append = """
+            import json, os, sys, time, deltalake, pyarrow
+            table, stop = sys.argv[1:]
+            appended = 0
+            while not appended or not os.path.exists(stop):
+                deltalake.write_deltalake(table, pyarrow.table({"Value": ["theirs"]}), mode="append")
+                appended += 1
+                time.sleep(0.3)
+            rows = deltalake.DeltaTable(table).to_pyarrow_table()["Value"].to_pylist()
+            assert rows.count("theirs") == appended
+            print(json.dumps([row for row in rows if row != "theirs"]), flush=True)
+            os._exit(0)
+            """;
+        await Python.SkipWithoutAsync("deltalake");
+        var cluster = await _silos.ConnectAsync(Ended);
+        var job = await cluster.Streams.From(new TextFiles(Input)).To(new TableOutput<string>("lines")).StartAsync("table", Ended);
+        Grow();
+        await WaitForEventsAsync(job);
+        var stop = Path.Combine(_folder, "stop");
+        var referee = Python.RunAsync(Append, Path.Combine(_silos.Folder, "files", "tables", "lines"), stop);
+        try
+        {
+            for (var round = 0; round < (IsFull ? 4 : 1); round++)
+            {
+                await _silos.ReplaceDeadAsync(Ended);
+                var driver = await cluster.Grains.GetGrain<IManagementGrain>(0)
+                    .GetActivationAddress(cluster.Grains.GetGrain<IStreamGrain>(job.Name), Ended);
+                Grow();
+
+                // The driver dies just after it has committed an epoch with rows, so its successor publishes that epoch again.
+                await WaitForEventsAsync(job);
+                _silos.Silos.First(silo => silo.SiloPort == driver!.Endpoint.Port).Kill();
+                Grow();
+                await WaitForEventsAsync(job);
+            }
+
+            await job.StopAsync(Ended);
+        }
+        finally
+        {
+            await File.WriteAllTextAsync(stop, "", CancellationToken.None);
+            await referee;
+        }
+
+        Assert.Equal(_lines.Order(StringComparer.Ordinal), (await referee).Deserialize<string[]>()!.Order(StringComparer.Ordinal));
+    }
+
     [Fact(Timeout = 240_000)]
     public async Task GrowingFiles_WhileTheWholeClusterIsKilledAndStartedAgain_CountEachWordOnce()
     {

@@ -1,6 +1,8 @@
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Silo.Tables;
 using Cluster.Streams;
+using Cluster.Tests.Hosting;
+using Cluster.Tests.Security;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Tables;
@@ -61,6 +63,26 @@ public sealed class TableOutputTests(TableSilos silos) : TableTest
         Assert.Contains("no column 'Day'", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(2, (await silos.ReadAsync(Name)).Rows);
         Assert.Equal(1, (await silos.ReadAsync($"{Name}_dead")).Rows);
+    }
+
+    [LongFact]
+    public async Task Start_WithoutARuleForTheTable_IsDenied()
+    {
+        using var store = new TemporaryFolder();
+        using var certificates = new TestCertificates();
+        await using var guarded = new EmbeddedCluster();
+        await guarded.StartSiloAsync("one", settings: new(certificates.Issue("silo"))
+        {
+            ["Cluster:Stores:main:Url"] = store.Path,
+            ["Cluster:Access:billing"] = "streams, files:main/tables/mine/*",
+        });
+        var events = (await guarded.StartClientAsync(settings: certificates.Issue("billing"))).Streams.From(new PushedEvents<long>());
+
+        await events.To(new TableOutput<long>("mine")).StartAsync("mine", Token);
+        var denied = await Assert.ThrowsAsync<AccessDeniedException>(
+            () => events.To(new TableOutput<long>("theirs")).StartAsync("theirs", Token));
+
+        Assert.Contains("files:main/tables/theirs/*", denied.Message, StringComparison.Ordinal);
     }
 
     private TableSink<Visit> Open(TimeProvider time) =>

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Tests.Tables;
 
-/// <summary>Two silos in this process, whose store is a folder unless the settings name another.</summary>
+/// <summary>Silos in this process, whose store is a folder unless the settings name another.</summary>
 public sealed class TableSilos : IAsyncLifetime
 {
     private readonly EmbeddedCluster _cluster = new();
@@ -15,6 +15,8 @@ public sealed class TableSilos : IAsyncLifetime
     private IHost[] _silos = [];
 
     public Dictionary<string, string?> Settings { get; init; } = [];
+
+    public int Count { get; init; } = 2;
 
     public ClusterClient Client { get; private set; } = null!;
 
@@ -28,7 +30,8 @@ public sealed class TableSilos : IAsyncLifetime
     {
         Settings["Cluster:Sql:Worker"] = QueryFiles.Worker;
         Settings.TryAdd("Cluster:Stores:main:Url", _store.Path);
-        _silos = await Task.WhenAll(Enumerable.Range(1, 2).Select(number => _cluster.StartSiloAsync($"silo-{number}", null, Settings)));
+        _silos = await Task.WhenAll(
+            Enumerable.Range(1, Count).Select(number => _cluster.StartSiloAsync($"silo-{number}", silo => silo.AddS3Stores(), Settings)));
         Client = await _cluster.StartClientAsync();
     }
 

@@ -31,8 +31,9 @@ public sealed class TableWriterTests(TableSilos silos) : TableTest
         await AssertRefusedAsync("surrogate", () => silos.WriteAsync(Name, WriteMode.Create, ["😀\ud800"]));
         await AssertRefusedAsync("empty string", () => silos.WriteAsync(Name, WriteMode.Create, [new Visit(1, "")], "Shop"));
         await AssertRefusedAsync("record is null", () => silos.WriteAsync<Visit?>(Name, WriteMode.Create, [null]));
-        await AssertRefusedAsync(
-            "10,000 partitions", () => silos.WriteAsync(Name, WriteMode.Create, Enumerable.Range(0, 10_001).Select(i => new Visit(i)), "Id"));
+        await AssertRefusedAsync("too long", () => silos.WriteAsync(Name, WriteMode.Create, [new Visit(1, new('é', 50))], "Shop"));
+        await AssertRefusedAsync("10,000 partitions", () =>
+            silos.WriteAsync(Name, WriteMode.Create, Enumerable.Range(0, 10_001).Select(id => new Visit(id)), "Id"));
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Messaging;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Inputs.Files;
+using Cluster.Silo.Streams.Outputs;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
@@ -15,7 +16,7 @@ namespace Cluster.Silo.Streams.Driving;
 /// </summary>
 [Reentrant]
 [GrainType("stream")]
-internal sealed class StreamGrain(StreamServices services, BuildStore builds, IClusterMembershipService membership)
+internal sealed class StreamGrain(StreamServices services, BuildStore builds, TableOutputCheck tables, IClusterMembershipService membership)
     : Grain, IStreamGrain, IDisposable
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
@@ -248,8 +249,10 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, IC
             {
                 await output.Open(connections, number).DisposeAsync();
             }
+
+            await tables.RunAsync(code.Outputs.Select(output => output.Sink), _stopping.Token);
         }
-        catch (Exception e)
+        catch (Exception e) when (e is not AccessDeniedException)
         {
             // Not hidden: the caller gets it.
             throw new ArgumentException($"The stream cannot run on the silos: {e.Message}");

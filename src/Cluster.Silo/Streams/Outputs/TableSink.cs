@@ -11,7 +11,6 @@ internal sealed class TableSink<T>(
     ILogger<TableUpkeep> logger) : IStreamSink<T>
 {
     private readonly string _application = $"cluster-stream-{output}-{output.Life:N}";
-    private readonly TableSchema _ownSchema = SchemaOf(sink);
     private readonly TableUpkeep _upkeep = new(maintenance, time, logger);
     private RecordColumns<T>? _columns;
 
@@ -35,12 +34,6 @@ internal sealed class TableSink<T>(
     }
 
     public ValueTask DisposeAsync() => _upkeep.DisposeAsync();
-
-    private static TableSchema SchemaOf(TableOutput<T> sink)
-    {
-        TableCatalog.CheckName(sink.Table);
-        return TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], null);
-    }
 
     private async Task<IReadOnlyList<TableFile>> WriteAsync(
         DeltaLog log, RecordColumns<T> columns, IReadOnlyList<T> items, CancellationToken cancellationToken)
@@ -88,7 +81,7 @@ internal sealed class TableSink<T>(
         var write = await writes.BeginAsync(sink.Table, WriteMode.Append, $"{Guid.NewGuid():N}", null, cancellationToken);
         if (write.Schema is null)
         {
-            await writes.CommitAsync(write, _ownSchema, [], cancellationToken);
+            await writes.CommitAsync(write, TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], null), [], cancellationToken);
             return await BeginAsync(cancellationToken);
         }
 

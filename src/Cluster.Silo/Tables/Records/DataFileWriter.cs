@@ -91,7 +91,9 @@ internal sealed class DataFileWriter(FileStore store, string root, TableSchema s
             await _file.DisposeAsync();
             var path = TablePartitions.NewPath(schema, Partition, stem);
             await store.PutAsync(root + path, _content.GetBuffer().AsMemory(0, (int)_content.Length), cancellationToken);
-            var statistics = FileStatistics.Write(_fileRows, Columns.Select(column => (column.Column, column.TakeRange())));
+            var ranges = Columns.ToDictionary(column => column.Column, column => column.TakeRange());
+            var statistics = FileStatistics.Write(_fileRows, schema.Columns.Where(column => !schema.IsPartition(column))
+                .Select(column => (column, ranges.GetValueOrDefault(column, new(null, null, _fileRows)))));
             Files.Add(new(path, _content.Length, Partition, statistics));
             _content.SetLength(0);
             _file = null;

@@ -1,0 +1,20 @@
+using Cluster.Silo.Security;
+using Cluster.Silo.Tables;
+using Cluster.Streams;
+
+namespace Cluster.Silo.Streams.Outputs;
+
+/// <summary>Checks before a stream starts that its caller may write its tables, and that its results fit them.</summary>
+internal sealed class TableOutputCheck(TableWrites writes, DeltaTables tables, WriteRules rules)
+{
+    public async Task RunAsync(IEnumerable<object> sinks, CancellationToken cancellationToken)
+    {
+        foreach (var sink in sinks.OfType<ITableOutput>())
+        {
+            var write = await writes.BeginAsync(sink.Table, WriteMode.Append, $"{Guid.NewGuid():N}", null, cancellationToken);
+            var log = tables.LogOf(write.Location);
+            rules.Check(WriteRules.Caller, log.Store.Name, log.Root);
+            TableRecords.SchemaFor(sink.GetType().GenericTypeArguments[0], sink.PartitionBy ?? [], write.Schema);
+        }
+    }
+}
