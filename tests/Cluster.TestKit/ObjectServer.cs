@@ -92,7 +92,7 @@ internal sealed class ObjectServer : IAsyncDisposable
     }
 
     /// <summary>Runs rclone as a client of this server, whose bucket is <c>server:lake</c>. Skips the test without rclone.</summary>
-    public async Task RcloneAsync(params string[] arguments)
+    public async Task<string> RcloneAsync(params string[] arguments)
     {
         Assert.SkipUnless(IsInstalled(Rclone), WhyNot(Rclone));
         var remote = _program == Azurite
@@ -101,13 +101,16 @@ internal sealed class ObjectServer : IAsyncDisposable
         using var folder = new TemporaryFolder();
         await File.WriteAllTextAsync(folder.File("rclone.conf"), $"[server]\n{remote}\nendpoint = {Endpoint}\n");
         var start = new ProcessStartInfo(Rclone, ["--config", folder.File("rclone.conf"), .. arguments]) { RedirectStandardError = true };
+        start.RedirectStandardOutput = true;
 
         // rclone's S3 client does not start with this variable set. The server speaks plain HTTP.
         start.Environment.Remove("AWS_CA_BUNDLE");
         using var rclone = Process.Start(start)!;
+        var output = rclone.StandardOutput.ReadToEndAsync();
         var errors = await rclone.StandardError.ReadToEndAsync();
         await rclone.WaitForExitAsync();
         Assert.True(rclone.ExitCode == 0, errors);
+        return await output;
     }
 
     public async ValueTask DisposeAsync()

@@ -85,6 +85,7 @@ internal sealed class FitCommand : CliCommand
     [
         "cluster learning fit penguins.csv --target species",
         "cluster learning fit penguins.csv --target species --publish penguins",
+        "cluster learning fit --table sales --target returned --save store://main/models/returns.onnx",
         "cluster learning fit houses.csv --target price --model ridge --scale --drop address",
         "cluster learning fit 'sales/*.csv' --target returned --model logistic --test-size 0.2 --random-state 42 --json | jq .score",
     ];

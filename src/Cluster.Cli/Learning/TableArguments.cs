@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cluster.Cli.Jobs;
 using Cluster.Learning;
+using Cluster.Sql;
 
 namespace Cluster.Cli.Learning;
 
@@ -11,7 +12,15 @@ internal sealed class TableArguments
     {
         Description = "CSV, Parquet, JSON or Excel files with the same columns, folders and quoted globs (*, ?, **). "
             + "Use store:// paths, or paths that refer to the same files on every silo.",
-        Arity = ArgumentArity.OneOrMore,
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+
+    private readonly Option<string?> _table = new("--table") { Description = "A SQL table or view, instead of files.", HelpName = "NAME" };
+
+    private readonly Option<string?> _query = new("--query")
+    {
+        Description = "A SQL query, instead of files. @FILE reads the query from a file.",
+        HelpName = "SQL",
     };
 
     private readonly Option<string?> _separator = new("--separator")
@@ -66,6 +75,8 @@ internal sealed class TableArguments
     public void AddTo(Command command)
     {
         command.Add(_paths);
+        command.Add(_table);
+        command.Add(_query);
         command.Add(_drop);
         command.Add(_categories);
         command.Add(_missing);
@@ -75,6 +86,21 @@ internal sealed class TableArguments
         command.Add(_sheet);
         command.Add(_noHeader);
         command.Add(_encoding);
+        command.Validators.Add(result =>
+        {
+            var hasPaths = result.GetResult(_paths) is { Tokens.Count: > 0 };
+            Option[] ofFiles = [_separator, _decimal, _dateOrder, _sheet, _noHeader, _encoding];
+            if (new[] { hasPaths, IsGiven(_table), IsGiven(_query) }.Count(given => given) != 1)
+            {
+                result.AddError("Specify exactly one of PATH, --table and --query.");
+            }
+            else if (!hasPaths && Array.Find(ofFiles, IsGiven) is { } unused)
+            {
+                result.AddError($"{unused.Name} applies only to PATH. Remove it.");
+            }
+
+            bool IsGiven(Option option) => result.GetResult(option) is { Implicit: false };
+        });
     }
 
     /// <summary>Reads what the table holds, without the columns that are left out.</summary>
@@ -99,8 +125,12 @@ internal sealed class TableArguments
             Categories = arguments.GetValue(_categories) ?? [],
             Encoding = arguments.GetValue(_encoding),
         };
-        var table = await learning.ReadAsync(
-            InputPaths.Resolve(arguments.GetRequiredValue(_paths), context.Terminal), options, cancellationToken);
+        var query = arguments.GetValue(_query) is { } sql
+            ? SqlQuery.FromText(await TextOrFile.ReadAsync(_query.Name, sql, context.Terminal, cancellationToken))
+            : null;
+        var table = await (query is not null ? learning.ReadQueryAsync(query, options, cancellationToken)
+            : arguments.GetValue(_table) is { } name ? learning.ReadTableAsync(name, options, cancellationToken)
+            : learning.ReadAsync(InputPaths.Resolve(arguments.GetRequiredValue(_paths), context.Terminal), options, cancellationToken));
         return table.Drop(arguments.GetValue(_drop) ?? []);
     }
 

@@ -1,4 +1,5 @@
 using Cluster.Learning.Protocol;
+using Cluster.Sql;
 
 namespace Cluster.Learning;
 
@@ -46,6 +47,30 @@ public sealed class ClusterLearning
     }
 
     /// <summary>
+    /// Reads the current rows of a SQL table or view, sorted by all columns. See <see cref="ReadQueryAsync"/>.
+    /// </summary>
+    public Task<LearningTable> ReadTableAsync(string name, TableOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        var query = SqlQuery.FromText($"FROM \"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"");
+        return ReadRowsAsync(query, name, options, cancellationToken);
+    }
+
+    /// <summary>
+    /// Runs a query once, and keeps its result in the store <c>main</c> for a day. The rows are sorted by all columns unless the query ends
+    /// with <c>ORDER BY</c>, so the same rows give the same model on any cluster.
+    /// </summary>
+    /// <param name="query">The query. An <c>ORDER BY</c> should leave no ties.</param>
+    /// <param name="options">The categorical columns and the markers of missing values. The other options do not apply.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <exception cref="SqlFailedException">The query failed, or its result cannot be stored.</exception>
+    /// <exception cref="LearningFailedException">The result has no rows, or does not match the options.</exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
+    public Task<LearningTable> ReadQueryAsync(
+        SqlQuery query, TableOptions? options = null, CancellationToken cancellationToken = default) =>
+        ReadRowsAsync(query, "the query", options, cancellationToken);
+
+    /// <summary>
     /// Lists current and recent training runs, newest first. Each silo remembers the last 50 runs that it drove, until it stops.
     /// </summary>
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
@@ -61,4 +86,23 @@ public sealed class ClusterLearning
         new(_work, await _work.RunAsync<
             FitResult>(new OpenTask(await _work.Files.ReadAsync(path, cancellationToken).ConfigureAwait(false)), null, cancellationToken)
                 .ConfigureAwait(false));
+
+    private async Task<LearningTable> ReadRowsAsync(SqlQuery query, string name, TableOptions? options, CancellationToken cancellationToken)
+    {
+        options?.Validate();
+        var rows = await new ClusterSql(_grains).ExportAsync(query, repeatable: true, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var table = rows.Count > 0
+                ? await ReadAsync(rows.Path, options, cancellationToken).ConfigureAwait(false)
+                : throw new LearningFailedException($"There are no rows in {name}. Training needs at least one.");
+            var schema = table.Schema with { FileWarnings = rows.Warnings };
+            return new LearningTable(_work, table.Selected with { Name = name }, schema, table.Rows);
+        }
+        catch
+        {
+            await rows.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
 }
