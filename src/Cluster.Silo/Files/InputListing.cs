@@ -43,10 +43,19 @@ internal static class InputListing
         try
         {
             var (all, given) = (stores.Match(path), stores.Normalize(path));
-            var files = all.Where(file => !isTable || DataFiles.IsData(given, file.Path)).ToList();
+            if (isTable && all.Any(file => file.Path.Contains("/_delta_log/", StringComparison.Ordinal) && !IsData(file)))
+            {
+                throw new InputException(
+                    $"{path} contains a Delta table, whose folder also has the files of its old versions. "
+                    + "Read the table by name, with ReadTable or ReadTableAsync. CREATE TABLE ... LOCATION gives it a name.");
+            }
+
+            var files = all.Where(file => !isTable || IsData(file)).ToList();
             return files.Count > 0 ? files
                 : all.Count > 0 ? throw NoData(path)
                 : throw new InputException($"No file matches {path}. 'cluster files ls' lists a store.");
+
+            bool IsData(InputFile file) => DataFiles.IsData(given, file.Path);
         }
         catch (StoreException e)
         {
