@@ -95,7 +95,8 @@ public sealed class DeltaLakeTests(TableSilos silos) : TableTest
         await ReadHistoryAsync(cluster);
         var before = await IdsAsync(cluster);
         long[] added = [.. Enumerable.Range(100, 12)];
-        var ours = await Task.WhenAll(added[6..].Select(id => cluster.PrepareAsync(Name, WriteMode.Append, [new Visit(id, "a/b c%20=é")])));
+        var ours = await Task.WhenAll(
+            added[6..].Select(id => cluster.PrepareAsync(Name, WriteMode.Append, [new Visit(id, "a/b c%20=é")])));
 
         var theirs = RefereeAsync(cluster, "append", added[..6]);
         await Eventually.GivesAsync(() => cluster.ReadAsync(Name), table => table.Rows > before.Count || theirs.IsCompleted);
