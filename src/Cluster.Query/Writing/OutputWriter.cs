@@ -95,6 +95,10 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
                 "The statement needs more memory than it may use. Each partition that it writes has a buffer, so partition by columns "
                 + "with fewer values, write fewer partitions per statement, or raise Cluster:Sql:MemoryBytes of the silos.");
         }
+        catch (DuckDBException e) when (partitions.Count > 0 && e.Message.Contains("File name too long", StringComparison.Ordinal))
+        {
+            throw new QueryException("A partition value is too long for a folder name. Shorten it, or partition by another column.");
+        }
     }
 
     /// <summary>As a query, VALUES ('007'), (1) would make both values integers before they reach a string column.</summary>

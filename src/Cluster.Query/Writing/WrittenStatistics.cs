@@ -25,16 +25,24 @@ internal static partial class WrittenStatistics
         }
 
         files.RemoveAll(entry => entry.File.Rows == 0);
-        var footers = FooterBounds(database, files.Count > 0 ? columns.FindAll(column => NeedsFooter().IsMatch(column.Type)) : [], folder);
+        var doubtful = columns.FindAll(column => files.Exists(entry => NeedsFooter(column, Of(column, entry.Statistics))));
+        var footers = FooterBounds(database, doubtful, folder);
         return files.ConvertAll(entry => entry.File with
         {
             Ranges = columns.Where(column => !entry.File.Partition.ContainsKey(column.Name)).ToDictionary(
                 column => column.Name,
-                column => Range(
-                    column, entry.Statistics.GetValueOrDefault(Database.Identifier(column.Name)) ?? [],
-                    footers.GetValueOrDefault((entry.File.Path, column.Name)))),
+                column => Range(column, Of(column, entry.Statistics), footers.GetValueOrDefault((entry.File.Path, column.Name)))),
         });
     }
+
+    /// <summary>Nested columns and partition columns have no statistics.</summary>
+    private static Dictionary<string, string> Of(TargetColumn column, Dictionary<string, Dictionary<string, string>> statistics) =>
+        statistics.GetValueOrDefault(Database.Identifier(column.Name)) ?? [];
+
+    /// <summary>DuckDB reports no bounds for a file in which one row group has only nulls.</summary>
+    private static bool NeedsFooter(TargetColumn column, Dictionary<string, string> statistics) =>
+        statistics.GetValueOrDefault("null_count") != statistics.GetValueOrDefault("num_values")
+        && (!statistics.ContainsKey("max") || MergedWrongly().IsMatch(column.Type));
 
     /// <summary>Merges the bounds of each file's row groups. A row group with NaN or infinity has none, and so has its file.</summary>
     private static Dictionary<(string File, string Column), (string?, string?)> FooterBounds(
@@ -53,10 +61,10 @@ internal static partial class WrittenStatistics
 
     private static WrittenRange Range(TargetColumn column, Dictionary<string, string> statistics, (string?, string?) footer)
     {
-        var (min, max) = NeedsFooter().IsMatch(column.Type)
+        var (min, max) = NeedsFooter(column, statistics)
             ? footer
             : (statistics.GetValueOrDefault("min"), statistics.GetValueOrDefault("max"));
-        if (column.Type != "VARCHAR" && (min == "-infinity" || max == "infinity"))
+        if (column.Type is not ("VARCHAR" or "BLOB") && (min == "-infinity" || max == "infinity"))
         {
             throw new QueryException(
                 $"The column {column.Name} has an infinite date, which a Delta Lake table cannot hold. Use NULL or 9999-12-31 instead.");
@@ -70,5 +78,5 @@ internal static partial class WrittenStatistics
 
     /// <summary>DuckDB reports NaN only for a file's last row group, and merges the bounds of decimals above 18 digits wrongly.</summary>
     [GeneratedRegex(@"^(FLOAT|DOUBLE|DECIMAL\((19|[23]\d),\d+\))$")]
-    private static partial Regex NeedsFooter();
+    private static partial Regex MergedWrongly();
 }

@@ -7,23 +7,32 @@ using Cluster.Sql;
 namespace Cluster.Silo.Sql.Statements;
 
 /// <summary>Runs the statements that add and remove names without writing rows.</summary>
-internal sealed class CatalogStatements(TableCatalog catalog, QueryRunner queries, FileStores stores, WriteRules rules)
+internal sealed class CatalogStatements(TableCatalog catalog, QueryRunner queries, FileStores stores, WriteRules rules, TimeProvider time)
 {
+    private const int Looks = 40;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
     /// <summary>Applies IF NOT EXISTS to a statement that fails if the name is taken.</summary>
     public async Task<SqlStatementResult> UnlessKeptAsync(
-        string name, IfExists ifExists, Func<Task<SqlStatementResult>> create, CancellationToken stop)
+        string name, IfExists ifExists, StatementAttempt attempt, Func<Task<SqlStatementResult>> create, CancellationToken stop)
     {
         var kept = new SqlStatementResult { Message = $"{name} already exists, and was not changed." };
         try
         {
             return await IsKeptAsync().ConfigureAwait(false) ? kept : await create().ConfigureAwait(false);
         }
-        catch (TableException)
+        catch (TableException) when (ifExists == IfExists.Keep)
         {
-            // Another statement may have created it meanwhile.
-            if (!await IsKeptAsync().ConfigureAwait(false))
+            // A statement that has won the race for the first commit enters the name a moment later.
+            for (var look = 1; !await IsKeptAsync().ConfigureAwait(false); look++)
             {
-                throw;
+                if (!attempt.IsPermitted || look == Looks)
+                {
+                    throw;
+                }
+
+                await Task.Delay(Pause, time, stop).ConfigureAwait(false);
             }
 
             return kept;

@@ -44,11 +44,11 @@ internal sealed class StatementRunner(
         var running = statement switch
         {
             CreateTable create => catalog.UnlessKeptAsync(
-                create.Name, create.IfExists, () => tables.CreateAsync(create, attempt, cancellationToken), cancellationToken),
+                create.Name, create.IfExists, attempt, () => tables.CreateAsync(create, attempt, cancellationToken), cancellationToken),
             AttachTable attach => catalog.UnlessKeptAsync(
-                attach.Name, attach.IfExists, () => catalog.AttachAsync(attach, attempt, cancellationToken), cancellationToken),
+                attach.Name, attach.IfExists, attempt, () => catalog.AttachAsync(attach, attempt, cancellationToken), cancellationToken),
             CreateView view => catalog.UnlessKeptAsync(
-                view.Name, view.IfExists, () => catalog.CreateViewAsync(view, attempt, cancellationToken), cancellationToken),
+                view.Name, view.IfExists, attempt, () => catalog.CreateViewAsync(view, attempt, cancellationToken), cancellationToken),
             InsertRows insert => tables.InsertAsync(insert, attempt, cancellationToken),
             DropName drop => catalog.DropAsync(drop, attempt, cancellationToken),
             CopyRows copy => files.CopyAsync(copy, attempt, cancellationToken),

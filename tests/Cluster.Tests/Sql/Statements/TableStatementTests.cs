@@ -49,6 +49,30 @@ public sealed class TableStatementTests(SqlCluster cluster)
         Assert.Equal((0, 3), (none.Rows, DataFiles("filled")));
     }
 
+    [LongFact]
+    public async Task Clients_ThatCreateIfAbsentAndInsertAtOnce_AllSucceed()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(async _ =>
+        {
+            var file = "store://data/flights.csv";
+            await cluster.Client.Sql.ExecuteAsync($"CREATE TABLE IF NOT EXISTS shared_load AS FROM read_csv({file})", Token);
+            await cluster.ExecuteAsync("INSERT INTO shared_load (delay) VALUES (1)");
+        }));
+
+        Assert.Equal("5004", await cluster.RowsAsync("SELECT count(*) FROM shared_load"));
+    }
+
+    [Fact]
+    public async Task Insert_OfValuesThatReadATable_KeepsEachValue()
+    {
+        await cluster.ExecuteAsync("CREATE TABLE counted AS SELECT 'a' AS code");
+        await cluster.ExecuteAsync("CREATE VIEW counted_view AS FROM counted");
+
+        await cluster.ExecuteAsync("INSERT INTO counted VALUES ('007'), ((SELECT count(*) FROM counted_view))");
+
+        Assert.Equal("007; 1; a", await cluster.RowsAsync("FROM counted ORDER BY code"));
+    }
+
     [Fact]
     public async Task Create_WithAFractionAfterTheSample_HasEachRowOnce()
     {
@@ -153,6 +177,7 @@ public sealed class TableStatementTests(SqlCluster cluster)
     [InlineData("CREATE TABLE refused PARTITIONED BY (p) AS SELECT 1 AS a", "no column p")]
     [InlineData("CREATE TABLE refused PARTITIONED BY (a) AS SELECT 1 AS a", "all of its columns")]
     [InlineData("CREATE TABLE refused PARTITIONED BY (p) AS SELECT 1 AS a, unnest(['x', '']) AS p", "empty string")]
+    [InlineData("CREATE TABLE refused PARTITIONED BY (p) AS SELECT 1 AS a, repeat('x', 300) AS p", "too long for a folder name")]
     [InlineData("CREATE TABLE refused LOCATION 'store://data/refused' AS SELECT 1", "read-only")]
     [InlineData("CREATE TABLE refused LOCATION 'store://main/nothing'", "store://main/nothing")]
     [InlineData("CREATE VIEW refused AS SELECT $a", "cannot have parameters")]
