@@ -49,7 +49,7 @@ public sealed class OperatorTests(DataCluster cluster) : IDisposable
     }
 
     [Fact]
-    public void Selector_ThatUsesAPickedRow_IsRefused()
+    public void Selector_ThatUsesAnotherAggregate_IsRefused()
     {
         var groups = cluster.Data.ReadJson<Row>(_folder.Path).GroupBy(row => row.Key);
 
@@ -60,6 +60,17 @@ public sealed class OperatorTests(DataCluster cluster) : IDisposable
             var opening = g.First().Price;
             return g.Sum(row => row.Price - opening);
         }));
+        Assert.Throws<NotSupportedException>(() => groups.Select(g =>
+        {
+            var mean = Math.Round(g.Average(row => row.Id) * 2, 3);
+            return g.Sum(row => row.Id - mean);
+        }));
+        _ = groups.Select(g =>
+        {
+            var count = g.Count();
+            var key = g.Key;
+            return count + g.Count(row => row.Id == key);
+        });
     }
 
     [Fact]

@@ -23,24 +23,25 @@ internal static class GroupCalls
         }
     }
 
-    /// <summary>Finds the plain cases of a selector that uses a picked item. It would see each item as the picked one.</summary>
+    /// <summary>Finds the plain cases of a selector that uses an aggregate. It would see the aggregate of each single item.</summary>
     /// <exception cref="NotSupportedException">The function has such a selector.</exception>
-    public static void ThrowIfSelectorUsesPick(Delegate function)
+    public static void ThrowIfSelectorUsesAggregate(Delegate function)
     {
         var steps = Reached(function.Method).SelectMany(MethodCode.Resolved).ToArray();
-        var picked = steps.Index().Where(step => IsPick(step.Item.Operand))
-            .Select(pick => steps.Skip(pick.Index + 1).First(step => step.Operand is not MethodInfo { IsSpecialName: true }))
-            .Where(step => step.Code == OpCodes.Stfld).Select(step => step.Operand).ToHashSet();
+        var captured = steps.Index().Where(step => IsAggregate(step.Item.Operand))
+            .Select(call => steps.Skip(call.Index + 1).First(step => !Computes(step.Code, step.Operand)))
+            .Where(step => step.Code == OpCodes.Stfld && step.Operand is FieldInfo { DeclaringType.Name: ['<', ..] })
+            .Select(step => step.Operand).ToHashSet();
 
         // A lambda that captures variables is loaded, made into a delegate, and passed.
         var selectors = steps.Zip(steps.Skip(2))
             .Where(pair => pair.First.Code == OpCodes.Ldftn && IsGroup((pair.Second.Operand as MethodInfo)?.DeclaringType))
             .Select(pair => (MethodBase)pair.First.Operand!);
-        if (selectors.SelectMany(MethodCode.Resolved).Any(step => IsPick(step.Operand) || picked.Contains(step.Operand)))
+        if (selectors.SelectMany(MethodCode.Resolved).Any(step => IsAggregate(step.Operand) || captured.Contains(step.Operand)))
         {
             throw new NotSupportedException(
-                "An aggregate's selector cannot use the result of First, Last, MinBy or MaxBy, because it runs before the group is "
-                + "complete. Select that item first, and join it with the dataset.");
+                "An aggregate's selector cannot use another aggregate, such as Average or First, because it runs before the group is "
+                + "complete. Combine the aggregates outside the selectors, or compute the first one separately and join it.");
         }
     }
 
@@ -56,6 +57,15 @@ internal static class GroupCalls
         type is { IsGenericType: true } && (type.GetGenericTypeDefinition() == typeof(Group<,>) || IsGroup(type.BaseType));
 
     private static bool TakesGroup(MethodBase method) => method.GetParameters().Any(parameter => IsGroup(parameter.ParameterType));
+
+    private static bool IsAggregate(object? operand) =>
+        operand is MethodInfo { IsSpecialName: false } called && IsGroup(called.DeclaringType);
+
+    /// <summary>Whether an instruction can only continue an expression. An assignment to a captured variable begins otherwise.</summary>
+    private static bool Computes(OpCode code, object? operand) =>
+        code.Name!.Split('.')[0] is "conv" or "ldc" or "add" or "sub" or "mul" or "div" or "neg" or "ldfld"
+        || operand is MethodInfo { IsSpecialName: true }
+        || (operand is MethodBase { DeclaringType: var type } && (type == typeof(Math) || type == typeof(decimal)));
 
     private static bool IsPick(object? operand) =>
         operand is MethodInfo called && IsGroup(called.DeclaringType) && Enum.TryParse<PickKind>(called.Name, out _);
