@@ -67,7 +67,7 @@ public sealed class FilesTests(RunningCluster cluster, Chromium chromium)
     }
 
     [LongFact]
-    public async Task User_WhoIsNoDeveloper_CanOnlyRead()
+    public async Task User_WhoIsNoDeveloper_CanOnlyList()
     {
         const string Token = "the-token-of-an-operator";
         var url = UrlOf("roles/a.csv");
@@ -80,13 +80,14 @@ public sealed class FilesTests(RunningCluster cluster, Chromium chromium)
         Assert.Equal(HttpStatusCode.Forbidden, await SendAsync(ada, "PUT", url, "replaced"));
         Assert.Equal(HttpStatusCode.Forbidden, await SendAsync(ada, "DELETE", url));
         Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync(nobody, "GET", url));
-        Assert.Equal("kept", await ada.GetStringAsync(url, Cancel));
+        Assert.Equal(HttpStatusCode.Forbidden, await SendAsync(ada, "GET", url));
+        Assert.Equal("kept", await cluster.Http.GetStringAsync(url, Cancel));
 
         await using var tab = await chromium.OpenAsync(dashboard.Url);
         await tab.Page.GotoAsync("/files?path=store://main/roles");
         await tab.Page.GetByLabel("Token").FillAsync(Token);
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign in" }).ClickAsync();
-        await Expect(tab.Page.Locator(".file-actions")).ToHaveTextAsync("Download");
+        await Expect(tab.Page.Locator(".file-actions")).ToHaveTextAsync("");
         await Expect(tab.Page.GetByText("Upload files")).ToHaveCountAsync(0);
     }
 

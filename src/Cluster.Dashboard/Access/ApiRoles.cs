@@ -20,9 +20,11 @@ internal static class ApiRoles
     public static void RequireRoles(this IEndpointConventionBuilder api) => api.Finally(endpoint =>
     {
         var methods = endpoint.Metadata.OfType<HttpMethodMetadata>().LastOrDefault()?.HttpMethods ?? [];
-        if (methods.Any(method => !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method)))
+        var name = endpoint.Metadata.OfType<IEndpointNameMetadata>().LastOrDefault()?.EndpointName ?? "";
+
+        // A download gives the same data as a query.
+        if (name == "DownloadFile" || methods.Any(method => !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method)))
         {
-            var name = endpoint.Metadata.OfType<IEndpointNameMetadata>().LastOrDefault()?.EndpointName ?? "";
             endpoint.Metadata.Add(new AuthorizeAttribute
             {
                 Roles = OfBoth.Contains(name) ? $"{AccessRoles.Operator},{AccessRoles.Developer}"

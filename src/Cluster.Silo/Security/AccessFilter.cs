@@ -50,7 +50,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         var program = Identify();
         var name = context.Request.GetArgumentCount() > 0 && context.Request.GetArgument(0) is LockKey key ? key.Name : null;
         WriteRules.Caller = program;
-        if (program is not null && call != GuardedCall.WriteFile && rules.Refuse(program, call, name) is { } refusal)
+        if (program is not null && call.Area != GuardedCall.WriteFile.Area && rules.Refuse(program, call, name) is { } refusal)
         {
             throw new AccessDeniedException(refusal);
         }

@@ -36,10 +36,15 @@ internal sealed class WriteRules(AccessRules? rules)
 
     /// <summary>Checks that a program may write or delete a file. A key that ends with a slash means everything in that folder.</summary>
     /// <exception cref="AccessDeniedException">No rule allows it.</exception>
-    public void Check(string? program, string store, string key)
+    public void Check(string? program, string store, string key) => Check(program, GuardedCall.WriteFile, $"{store}/{key}");
+
+    /// <summary>The rule that allows writing a file also allows downloading it.</summary>
+    /// <exception cref="AccessDeniedException">No rule allows it.</exception>
+    public void CheckDownload(string? program, string store, string key) => Check(program, GuardedCall.ReadFile, $"{store}/{key}");
+
+    private void Check(string? program, GuardedCall call, string name)
     {
-        var name = $"{store}/{key}";
-        if (program is not null && rules?.Refuse(program, GuardedCall.WriteFile, name.EndsWith('/') ? name + "*" : name) is { } refusal)
+        if (program is not null && rules?.Refuse(program, call, name.EndsWith('/') ? name + "*" : name) is { } refusal)
         {
             throw new AccessDeniedException(refusal);
         }

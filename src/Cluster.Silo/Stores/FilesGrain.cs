@@ -45,6 +45,7 @@ internal sealed class FilesGrain(FileStores stores, WriteRules rules) : Grain, I
     public Task<Immutable<byte[]>> ReadAsync(FileEntry file, long offset, CancellationToken cancellationToken) =>
         UseAsync(file.Path, async (store, key) =>
         {
+            rules.CheckDownload(WriteRules.Caller, store.Name, key);
             var piece = new byte[Math.Min(IFilesGrain.PieceBytes, file.Length - offset)];
             var version = new StoredFile(key, file.Length, file.Modified.GetValueOrDefault(), file.Version!);
             await using var content = await store.OpenAsync(version, offset, piece.Length, cancellationToken);

@@ -31,6 +31,9 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
     /// <summary>A change to a store. The grain checks it, once it has resolved the path.</summary>
     public static readonly GuardedCall WriteFile = new("write or delete", [Developer], "files");
 
+    /// <summary>A download, checked like <see cref="WriteFile"/>. Viewers cannot query data, so they cannot download it either.</summary>
+    public static readonly GuardedCall ReadFile = WriteFile with { Does = "download" };
+
     private static readonly string[] Operators = [Operator];
     private static readonly string[] Developers = [Developer];
     private static readonly string[] Both = [Operator, Developer];
@@ -44,6 +47,7 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
             [Of<IBackupGrain>(nameof(IBackupGrain.RestoreAsync))] = new("restore the cluster", Operators),
             [Of<IBackupGrain>(nameof(IBackupGrain.PlanRecoveryAsync))] = new("recover the cluster", Operators),
             [Of<IBackupGrain>(nameof(IBackupGrain.RecoverAsync))] = new("recover the cluster", Operators),
+            [Of<IFilesGrain>(nameof(IFilesGrain.ReadAsync))] = ReadFile,
             [Of<IFilesGrain>(nameof(IFilesGrain.PutAsync))] = WriteFile,
             [Of<IFilesGrain>(nameof(IFilesGrain.BeginAsync))] = WriteFile,
             [Of<IFilesGrain>(nameof(IFilesGrain.PutPartAsync))] = WriteFile,

@@ -199,6 +199,8 @@ public sealed class ClusterFilesTests(FilesCluster cluster) : IDisposable
         var files = (await silos.StartClientAsync(settings: certificates.Issue("billing"))).Files;
 
         await files.PutAsync(new MemoryStream(new byte[Piece]), "store://main/sales/a", null, Cancel);
+        Assert.Equal(Piece, (await files.GetAsync("store://main/sales/a", _local.File("copy"), null, Cancel)).Length);
+        await Assert.ThrowsAsync<AccessDeniedException>(() => files.GetAsync(Foreign, _local.File("copy"), null, Cancel));
         Assert.True(await files.DeleteAsync("store://main/sales/a", Cancel));
         var denied = await Assert.ThrowsAsync<AccessDeniedException>(() => files.PutAsync(Stream.Null, Foreign, null, Cancel));
         await Assert.ThrowsAsync<AccessDeniedException>(() => files.PutAsync(new MemoryStream(new byte[Piece]), Foreign, null, Cancel));
