@@ -126,7 +126,7 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
         {
             if (Guard(() => stores.Find(Path))?.Version != Version)
             {
-                throw Unreadable(Path, new StoredFileChangedException(Path));
+                throw Unreadable(Path, StoreException.Changed(Path));
             }
 
             return;

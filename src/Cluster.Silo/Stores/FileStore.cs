@@ -75,7 +75,7 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
     }
 
     /// <summary>Opens a range of a file. The token also cancels later reads.</summary>
-    /// <exception cref="StoredFileChangedException">The store no longer has that version.</exception>
+    /// <exception cref="StoreException">The store no longer has that version.</exception>
     public async Task<Stream> OpenAsync(StoredFile file, long offset, long length, CancellationToken cancellationToken)
     {
         CheckKey(file.Key);
@@ -155,7 +155,7 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
         WriteAsync(key, () => driver.ListUploadsAsync(key, cancellationToken), cancellationToken);
 
     public async Task<StoredFile> FindWrittenAsync(string key, CancellationToken cancellationToken) =>
-        await FindAsync(key, cancellationToken).ConfigureAwait(false) ?? throw new StoredFileChangedException(PathOf(key));
+        await FindAsync(key, cancellationToken).ConfigureAwait(false) ?? throw StoreException.Changed(PathOf(key));
 
     /// <summary>Throws if the store is read-only or ignores conditions.</summary>
     public async Task CheckWritableAsync(CancellationToken cancellationToken)

@@ -112,7 +112,7 @@ internal sealed class FilesGrain(FileStores stores, WriteRules rules) : Grain, I
         }
         catch (StoreException e)
         {
-            var error = e is StoredFileChangedException ? FileStoreError.Changed
+            var error = e.IsChanged ? FileStoreError.Changed
                 : e.IsTransient ? FileStoreError.Unavailable
                 : FileStoreError.Refused;
             throw new FileStoreException(error, e.Message);

@@ -1,12 +1,14 @@
 namespace Cluster.Silo.Stores;
 
 /// <summary>A store refused or failed a request. The message names the path.</summary>
-internal class StoreException(string message, Exception? innerException = null) : IOException(message, innerException)
+internal sealed class StoreException(string message, Exception? innerException = null) : IOException(message, innerException)
 {
     /// <summary>Whether a retry may succeed. A write that fails in this way may have taken effect.</summary>
     public bool IsTransient { get; init; }
-}
 
-/// <summary>The store no longer has the version of a file that was listed.</summary>
-internal sealed class StoredFileChangedException(string path)
-    : StoreException($"The file {path} changed or was deleted while it was in use. Try again once the file stops changing.");
+    /// <summary>Whether the store no longer has the version of a file that was listed.</summary>
+    public bool IsChanged { get; private init; }
+
+    public static StoreException Changed(string path) =>
+        new($"The file {path} changed or was deleted while it was in use. Try again once the file stops changing.") { IsChanged = true };
+}

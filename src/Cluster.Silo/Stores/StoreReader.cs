@@ -119,14 +119,14 @@ internal sealed class StoreReader(FileStore store, StoredFile file, long start, 
         count = Math.Min(count, length - _position);
         (_responseEnd, _window) = (_position + count, Math.Min(count * 4, 16 << 20));
         return _response = await store.Driver.OpenAsync(file, start + _position, count, cancellationToken).ConfigureAwait(false)
-            ?? throw new StoredFileChangedException(store.PathOf(file.Key));
+            ?? throw StoreException.Changed(store.PathOf(file.Key));
     }
 
     private async Task<StoredFile> FindAsync(CancellationToken cancellationToken) =>
         await store.FindAsync(file.Key, cancellationToken).ConfigureAwait(false) is { } now
         && now.Length == file.Length && (file.Version.Length == 0 || now.Version == file.Version)
             ? now
-            : throw new StoredFileChangedException(store.PathOf(file.Key));
+            : throw StoreException.Changed(store.PathOf(file.Key));
 
     private void CloseResponse()
     {

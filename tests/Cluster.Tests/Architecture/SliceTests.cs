@@ -12,7 +12,7 @@ public sealed class SliceTests
     private static readonly string[] Foundation = ["Health", "Membership", "Messaging", "Placement", "Storage"];
 
     // What batch jobs, SQL, streams and training share.
-    private static readonly string[] DataHelpers = ["Compute", "Files", "Tables"];
+    private static readonly string[] DataHelpers = ["Compute", "Files", "Stores", "Tables"];
 
     // Locks see transactions because there is one wait-for graph over both (decision 19).
     private static readonly (string From, string To)[] DeclaredEdges =
@@ -21,9 +21,10 @@ public sealed class SliceTests
         ("Transactions", "Sagas"),
         ("Streams", "Data"), // A stream's operators are those of pipelines over files.
         ("Streams", "Registers"), ("Streams", "Transactions"), ("Streams", "Sql"), // Its sources and sinks.
-        ("Data", "Sql"), // The client runs the queries that a pipeline reads.
+        ("Data", "Sql"), ("Learning", "Sql"), // The client runs the queries that a pipeline or a training reads.
         ("Files", "Data"), // The options and exceptions of file readers are public types of Cluster.Data.
         ("Files", "Registers"), ("Files", "Sql"), // ProtectedPaths keeps users' work out of their folders.
+        ("Files", "Stores"), ("Stores", "Files"), ("Stores", "Compute"), ("Tables", "Stores"), // Both kinds of path have the same rules.
         ("Tables", "Files"), ("Tables", "Data"), // Records become rows with the shapes and codecs of pipelines.
         .. new[] { "Data", "Sql", "Streams", "Learning" }.SelectMany(slice => DataHelpers.Select(helper => (slice, helper))),
     ];

@@ -12,7 +12,7 @@ public sealed class FolderStoreTests(StoreFixture stores) : StoreContract(stores
 
         await File.WriteAllTextAsync(Path.Combine(store.Settings.Options.Url!, "f"), "b", Ended);
 
-        Assert.Throws<StoredFileChangedException>(() => reader.ReadByte());
+        Assert.True(Assert.Throws<StoreException>(() => reader.ReadByte()).IsChanged);
     }
 
     [Fact]

@@ -78,6 +78,6 @@ public sealed class RcloneStoreTests(StoreFixture stores) : IClassFixture<StoreF
         Assert.Contains("ignores conditional requests", refusal.Message);
         Assert.Equal("old"u8.ToArray(), await store.ReadAsync(file, ended));
         await store.Driver.PutAsync("f", "new"u8.ToArray(), overwrite: true, ended);
-        await Assert.ThrowsAsync<StoredFileChangedException>(() => store.ReadAsync(file, ended));
+        Assert.True((await Assert.ThrowsAsync<StoreException>(() => store.ReadAsync(file, ended))).IsChanged);
     }
 }

@@ -58,8 +58,8 @@ public abstract class StoreContract(StoreFixture stores, string? program) : ICla
 
         Assert.Equal(2, files.Count);
         await Assert.AllAsync(files, async file => Assert.Contains(
-            $"store://main/{file.Key}",
-            (await Assert.ThrowsAsync<StoredFileChangedException>(() => store.ReadAsync(file, Ended))).Message));
+            $"store://main/{file.Key} changed",
+            (await Assert.ThrowsAsync<StoreException>(() => store.ReadAsync(file, Ended))).Message));
     }
 
     [Fact]

@@ -123,7 +123,7 @@ internal sealed partial class DeltaLog(FileStore store, string root)
                     ? await FindAsync(CheckpointKey(hinted), cancellationToken)
                     : null;
         }
-        catch (StoredFileChangedException)
+        catch (StoreException e) when (e.IsChanged)
         {
             // A writer has just replaced the hint. The listing needs none.
             return null;
