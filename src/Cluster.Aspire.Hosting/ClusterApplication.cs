@@ -89,9 +89,9 @@ public static class ClusterApplication
         try
         {
             var run = LocalRun.Open(builder, arguments.Options.DataFolder);
-            if (arguments.Configuration.TryGetValue("port", out var port))
+            foreach (var (option, port) in arguments.Configuration.Where(given => given.Key is "port" or "sql-port"))
             {
-                Cluster.LocalHosting.Processes.PortAllocator.ThrowIfTaken(int.Parse(port!, CultureInfo.InvariantCulture));
+                Cluster.LocalHosting.Processes.PortAllocator.ThrowIfTaken(int.Parse(port!, CultureInfo.InvariantCulture), option);
             }
 
             return run;

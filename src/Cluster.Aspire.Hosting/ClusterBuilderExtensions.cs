@@ -192,6 +192,11 @@ public static class ClusterBuilderExtensions
             dashboard.WithEnvironment("Cluster__Dashboard__Scaling", range);
         }
 
+        if (ClusterApplication.OptionsOf(builder) is not null && builder.Configuration["sql-port"] is { Length: > 0 } sqlPort)
+        {
+            dashboard.WithEnvironment("Cluster__Dashboard__Postgres__Port", sqlPort);
+        }
+
         // The address of Aspire's dashboard has the token that signs in, so no other process gets it.
         dashboard.WithEnvironment(context =>
         {

@@ -4,6 +4,7 @@ using Cluster.Dashboard.Access;
 using Cluster.Dashboard.Api;
 using Cluster.Dashboard.Components;
 using Cluster.Dashboard.Live;
+using Cluster.Dashboard.Postgres;
 using MudBlazor.Services;
 using Orleans.Dashboard;
 
@@ -16,6 +17,7 @@ builder.AddClusterConnection();
 builder.Services.AddLive();
 builder.Services.AddAccess(builder.Configuration);
 builder.Services.AddApi();
+builder.Services.AddSingleton<ClusterBackend>().AddSingleton<PostgresListener>();
 builder.Services.AddRazorComponents().AddInteractiveServerComponents();
 builder.Services.AddMudServices(mud => mud.SnackbarConfiguration.PositionClass = MudBlazor.Defaults.Classes.Position.BottomCenter);
 
@@ -43,6 +45,7 @@ app.MapRazorComponents<App>().AddInteractiveServerRenderMode();
 var stopping = app.Lifetime.ApplicationStopping;
 try
 {
+    app.Services.GetRequiredService<PostgresListener>().Start(stopping);
     await app.RunAsync();
 }
 catch (OperationCanceledException) when (stopping.IsCancellationRequested)

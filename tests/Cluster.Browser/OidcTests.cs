@@ -4,6 +4,7 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
+using Npgsql;
 
 namespace Cluster.Browser;
 
@@ -29,6 +30,19 @@ public sealed class OidcTests(IdentityProvider provider, Chromium chromium) : IC
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", await provider.TokenAsync(user));
 
         Assert.Equal(status, (await provider.Dashboard.Http.SendAsync(request, Cancel)).StatusCode);
+    }
+
+    /// <summary>A client that is let in fails at its first query, with 58000.</summary>
+    [Theory]
+    [InlineData("ada", 0, "58000")]
+    [InlineData("ada", 2, "28P01")]
+    [InlineData("vic", 0, "42501")]
+    public async Task BearerToken_AsAPostgresPassword_FollowsTheSameRule(string user, int hoursAgo, string state)
+    {
+        await using var connection = new NpgsqlConnection($"Host=127.0.0.1;Port={provider.SqlPort};Username=any;Timeout=120;"
+            + $"GSS Encryption Mode=Disable;Password={await provider.TokenAsync(user, hoursAgo: hoursAgo)}");
+
+        Assert.Equal(state, (await Assert.ThrowsAsync<PostgresException>(() => connection.OpenAsync(Cancel))).SqlState);
     }
 
     [Fact]

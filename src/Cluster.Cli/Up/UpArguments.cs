@@ -27,6 +27,13 @@ internal sealed class UpArguments
         CustomParser = WholeNumber.OptionalInRange("--port", 1, 65_535),
     };
 
+    private readonly Option<int?> _sqlPort = new("--sql-port")
+    {
+        Description = "The port for PostgreSQL clients such as psql. Default: off.",
+        HelpName = "PORT",
+        CustomParser = WholeNumber.OptionalInRange("--sql-port", 1, 65_535),
+    };
+
     private readonly Option<bool> _noTour = new("--no-tour") { Description = "Do not start the tour." };
 
     private readonly Option<bool> _embedded = new("--embedded")
@@ -38,6 +45,7 @@ internal sealed class UpArguments
     {
         command.Add(_silos);
         command.Add(_port);
+        command.Add(_sqlPort);
         command.Add(_noTour);
         command.Add(_embedded);
         command.TreatUnmatchedTokensAsErrors = false;
@@ -49,6 +57,7 @@ internal sealed class UpArguments
         var line = new List<string>();
         Add("--silos", arguments.GetValue(_silos));
         Add("--port", arguments.GetValue(_port)?.ToString());
+        Add("--sql-port", arguments.GetValue(_sqlPort)?.ToString());
         Add("--data", data);
         line.AddRange(arguments.GetValue(_noTour) ? ["--no-tour"] : []);
         line.AddRange(arguments.GetValue(_embedded) ? ["--embedded"] : []);

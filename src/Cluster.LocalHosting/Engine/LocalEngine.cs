@@ -107,6 +107,10 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
     {
         var port = _configuration.GetValue<int?>("port") ?? _ports.Take();
         PortAllocator.ThrowIfTaken(port);
+        if (_configuration.GetValue<int?>("sql-port") is { } sqlPort)
+        {
+            PortAllocator.ThrowIfTaken(sqlPort, "sql-port");
+        }
 
         var selection = new ServerSelection(_configuration, _options, _context.Launcher, _ports);
         if (selection.SelectContainers())
@@ -137,7 +141,8 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         }
 
         var dashboard = new ClusterProgram(
-            _programs.Dashboard, port, () => _topology.DashboardVariables(port, _configuration["scaling"]), _http);
+            _programs.Dashboard, port, () => _topology.DashboardVariables(port, _configuration["scaling"], _configuration["sql-port"]),
+            _http);
         Add(Stage.Dashboard, Dashboard, dashboard);
         if (!_configuration.GetValue("no-tour", false))
         {

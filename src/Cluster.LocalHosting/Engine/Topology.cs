@@ -60,12 +60,18 @@ internal sealed class Topology(
 
     /// <param name="port">Where the dashboard listens.</param>
     /// <param name="scaling">The range in which the load decides how many silos run, such as 3..6; null when it does not.</param>
-    public Dictionary<string, string> DashboardVariables(int port, string? scaling)
+    /// <param name="sqlPort">The port for PostgreSQL clients, or null.</param>
+    public Dictionary<string, string> DashboardVariables(int port, string? scaling, string? sqlPort)
     {
         var variables = Variables("dashboard", "dashboard", port, ClientVariables());
         if (scaling is not null)
         {
             variables["Cluster__Dashboard__Scaling"] = scaling;
+        }
+
+        if (sqlPort is not null)
+        {
+            variables["Cluster__Dashboard__Postgres__Port"] = sqlPort;
         }
 
         return variables;

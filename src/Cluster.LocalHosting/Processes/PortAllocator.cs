@@ -34,12 +34,12 @@ internal sealed class PortAllocator
     }
 
     /// <exception cref="CannotStartException">Another program has the port that the command line names for the dashboard.</exception>
-    public static void ThrowIfTaken(int port)
+    public static void ThrowIfTaken(int port, string option = "port")
     {
         if (!IsFree(port))
         {
             throw new CannotStartException(
-                $"Port {port} is in use by another program. Stop that program, or choose another port with --port.");
+                $"Port {port} is in use by another program. Stop that program, or choose another port with --{option}.");
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Apache.Arrow;
 using Apache.Arrow.Ipc;
 using DuckDB.NET.Data;
@@ -13,7 +14,8 @@ internal static class ArrowRows
         using var rows = Run(command);
         var stream = new MemoryStream();
         var (left, isCut) = (maxRows, false);
-        using (var writer = new ArrowStreamWriter(stream, rows.Schema, leaveOpen: true))
+        var schema = new Schema(rows.Schema.FieldsList, [new("cluster:types", JsonSerializer.Serialize(TypesOf(command)))]);
+        using (var writer = new ArrowStreamWriter(stream, schema, leaveOpen: true))
         {
             writer.WriteStart();
             while (!isCut && Next(rows) is { } batch)
@@ -36,6 +38,22 @@ internal static class ArrowRows
 
         stream.WriteByte(isCut ? (byte)1 : (byte)0);
         return stream.ToArray();
+    }
+
+    /// <summary>DuckDB's types of the columns. Arrow's own are coarser: a UUID is a string, and a time has no zone.</summary>
+    private static string[] TypesOf(DuckDBCommand command)
+    {
+        try
+        {
+            var columns = ResultColumns.Of(
+                (DuckDBConnection)command.Connection!, command.CommandText, command.Parameters.Cast<DuckDBParameter>());
+            return [.. columns.Select(column => column.Type)];
+        }
+        catch (DuckDBException e) when (e.Message.StartsWith("Parser Error", StringComparison.Ordinal))
+        {
+            // DESCRIBE, EXPLAIN, SHOW and SUMMARIZE cannot be described.
+            return [];
+        }
     }
 
     private static IArrowArrayStream Run(DuckDBCommand command)

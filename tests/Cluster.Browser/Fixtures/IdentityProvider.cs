@@ -34,6 +34,8 @@ public sealed class IdentityProvider : IAsyncLifetime
 
     public LoneDashboard Dashboard { get; } = new();
 
+    public int SqlPort { get; } = FreePorts.Take(1)[0];
+
     public async ValueTask InitializeAsync()
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -78,6 +80,7 @@ public sealed class IdentityProvider : IAsyncLifetime
         Set("RoleClaim", "groups");
         Set("Roles__viewer", "staff");
         Set("Roles__developer", "admins, data-team");
+        Dashboard.Variables["Cluster__Dashboard__Postgres__Port"] = $"{SqlPort}";
         await Dashboard.InitializeAsync();
     }
 

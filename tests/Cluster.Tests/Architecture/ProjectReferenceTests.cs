@@ -29,7 +29,8 @@ public sealed class ProjectReferenceTests
         ["Cluster.LocalHosting"] = [],
         ["Cluster.Aspire.Hosting"] = ["Cluster.LocalHosting"],
         ["Cluster.Aspire.Client"] = ["Cluster"],
-        ["Cluster.Dashboard"] = ["Cluster", "Cluster.LocalHosting", "ServiceDefaults"],
+        ["Cluster.PgWire"] = [],
+        ["Cluster.Dashboard"] = ["Cluster", "Cluster.LocalHosting", "Cluster.PgWire", "ServiceDefaults"],
         ["Cluster.Cli"] = ["Cluster", "Cluster.LocalHosting"],
         ["ServiceDefaults"] = [],
     };

@@ -40,6 +40,7 @@ public sealed partial class ConfigurationTests
         ["AccessOptions"] = "Cluster:Dashboard",
         ["AccessUser"] = "Cluster:Dashboard:Users:NAME",
         ["OidcOptions"] = "Cluster:Dashboard:Oidc",
+        ["PostgresOptions"] = "Cluster:Dashboard:Postgres",
         ["ClusterClientSettings"] = "Aspire:Cluster",
     };
 

@@ -1,0 +1,90 @@
+using System.Net;
+using Cluster.Dashboard.Access;
+using Cluster.Dashboard.Live;
+using Cluster.PgWire;
+using Cluster.Sql;
+using Microsoft.AspNetCore.Authentication;
+
+namespace Cluster.Dashboard.Postgres;
+
+/// <summary>Runs the statements of PostgreSQL clients as the HTTP API runs its own, under the same access rule.</summary>
+internal sealed class ClusterBackend(ClusterConnection cluster, LocalEngine engine, AccessUsers users, IServiceScopeFactory scopes)
+    : IPgBackend
+{
+    public bool NeedsPassword => !users.IsOpen;
+
+    public async Task<string> AuthorizeAsync(string? password, IPAddress peer, CancellationToken cancellationToken)
+    {
+        // The API's own handler decides, so the two cannot drift apart. Its check of the host name is for browsers only.
+        await using var scope = scopes.CreateAsyncScope();
+        var request = new DefaultHttpContext { RequestServices = scope.ServiceProvider, RequestAborted = cancellationToken };
+        request.Connection.RemoteIpAddress = peer;
+        request.Request.Host = new HostString("localhost");
+        request.Request.Headers.Authorization = $"Bearer {password}";
+        var result = await request.AuthenticateAsync(AccessScheme.Name);
+        if (!result.Succeeded)
+        {
+            throw users.IsOpen
+                ? new PgException(SqlState.NotAuthorized, "Without tokens, only this machine can connect. Set Cluster:Dashboard:Token.")
+                : new PgException(SqlState.WrongPassword, $"The password must be a token of the dashboard. {result.Failure?.Message}");
+        }
+
+        var name = result.Principal.Identity!.Name!;
+        return result.Principal.IsInRole(AccessRoles.Developer)
+            ? name
+            : throw new PgException(SqlState.AccessDenied, $"Running SQL takes the role developer, which {name} does not have.");
+    }
+
+    public bool Writes(string text) => SqlQuery.FromText(text).Writes;
+
+    public async Task<(ReadOnlyMemory<byte> Arrow, IReadOnlyList<string> Warnings)> QueryAsync(
+        BoundSql sql, CancellationToken cancellationToken)
+    {
+        var table = await CallAsync(client => client.Sql.QueryArrowAsync(ToQuery(sql), cancellationToken), sql.Text);
+        return (table.Content, table.Warnings);
+    }
+
+    public async Task<(string Command, long? Rows, IReadOnlyList<string> Warnings)> WriteAsync(
+        BoundSql sql, CancellationToken cancellationToken)
+    {
+        var result = await CallAsync(client => client.Sql.ExecuteAsync(ToQuery(sql), cancellationToken), sql.Text);
+        return (result.Command, result.Rows, result.Warnings);
+    }
+
+    public async Task<IReadOnlyList<CatalogTable>> ListTablesAsync(CancellationToken cancellationToken) =>
+    [
+        .. (await CallAsync(client => client.Tables.ListAsync(cancellationToken), "")).Select(table => new CatalogTable(
+            table.Name, table.Query, [.. table.Columns.Select(column => (column.Name, column.Type, column.IsNullable))], table.Error)),
+    ];
+
+    private SqlQuery ToQuery(BoundSql sql)
+    {
+        var query = SqlQuery.FromText(sql.Text, sql.Values);
+        query.Folder = engine.Folder;
+        return query;
+    }
+
+    private async Task<T> CallAsync<T>(Func<ClusterClient, Task<T>> call, string text)
+    {
+        try
+        {
+            return await call(cluster.Client);
+        }
+        catch (SqlFailedException e)
+        {
+            var lineStart = text.Split('\n').Take(e.Line - 1 ?? 0).Sum(line => line.Length + 1);
+            throw new PgException(SqlState.Of(e.Message), e.Message, lineStart + e.Column - 1);
+        }
+        catch (ClusterException e)
+        {
+            var state = e switch
+            {
+                AccessDeniedException => SqlState.AccessDenied,
+                OutcomeUnknownException => SqlState.OutcomeUnknown,
+                MessageTooLargeException => SqlState.LimitExceeded,
+                _ => SqlState.Unavailable,
+            };
+            throw new PgException(state, e.Message);
+        }
+    }
+}

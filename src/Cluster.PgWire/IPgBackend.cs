@@ -1,0 +1,30 @@
+using System.Net;
+
+namespace Cluster.PgWire;
+
+/// <summary>What the protocol needs from its host. Methods report expected failures as <see cref="PgException"/>.</summary>
+internal interface IPgBackend
+{
+    bool NeedsPassword { get; }
+
+    /// <summary>Returns the name of a user who may run SQL. Called at login and before each statement, because tokens expire.</summary>
+    Task<string> AuthorizeAsync(string? password, IPAddress peer, CancellationToken cancellationToken);
+
+    bool Writes(string text);
+
+    /// <summary>Runs a query, and returns all its rows as an Arrow stream.</summary>
+    Task<(ReadOnlyMemory<byte> Arrow, IReadOnlyList<string> Warnings)> QueryAsync(BoundSql sql, CancellationToken cancellationToken);
+
+    /// <summary>Runs and commits a statement that writes.</summary>
+    Task<(string Command, long? Rows, IReadOnlyList<string> Warnings)> WriteAsync(BoundSql sql, CancellationToken cancellationToken);
+
+    Task<IReadOnlyList<CatalogTable>> ListTablesAsync(CancellationToken cancellationToken);
+}
+
+/// <summary>A table or view. Column types are DuckDB's.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Query">The query of a view; null for a table.</param>
+/// <param name="Columns">Its columns, in order.</param>
+/// <param name="Error">Why its columns cannot be read, or null.</param>
+internal sealed record CatalogTable(
+    string Name, string? Query, IReadOnlyList<(string Name, string Type, bool IsNullable)> Columns, string? Error);

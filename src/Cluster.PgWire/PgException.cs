@@ -1,0 +1,10 @@
+namespace Cluster.PgWire;
+
+/// <summary>An error that the client receives with an SQLSTATE code.</summary>
+internal sealed class PgException(string state, string message, int? position = null) : Exception(message)
+{
+    public string State => state;
+
+    /// <summary>The zero-based index of the error in the SQL text, if it has one.</summary>
+    public int? Position => position;
+}

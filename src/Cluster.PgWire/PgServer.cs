@@ -1,0 +1,129 @@
+using System.IO.Pipelines;
+using System.Net;
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+
+namespace Cluster.PgWire;
+
+/// <summary>Serves connections within their limits, and routes cancel requests to their sessions.</summary>
+internal sealed class PgServer(
+    PostgresOptions options, IPgBackend backend, Func<SslStreamCertificateContext>? certificate, TimeProvider time)
+{
+    /// <summary>Counted apart from sessions, so that cancel requests get through when all sessions are taken.</summary>
+    public const int MaxPendingLogins = 256;
+
+    private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(5);
+
+    private readonly Dictionary<long, Session> _sessions = [];
+    private int _pendingLogins;
+
+    /// <summary>Serves a connection to its end, and closes it. Nothing that a client sends makes this throw.</summary>
+    public async Task ServeAsync(Stream stream, IPAddress peer, CancellationToken cancellationToken)
+    {
+        await using var connection = new Handshake(stream, peer, backend, certificate);
+        try
+        {
+            if (await LogInAsync(connection, cancellationToken) is { } login)
+            {
+                await RunSessionAsync(connection, login, cancellationToken);
+            }
+        }
+        catch (Exception e) when (e is IOException or AuthenticationException or OperationCanceledException)
+        {
+            // The client has left, failed at TLS or run out of time, or the server is stopping.
+        }
+    }
+
+    private async Task<Login?> LogInAsync(Handshake connection, CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(options.LoginTimeout, time);
+        await using var link = cancellationToken.Register(timeout.Cancel);
+        try
+        {
+            return Interlocked.Increment(ref _pendingLogins) <= MaxPendingLogins
+                ? await connection.RunAsync(Cancel, timeout.Token)
+                : throw new PgException(SqlState.TooManyConnections, $"{MaxPendingLogins} other clients are logging in. Try again.");
+        }
+        catch (PgException e)
+        {
+            connection.Writer.Fatal(e);
+            await connection.Writer.FlushAsync(timeout.Token);
+            return null;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _pendingLogins);
+        }
+    }
+
+    private async Task RunSessionAsync(Handshake connection, Login login, CancellationToken cancellationToken)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var pipe = new Pipe();
+        var receiving = ReceiveAsync(connection.Stream, pipe.Writer, end);
+
+        // Clients take the first half for a process ID, which is positive.
+        var key = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8)) & long.MaxValue;
+        try
+        {
+            var session = new Session(backend, login, connection.Writer, time);
+            Register(key, session);
+            connection.Writer.Begin('K').Int64(key).End();
+            await session.RunAsync(pipe.Reader.AsStream(), options.MaxMessageBytes, end.Token);
+        }
+        catch (PgException e)
+        {
+            using var timeout = new CancellationTokenSource(Farewell, time);
+            await using var link = end.Token.Register(timeout.Cancel);
+            connection.Writer.Fatal(e);
+            await connection.Writer.FlushAsync(timeout.Token);
+
+            // A client that is still sending an oversized message would see a reset in place of the error.
+            if (e.State == SqlState.LimitExceeded)
+            {
+                await pipe.Reader.CopyToAsync(Stream.Null, timeout.Token);
+            }
+        }
+        finally
+        {
+            lock (_sessions)
+            {
+                _sessions.Remove(key);
+            }
+
+            await end.CancelAsync();
+            await receiving;
+        }
+    }
+
+    /// <summary>Keeps reading while a statement runs, so that the statement stops when its client leaves.</summary>
+    private static async Task ReceiveAsync(Stream stream, PipeWriter pipe, CancellationTokenSource end)
+    {
+        await stream.CopyToAsync(pipe, end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await end.CancelAsync();
+    }
+
+    private void Register(long key, Session session)
+    {
+        lock (_sessions)
+        {
+            if (_sessions.Count >= options.MaxConnections)
+            {
+                throw new PgException(
+                    SqlState.TooManyConnections,
+                    $"All {options.MaxConnections} connections are in use. Close some, or raise {PostgresOptions.Section}:MaxConnections.");
+            }
+
+            _sessions.Add(key, session);
+        }
+    }
+
+    private void Cancel(long key)
+    {
+        lock (_sessions)
+        {
+            _sessions.GetValueOrDefault(key)?.Cancel();
+        }
+    }
+}

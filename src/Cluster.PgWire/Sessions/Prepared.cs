@@ -1,0 +1,57 @@
+namespace Cluster.PgWire;
+
+/// <summary>The prepared statements and portals of a session, within their limits.</summary>
+internal sealed class Prepared
+{
+    public const int MaxStatements = 1000;
+    public const int MaxPortals = 100;
+    private const int MaxNameLength = 256;
+    private const long MaxBytes = 256 << 20;
+
+    public Dictionary<string, Statement> Statements { get; } = [];
+
+    public Dictionary<string, Portal> Portals { get; } = [];
+
+    public Statement FindStatement(string name) => Statements.GetValueOrDefault(name)
+        ?? throw new PgException(SqlState.UnknownStatement, $"The prepared statement \"{name}\" does not exist.");
+
+    public Portal FindPortal(string name) => Portals.GetValueOrDefault(name)
+        ?? throw new PgException(SqlState.UnknownPortal, $"The portal \"{name}\" does not exist. Portals end with their transaction.");
+
+    public void Add(string name, Statement statement) =>
+        Add(Statements, name, statement, MaxStatements, "prepared statement", SqlState.DuplicateStatement);
+
+    public void Add(string name, Portal portal) => Add(Portals, name, portal, MaxPortals, "portal", SqlState.DuplicatePortal);
+
+    public void CheckMemory()
+    {
+        if (Statements.Values.Sum(statement => statement.Bytes) + Portals.Values.Sum(portal => portal.Bytes) > MaxBytes)
+        {
+            throw new PgException(
+                SqlState.LimitExceeded, $"This connection holds over {MaxBytes >> 20} MiB of statements and unread results. Close some.");
+        }
+    }
+
+    private void Add<T>(Dictionary<string, T> all, string name, T item, int limit, string kind, string duplicate)
+    {
+        // The unnamed one is replaced without being closed, and is always allowed, so that the client can still clean up.
+        if (name.Length > 0)
+        {
+            if (all.ContainsKey(name))
+            {
+                throw new PgException(duplicate, $"The {kind} \"{name}\" already exists.");
+            }
+
+            if (all.Count - (all.ContainsKey("") ? 1 : 0) >= limit || name.Length > MaxNameLength)
+            {
+                throw new PgException(
+                    SqlState.LimitExceeded,
+                    $"A connection can have {limit:N0} {kind}s, with names of up to {MaxNameLength} characters. Close unused ones.");
+            }
+
+            CheckMemory();
+        }
+
+        all[name] = item;
+    }
+}

@@ -1,0 +1,322 @@
+namespace Cluster.PgWire;
+
+/// <summary>Answers the messages of a client that has logged in: the simple and the extended query protocol.</summary>
+internal sealed class Session
+{
+    private readonly Prepared _prepared = new();
+    private readonly MessageWriter _writer;
+    private readonly Settings _settings;
+    private readonly SessionCommands _commands;
+    private readonly StatementRunner _runner;
+    private bool _isIdle;
+    private bool _skipsToSync;
+    private int _writesInRequest;
+
+    public Session(IPgBackend backend, Login login, MessageWriter writer, TimeProvider time)
+    {
+        _writer = writer;
+        _settings = new Settings(login.Startup, writer.Warn);
+        _commands = new SessionCommands(_settings, _prepared, Warn);
+        _runner = new StatementRunner(backend, login, _settings, Warn, time);
+    }
+
+    /// <inheritdoc cref="StatementRunner.Cancel"/>
+    public void Cancel() => _runner.Cancel();
+
+    /// <summary>Runs until the client sends Terminate.</summary>
+    /// <exception cref="PgException">The connection cannot continue.</exception>
+    public async Task RunAsync(Stream input, int maxMessageBytes, CancellationToken cancellationToken)
+    {
+        await ReadyAsync(cancellationToken);
+        while (await ClientMessage.ReadAsync(input, maxMessageBytes, cancellationToken) is (not 'X' and var type, var body))
+        {
+            if (!"QPBDECHSF".Contains(type))
+            {
+                throw ByteReader.Malformed($"its type is {(int)type}");
+            }
+
+            if (_isIdle)
+            {
+                _isIdle = false;
+                _runner.BeginRequest();
+            }
+
+            _skipsToSync &= type != 'S';
+            if (!_skipsToSync)
+            {
+                await AnswerAsync(type, body, cancellationToken);
+            }
+        }
+    }
+
+    private async Task AnswerAsync(char type, ByteReader body, CancellationToken cancellationToken)
+    {
+        var endsRequest = type is 'Q' or 'S' or 'F';
+        try
+        {
+            await HandleAsync(type, body, cancellationToken);
+        }
+        catch (PgException e)
+        {
+            // PostgreSQL would roll the whole request back, and drivers assume so.
+            _writer.Error(e, _writesInRequest == 0 ? "" : $"\nThe {_writesInRequest} earlier write(s) of this request stay committed.");
+            _commands.Fail();
+            _skipsToSync = !endsRequest;
+        }
+
+        if (endsRequest)
+        {
+            await ReadyAsync(cancellationToken);
+        }
+        else if (type == 'H' || _skipsToSync || _writer.IsFull)
+        {
+            await _writer.FlushAsync(cancellationToken);
+        }
+    }
+
+    private async Task HandleAsync(char type, ByteReader body, CancellationToken cancellationToken)
+    {
+        switch (type)
+        {
+            case 'Q':
+                await QueryAsync(body, cancellationToken);
+                break;
+            case 'P':
+                Parse(body);
+                break;
+            case 'B':
+                Bind(body);
+                break;
+            case 'D':
+                await DescribeAsync(body, cancellationToken);
+                break;
+            case 'E':
+                var (portal, maxRows) = (body.String(), body.Int32());
+                body.End();
+                await ExecuteAsync(portal, maxRows, cancellationToken);
+                break;
+            case 'C':
+                var (isPortal, name) = ReadTarget(body);
+                _ = isPortal ? _prepared.Portals.Remove(name) : _prepared.Statements.Remove(name);
+                _writer.Begin('3').End();
+                break;
+            case 'F':
+                throw new PgException(SqlState.NotSupported, "Function calls and large objects are not supported. Use SELECT.");
+            default:
+                body.End();
+                break;
+        }
+    }
+
+    private async Task QueryAsync(ByteReader body, CancellationToken cancellationToken)
+    {
+        var text = body.String();
+        body.End();
+        _prepared.Statements.Remove("");
+        foreach (var statement in Statement.Split(text))
+        {
+            var portal = new Portal(statement, [], Formats.Text, 0);
+            _prepared.Add("", portal);
+            if (await OpenAsync(portal, null, cancellationToken) is { } columns)
+            {
+                WriteColumns(columns, Formats.Text);
+            }
+
+            await ExecuteAsync("", 0, cancellationToken);
+            if (_writer.IsFull)
+            {
+                await _writer.FlushAsync(cancellationToken);
+            }
+        }
+    }
+
+    private void Parse(ByteReader body)
+    {
+        var name = body.String();
+        if (name.Length == 0)
+        {
+            // If this message fails, a later Bind must not run the statement before it.
+            _prepared.Statements.Remove(name);
+        }
+
+        var (text, oids) = (body.String(), body.List(body.Int32));
+        body.End();
+        if (Statement.Split(text).Take(2).ToList() is not [var statement])
+        {
+            throw new PgException(SqlState.SyntaxError, "A prepared statement cannot have several commands. Send them one by one.");
+        }
+
+        statement.Declare(oids);
+        _prepared.Add(name, statement);
+        _writer.Begin('1').End();
+    }
+
+    private void Bind(ByteReader body)
+    {
+        var (bytes, name, statement) = (body.Remaining, body.String(), _prepared.FindStatement(body.String()));
+        var (formats, values, results) = (new Formats(body.List(body.Int16)), body.List(body.Value), new Formats(body.List(body.Int16)));
+        body.End();
+        formats.Check(values.Count);
+        if (values.Count != statement.Types.Count)
+        {
+            throw ByteReader.Malformed($"it has {values.Count} parameters, and the statement needs {statement.Types.Count}");
+        }
+
+        var parameters = statement.Types.Select((type, i) => Parameter.Of(i, type, values[i] switch
+        {
+            null => null,
+            var value when formats.IsBinary(i) => BinaryFormat.ToText(value, type ?? PgType.Text),
+            var value => value.Text(value.Remaining),
+        })).ToList();
+        _prepared.Add(name, new Portal(statement, parameters, results, bytes));
+        _writer.Begin('2').End();
+    }
+
+    private async Task DescribeAsync(ByteReader body, CancellationToken cancellationToken)
+    {
+        var (isPortal, name) = ReadTarget(body);
+        if (isPortal)
+        {
+            // Only running a query gives its final types: a late row can widen a column of a CSV file.
+            var portal = _prepared.FindPortal(name);
+            WriteColumns(portal.Statement.Described = await OpenAsync(portal, null, cancellationToken), portal.Formats);
+            return;
+        }
+
+        var statement = _prepared.FindStatement(name);
+        _commands.CheckCanRun(statement);
+        statement.Described = HasRows(statement)
+            ? _commands.Show(statement)?.Columns ?? await _runner.DescribeAsync(statement, cancellationToken)
+            : null;
+        _writer.Begin('t').Int16(statement.Types.Count);
+        statement.Types.ForEach(type => _writer.Int32((type ?? PgType.Text).Oid));
+        _writer.End();
+
+        // The scale of a decimal can depend on the values of the parameters.
+        var columns = statement.Described?.Select(column => statement.Types.Count > 0 ? column with { Modifier = -1 } : column);
+        WriteColumns(columns?.ToList(), Formats.Text);
+    }
+
+    /// <summary>Runs a portal's query unless it has run, and returns its columns; null if the statement is no query.</summary>
+    private async Task<IReadOnlyList<PgColumn>?> OpenAsync(
+        Portal portal, IReadOnlyList<PgColumn>? expected, CancellationToken cancellationToken)
+    {
+        _commands.CheckCanRun(portal.Statement);
+        if (portal.Columns is null && HasRows(portal.Statement))
+        {
+            _prepared.CheckMemory();
+            var result = _commands.Show(portal.Statement)
+                ?? await _runner.QueryAsync(portal.Statement, portal.Parameters, cancellationToken);
+            portal.Open(result, expected);
+        }
+
+        return portal.Columns;
+    }
+
+    private async Task ExecuteAsync(string name, int maxRows, CancellationToken cancellationToken)
+    {
+        var portal = _prepared.FindPortal(name);
+        try
+        {
+            if (await OpenAsync(portal, portal.Statement.Described, cancellationToken) is not null)
+            {
+                await SendRowsAsync(portal, maxRows, cancellationToken);
+                return;
+            }
+
+            portal.Tag ??= await RunCommandAsync(portal, cancellationToken);
+            (portal.Tag.Length == 0 ? _writer.Begin('I') : _writer.Begin('C').String(portal.Tag)).End();
+        }
+        catch (PgException)
+        {
+            // After ROLLBACK TO, reading on would skip the row that failed.
+            _prepared.Portals.Remove(name);
+            throw;
+        }
+    }
+
+    private async Task<string> RunCommandAsync(Portal portal, CancellationToken cancellationToken)
+    {
+        if (SessionCommands.Handles(portal.Statement))
+        {
+            return _commands.Run(portal.Statement);
+        }
+
+        _commands.CheckCanWrite(portal.Statement);
+        var tag = await _runner.WriteAsync(portal.Statement, portal.Parameters, cancellationToken);
+        _writesInRequest++;
+        return tag;
+    }
+
+    private async Task SendRowsAsync(Portal portal, int maxRows, CancellationToken cancellationToken)
+    {
+        for (long sent = 0; maxRows <= 0 || sent < maxRows; sent++)
+        {
+            if (!portal.WriteRow(_writer))
+            {
+                _writer.Begin('C').String(portal.Statement.Keyword == "show" ? "SHOW" : $"SELECT {sent}").End();
+                return;
+            }
+
+            if (_writer.IsFull)
+            {
+                await _writer.FlushAsync(cancellationToken);
+                _runner.ThrowIfCanceled();
+            }
+        }
+
+        _writer.Begin('s').End();
+    }
+
+    private void WriteColumns(IReadOnlyList<PgColumn>? columns, Formats formats)
+    {
+        if (columns is null)
+        {
+            _writer.Begin('n').End();
+            return;
+        }
+
+        if (columns.Count > short.MaxValue)
+        {
+            throw new PgException(SqlState.LimitExceeded, $"A result can have {short.MaxValue:N0} columns. Select fewer.");
+        }
+
+        _writer.Begin('T').Int16(columns.Count);
+        foreach (var (i, (name, type, modifier)) in columns.Index())
+        {
+            _writer.String(name).Int32(0).Int16(0).Int32(type.Oid).Int16(type.Length).Int32(modifier).Int16(formats.IsBinary(i) ? 1 : 0);
+        }
+
+        _writer.End();
+    }
+
+    private ValueTask ReadyAsync(CancellationToken cancellationToken)
+    {
+        if (!_commands.IsInBlock)
+        {
+            _prepared.Portals.Clear();
+        }
+
+        (_isIdle, _writesInRequest) = (true, 0);
+        _settings.Report(_writer);
+        _writer.Begin('Z').Byte(_commands.Status).End();
+        return _writer.FlushAsync(cancellationToken);
+    }
+
+    private bool HasRows(Statement statement) => !SessionCommands.Handles(statement) && !_runner.Writes(statement);
+
+    private void Warn(string message)
+    {
+        if (_settings["client_min_messages"] != "error")
+        {
+            _writer.Warn(message);
+        }
+    }
+
+    private static (bool IsPortal, string Name) ReadTarget(ByteReader body)
+    {
+        var (kind, name) = ((char)body.Byte(), body.String());
+        body.End();
+        return kind is 'P' or 'S' ? (kind == 'P', name) : throw ByteReader.Malformed("it names neither a portal nor a statement");
+    }
+}

@@ -1,0 +1,215 @@
+using System.Text.RegularExpressions;
+
+namespace Cluster.PgWire;
+
+/// <summary>
+/// The statements that concern only the session: settings and transaction blocks. A block cannot write, so a rollback has only settings
+/// and portals to undo.
+/// </summary>
+internal sealed partial class SessionCommands(Settings settings, Prepared prepared, Action<string> warn)
+{
+    private const int MaxLength = 1024;
+    private const int MaxSavepoints = 10_000;
+
+    /// <summary>The start of the block, which has no name, and its savepoints.</summary>
+    private readonly List<(string? Name, Action Restore)> _marks = [];
+    private bool _hasFailed;
+
+    public bool IsInBlock => _marks.Count > 0;
+
+    /// <summary>The transaction status in a ReadyForQuery message.</summary>
+    public char Status => _hasFailed ? 'E' : IsInBlock ? 'T' : 'I';
+
+    public static bool Handles(Statement statement) => statement.Keyword
+        is "" or "begin" or "start" or "commit" or "end" or "rollback" or "abort" or "savepoint" or "release" or "set" or "reset"
+        or "discard" or "deallocate" or "close" or "unlisten" or "declare" or "fetch" or "move" or "listen" or "notify" or "prepare"
+        or "execute" or "lock";
+
+    public void Fail() => _hasFailed = IsInBlock;
+
+    public void CheckCanRun(Statement statement)
+    {
+        if (_hasFailed && statement.Keyword is not ("" or "commit" or "end" or "rollback" or "abort"))
+        {
+            throw new PgException(SqlState.FailedTransaction, "An earlier statement of this transaction block failed. Send ROLLBACK.");
+        }
+    }
+
+    public void CheckCanWrite(Statement statement)
+    {
+        if (statement.Keyword == "copy" && Token.Of(statement.Text).Zip(Token.Of(statement.Text).Skip(1))
+            .Any(pair => (pair.First.Text, pair.Second.Text) is ("from", "stdin") or ("to", "stdout")))
+        {
+            throw new PgException(
+                SqlState.NotSupported, "COPY with STDIN or STDOUT is not supported. Use SELECT, or cluster files put to upload a file.");
+        }
+
+        if (settings.IsReadOnly)
+        {
+            throw new PgException(SqlState.ReadOnly, "This session is read-only. Set default_transaction_read_only to off.");
+        }
+
+        if (IsInBlock)
+        {
+            throw new PgException(
+                SqlState.InTransaction,
+                "A statement that writes cannot run in a transaction block, because ROLLBACK could not undo it. Turn on autocommit.");
+        }
+    }
+
+    /// <summary>Answers SHOW for a setting. Returns null for other statements, such as SHOW TABLES.</summary>
+    public ResultSet? Show(Statement statement) => (statement.Keyword == "show" ? NameOf(Words(statement)[1..]) : "") switch
+    {
+        "all" => new(
+            [new("name", PgType.Text), new("setting", PgType.Text)],
+            [.. settings.Values.Current.Keys.Order(StringComparer.OrdinalIgnoreCase).Select(key => new object[] { key, settings[key] })]),
+        var given when Settings.NameOf(given) is { } name => new([new(name, PgType.Text)], [[settings[name]]]),
+        _ => null,
+    };
+
+    /// <summary>Runs a statement, and returns its command tag.</summary>
+    public string Run(Statement statement)
+    {
+        var words = Words(statement);
+        if (words is ["begin" or "start" or "commit" or "end" or "rollback" or "abort", "work" or "transaction", .. var rest])
+        {
+            words = [words[0], .. rest];
+        }
+
+        switch (words)
+        {
+            case ["begin" or "start", .. var modes]:
+                ReadModes(modes);
+                if (!IsInBlock)
+                {
+                    Mark(null);
+                }
+
+                return "BEGIN";
+            case ["commit" or "end" or "rollback" or "abort"]:
+                return EndBlock(commits: words[0] is "commit" or "end" && !_hasFailed);
+            case ["savepoint", var name]:
+                Mark(IsInBlock ? name : throw new PgException(SqlState.NoTransaction, "SAVEPOINT needs a transaction block."));
+                break;
+            case ["release", _] or ["release", "savepoint", _]:
+                DropMarks(FindMark(words[^1]));
+                break;
+            case ["rollback", "to", _] or ["rollback", "to", "savepoint", _]:
+                DropMarks(FindMark(words[^1]) + 1);
+                _marks[^1].Restore();
+                break;
+            case ["set", "transaction", .. var modes]:
+                ReadModes(modes);
+                break;
+            case ["set", "session", "characteristics", "as", "transaction", .. var modes]:
+                settings.Set("default_transaction_read_only", ReadModes(modes) ?? settings.IsReadOnly ? "on" : "off", isLocal: false);
+                break;
+            case [] or ["set", "session", "authorization", "default"] or ["unlisten", _] or ["discard", "plans" or "sequences" or "temp"]:
+                // Connection pools reset these, and a session has none of them.
+                break;
+            case ["set", "local", ..] when !IsInBlock:
+                warn("SET LOCAL has no effect outside a transaction block.");
+                break;
+            case ["set", var scope, ..]:
+                Set(words[(scope is "session" or "local" ? 2 : 1)..], scope == "local");
+                break;
+            case ["reset", "all"]:
+                settings.ResetAll();
+                break;
+            case ["reset", .. var name]:
+                settings.Set(NameOf(name), null, isLocal: false);
+                break;
+            case ["discard", "all"]:
+                settings.ResetAll();
+                prepared.Statements.Clear();
+                prepared.Portals.Clear();
+                return "DISCARD ALL";
+            case ["deallocate", "all"] or ["deallocate", "prepare", "all"]:
+                prepared.Statements.Clear();
+                return "DEALLOCATE ALL";
+            case ["deallocate", _] or ["deallocate", "prepare", _]:
+                prepared.FindStatement(words[^1]);
+                prepared.Statements.Remove(words[^1]);
+                break;
+            case ["close", "all"]:
+                prepared.Portals.Clear();
+                return "CLOSE CURSOR ALL";
+            default:
+                throw new PgException(
+                    SqlState.NotSupported,
+                    $"This {words[0].ToUpperInvariant()} statement is not supported. "
+                    + "For cursors and prepared statements, use the driver's fetch size and parameters.");
+        }
+
+        return statement.Keyword.ToUpperInvariant();
+    }
+
+    private static string[] Words(Statement statement) => statement.Text.Length <= MaxLength
+        ? [.. Token.Of(statement.Text).Select(token => token.Value)]
+        : throw new PgException(
+            SqlState.NotSupported, $"A {statement.Keyword.ToUpperInvariant()} statement of over {MaxLength} characters is not supported.");
+
+    private static string NameOf(string[] words) => words switch
+    {
+        ["time", "zone"] => "timezone",
+        ["transaction", "isolation", "level"] => "transaction_isolation",
+        _ => string.Join(' ', words),
+    };
+
+    /// <summary>Checks the modes of a transaction, and returns whether they make it read-only; null if they do not say.</summary>
+    private static bool? ReadModes(string[] words) => Modes().IsMatch(string.Join(' ', words))
+        ? words.Contains("only") ? true : words.Contains("write") ? false : null
+        : throw new PgException(
+            SqlState.NotSupported,
+            $"The transaction mode '{string.Join(' ', words)}' is not supported: each query reads the latest data. Use READ COMMITTED.");
+
+    private void Set(string[] words, bool isLocal)
+    {
+        var (name, value) = words switch
+        {
+            ["time", "zone", .. var zone] => ("timezone", zone),
+            ["names", .. var encoding] => ("client_encoding", encoding),
+            ["schema", .. var schema] => ("search_path", schema),
+            [var setting, "=" or "to", .. var given] => (setting, given),
+            _ => throw new PgException(SqlState.NotSupported, $"SET {string.Join(' ', words)} is not supported. Use SET name = value."),
+        };
+        settings.Set(name, value is ["default"] ? null : string.Concat(value), isLocal);
+    }
+
+    private string EndBlock(bool commits)
+    {
+        if (!commits && !IsInBlock)
+        {
+            warn("There is no transaction block to roll back. Statements that have written stay committed.");
+        }
+        else if (!commits)
+        {
+            _marks[0].Restore();
+        }
+
+        settings.Values = (settings.Values.Lasting, settings.Values.Lasting);
+        prepared.Portals.Clear();
+        _marks.Clear();
+        return commits ? "COMMIT" : "ROLLBACK";
+    }
+
+    private void Mark(string? name)
+    {
+        if (_marks.Count > MaxSavepoints)
+        {
+            throw new PgException(SqlState.LimitExceeded, $"A transaction block can have {MaxSavepoints:N0} savepoints. Release some.");
+        }
+
+        var values = settings.Values;
+        _marks.Add((name, () => (settings.Values, _hasFailed) = (values, false)));
+    }
+
+    private int FindMark(string name) => _marks.FindLastIndex(mark => mark.Name == name) is >= 0 and var index
+        ? index
+        : throw new PgException(SqlState.UnknownSavepoint, $"The savepoint \"{name}\" does not exist.");
+
+    private void DropMarks(int from) => _marks.RemoveRange(from, _marks.Count - from);
+
+    [GeneratedRegex("^((isolation level read (un)?committed|read only|read write|(not )?deferrable)[ ,]*)*$")]
+    private static partial Regex Modes();
+}

@@ -1,0 +1,54 @@
+namespace Cluster.PgWire;
+
+/// <summary>PostgreSQL's error codes.</summary>
+internal static class SqlState
+{
+    public const string Warning = "01000";
+    public const string ProtocolViolation = "08P01";
+    public const string NotSupported = "0A000";
+    public const string OutOfRange = "22003";
+    public const string InvalidCharacter = "22021";
+    public const string InvalidText = "22P02";
+    public const string InvalidBinary = "22P03";
+    public const string InTransaction = "25001";
+    public const string ReadOnly = "25006";
+    public const string NoTransaction = "25P01";
+    public const string FailedTransaction = "25P02";
+    public const string UnknownStatement = "26000";
+    public const string NotAuthorized = "28000";
+    public const string WrongPassword = "28P01";
+    public const string UnknownPortal = "34000";
+    public const string UnknownSavepoint = "3B001";
+    public const string OutcomeUnknown = "40003";
+    public const string AccessDenied = "42501";
+    public const string SyntaxError = "42601";
+    public const string UnknownSetting = "42704";
+    public const string UnknownParameter = "42P02";
+    public const string DuplicatePortal = "42P03";
+    public const string DuplicateStatement = "42P05";
+    public const string UnclearType = "42P18";
+    public const string TooManyConnections = "53300";
+    public const string LimitExceeded = "54000";
+    public const string Canceled = "57014";
+    public const string Unavailable = "58000";
+
+    private const string DataError = "22000";
+
+    /// <summary>Silos report failures as text. The first phrase that occurs in its first line decides.</summary>
+    private static readonly (string Phrase, string State)[] Phrases =
+    [
+        ("Conversion Error", InvalidText), ("Out of Range Error", OutOfRange), ("syntax error", SyntaxError), ("Parser Error", SyntaxError),
+        ("unterminated", SyntaxError), ("already exists", "42P07"), ("Table with name", "42P01"), ("There is no table", "42P01"),
+        ("Referenced column", "42703"), ("does not have a column", "42703"), ("Function with name", "42883"),
+        ("No function matches", "42883"), ("Binder Error", "42000"), ("Catalog Error", "42000"), ("No files found", "58P01"),
+        ("Only queries", NotSupported), ("not supported", NotSupported), ("Sql:MaxResultBytes", LimitExceeded),
+        ("Sql:MemoryBytes", "53200"), ("Sql:TimeLimit", Canceled),
+    ];
+
+    /// <summary>Returns the code for the message of a failed statement.</summary>
+    public static string Of(string message)
+    {
+        var line = message.Split('\n', 2)[0];
+        return Array.Find(Phrases, known => line.Contains(known.Phrase, StringComparison.Ordinal)).State ?? DataError;
+    }
+}

@@ -1,0 +1,49 @@
+using System.Net;
+using Apache.Arrow;
+using Apache.Arrow.Ipc;
+using Cluster.PgWire;
+
+namespace Cluster.Tests.PgWire;
+
+/// <summary>Answers every query with three rows, except <c>wait</c> and <c>insert wait</c>, which run until they are canceled.</summary>
+internal sealed class FakeBackend : IPgBackend
+{
+    public string Password { get; set; } = "secret";
+
+    public string ColumnName { get; set; } = "a";
+
+    public TaskCompletionSource<CancellationToken> Waiting { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public List<BoundSql> Received { get; } = [];
+
+    public bool NeedsPassword => true;
+
+    public Task<string> AuthorizeAsync(string? password, IPAddress peer, CancellationToken cancellationToken) =>
+        Task.FromResult(password == Password ? "ada" : throw new PgException(SqlState.WrongPassword, "Wrong."));
+
+    public bool Writes(string text) => text.StartsWith("insert", StringComparison.Ordinal);
+
+    public async Task<(ReadOnlyMemory<byte> Arrow, IReadOnlyList<string> Warnings)> QueryAsync(
+        BoundSql sql, CancellationToken cancellationToken)
+    {
+        Received.Add(sql);
+        if (sql.Text is "wait" or "insert wait")
+        {
+            Waiting.SetResult(cancellationToken);
+            await Task.Delay(Timeout.Infinite, cancellationToken);
+        }
+
+        var cells = new StringArray.Builder().AppendRange(["x", "y", "z"]).Build();
+        using var batch = new RecordBatch.Builder().Append(ColumnName, true, cells).Append("b", true, cells).Build();
+        var stream = new MemoryStream();
+        using var writer = new ArrowStreamWriter(stream, new Schema(batch.Schema.FieldsList, [new("cluster:types", "[]")]));
+        await writer.WriteRecordBatchAsync(batch, cancellationToken);
+        return (stream.ToArray(), []);
+    }
+
+    public async Task<(string Command, long? Rows, IReadOnlyList<string> Warnings)> WriteAsync(
+        BoundSql sql, CancellationToken cancellationToken) => ("INSERT", 1, (await QueryAsync(sql, cancellationToken)).Warnings);
+
+    public Task<IReadOnlyList<CatalogTable>> ListTablesAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<CatalogTable>>([]);
+}
