@@ -31,7 +31,7 @@ internal sealed class Statement(string source, int start, int end)
             ? number - 1
             : throw new PgException(SqlState.UnknownParameter, $"There is no value for the parameter {parameter.Text}.");
 
-    /// <summary>Sets the types that the client declared, and infers others from <c>$1::type</c>, <c>ANY($1)</c> and <c>x * $1</c>.</summary>
+    /// <summary>Sets the types that the client declared, and infers others from a cast, <c>ANY</c> or a product.</summary>
     public void Declare(IEnumerable<int> oids)
     {
         Types.AddRange(oids.Select(PgType.OfParameter));
