@@ -26,7 +26,7 @@ internal static class QueryRun
                 {
                     return FileGrants.Run(request, () => Answer(request, folder, stored, tables)) with { Warnings = tables.Warnings };
                 }
-                catch (DuckDBException failure) when (tables.InspectsMoreAfter(failure))
+                catch (DuckDBException failure) when (tables.FetchesMoreAfter(failure) || tables.InspectsMoreAfter(failure))
                 {
                     // The next attempt answers, or names the row.
                 }
@@ -75,15 +75,15 @@ internal static class QueryRun
 
         var files = query.Tables.Where(name => CatalogTables.Find(name) is null);
         text = tables.Create(database, text, uses, ViewTables.Create(database, request.Views, files), parameters);
-        StoreFiles.Fetch(finder.PathsLeftToDuckDb(tables).SelectMany(StoreFiles.Matches));
+        StoreFiles.Fetch(finder.PathsLeftToDuckDb(tables).SelectMany(path => StoreFiles.List(path) ?? []));
         if (request.AnalyseFrom < long.MaxValue)
         {
-            CatalogTables.Create(database, query.Tables, withRows: false);
+            CatalogTables.Create(database, query.Tables, columns: null);
         }
 
         if (request.Slice.Length > 0)
         {
-            SliceTable.Create(database, FileSlice.Read(request.Slice), stored.Folder, request.SpillBytes);
+            SliceTable.Create(database, FileSlice.Read(request.Slice), uses.Columns, stored.Folder, request.SpillBytes);
         }
 
         if (request.AnalyseFrom < long.MaxValue && query.Tree is { } tree && LargeQuery.Analyse(
@@ -97,7 +97,8 @@ internal static class QueryRun
             return Failure("It cannot be analysed.");
         }
 
-        CatalogTables.Create(database, query.Tables, withRows: true);
+        CatalogTables.Create(database, query.Tables, uses.Columns);
+        StoreFiles.FetchNoted();
 
         // A statement that writes converts its input anyway.
         if (request.Output.Length == 0)

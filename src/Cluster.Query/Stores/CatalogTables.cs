@@ -9,14 +9,15 @@ internal static class CatalogTables
     public static PinnedTable? Find(string name) =>
         StoreFiles.Inputs.Tables.Find(table => table.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Creates the views for those names that are tables. Views without rows suffice for an analysis and need no file.</summary>
-    public static void Create(DuckDBConnection database, IEnumerable<string> names, bool withRows)
+    /// <summary>Creates the views for those names that are tables. Without used columns they are empty, which suits an analysis.</summary>
+    public static void Create(DuckDBConnection database, IEnumerable<string> names, UsedColumns? columns)
     {
         foreach (var table in names.Select(Find).OfType<PinnedTable>().Distinct())
         {
             var nulls = table.Columns.Select(column => $"NULL::{column.Type} AS {Database.Identifier(column.Name)}");
-            var rows = withRows && table.Files.Length > 0
-                ? SliceTable.Reading([Fetch(table, table.Files)])
+            var rows = columns is not null && table.Files.Length > 0
+                ? columns.Select(
+                    database, "read_parquet", [.. table.Files.Select(file => file.Path)], SliceTable.Reading([Reading(table, table.Files)]))
                 : $"SELECT {string.Join(", ", nulls)} WHERE false";
             Database.Run(database, $"CREATE OR REPLACE TEMP VIEW {Database.Identifier(table.Name)} AS {rows}");
         }
@@ -31,16 +32,15 @@ internal static class CatalogTables
         Groups = [new FileGroup([.. table.Files.Select(file => file.Path)], "read_parquet", "") { Table = table.Name }],
     };
 
-    /// <summary>Fetches a share of a table from <see cref="Describe"/>, and returns how it is read.</summary>
-    public static FileGroup Fetch(FileGroup share)
+    /// <summary>Returns how a share of a table from <see cref="Describe"/> is read.</summary>
+    public static FileGroup Reading(FileGroup share)
     {
         var (table, paths) = (Find(share.Table!)!, share.Files.ToHashSet());
-        return Fetch(table, Array.FindAll(table.Files, file => paths.Contains(file.Path))) with { Where = share.Where };
+        return Reading(table, Array.FindAll(table.Files, file => paths.Contains(file.Path))) with { Where = share.Where };
     }
 
-    private static FileGroup Fetch(PinnedTable table, PinnedTableFile[] files)
+    private static FileGroup Reading(PinnedTable table, PinnedTableFile[] files)
     {
-        StoreFiles.Fetch(files.Select(file => file.Path));
         var (schema, select) = (new List<string>(), new List<string>());
         foreach (var (name, type) in table.Columns)
         {

@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using Cluster.Sql.Protocol;
 
 namespace Cluster.Query;
@@ -9,11 +8,12 @@ namespace Cluster.Query;
 /// The files in stores that the current query may read. On request, the silo links them below the worker's current directory, where
 /// <c>store://main/a.csv</c> is an ordinary relative path. DuckDB therefore shows store paths in errors, plans and <c>filename</c>.
 /// </summary>
-internal static partial class StoreFiles
+internal static class StoreFiles
 {
     public const string NotComputed = "Write a store path as a string literal or pass it as a parameter: it cannot be computed.";
 
-    private static readonly HashSet<string> Fetched = new(StringComparer.Ordinal);
+    private static readonly Dictionary<string, bool> IsWhole = new(StringComparer.Ordinal);
+    private static readonly Queue<FileFetch> Later = [];
     private static Func<WorkerFrame, WorkerFrame>? _askSilo;
 
     public static QueryInputs Inputs { get; private set; } = new();
@@ -21,7 +21,8 @@ internal static partial class StoreFiles
     public static void BeginQuery(QueryInputs? inputs, Func<WorkerFrame, WorkerFrame> askSilo)
     {
         (Inputs, _askSilo) = (inputs ?? new(), askSilo);
-        Fetched.Clear();
+        IsWhole.Clear();
+        Later.Clear();
     }
 
     /// <summary>Whether a path has the form of a store path. The silo decides whether such a store exists.</summary>
@@ -34,21 +35,33 @@ internal static partial class StoreFiles
     public static string[]? List(string path) =>
         Inputs.Listings.GetValueOrDefault(path) ?? (Inputs.Files.ContainsKey(path) ? [path] : null);
 
-    /// <summary>The store's files that DuckDB opens for a path, which <see cref="SqlText.WithoutWildcards"/> may have written.</summary>
-    public static string[] Matches(string path) => List(path) ?? [EscapedWildcard().Replace(path, "$1")];
+    /// <summary>Notes columns to fetch if the query runs here. An analysis needs only footers.</summary>
+    public static void FetchLater(IEnumerable<string> files, string[] without) => Later.Enqueue(new FileFetch([.. files], without));
+
+    public static void FetchNoted()
+    {
+        while (Later.TryDequeue(out var fetch))
+        {
+            Fetch(fetch.Paths, fetch.Without);
+        }
+    }
 
     /// <summary>Makes those of the files readable that are in stores.</summary>
     /// <exception cref="QueryException">The silo cannot fetch one.</exception>
-    public static void Fetch(IEnumerable<string> files)
+    public static void Fetch(IEnumerable<string> files) => Fetch(files, []);
+
+    /// <summary>The same without some columns, see <see cref="FileFetch.Without"/>.</summary>
+    public static void Fetch(IEnumerable<string> files, string[]? without)
     {
-        var missing = files.Where(file => Inputs.Files.ContainsKey(file) && Fetched.Add(file)).ToArray();
-        if (missing.Length > 0 && _askSilo!(new WorkerFrame(WorkerFrameKind.Fetch, JsonSerializer.SerializeToUtf8Bytes(missing)))
+        var missing = files.Distinct()
+            .Where(file => Inputs.Files.ContainsKey(file) && !(IsWhole.TryGetValue(file, out var isWhole) && (isWhole || without is null)))
+            .ToArray();
+        Array.ForEach(missing, file => IsWhole[file] = without is []);
+        var request = new FileFetch(missing, without);
+        if (missing.Length > 0 && _askSilo!(new WorkerFrame(WorkerFrameKind.Fetch, JsonSerializer.SerializeToUtf8Bytes(request)))
             is { Kind: WorkerFrameKind.Failure } failure)
         {
             throw new QueryException(Encoding.UTF8.GetString(failure.Content));
         }
     }
-
-    [GeneratedRegex(@"\[([*?[])\]")]
-    private static partial Regex EscapedWildcard();
 }

@@ -17,6 +17,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     private readonly Dictionary<string, Source> _sources = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, IReadOnlyList<FileGroup>> _groups = new(StringComparer.Ordinal);
     private readonly List<string> _warnings = [];
+    private UsedColumns? _columns;
 
     /// <summary>How the tables are read that are not left to DuckDB; no groups for one that cannot be divided among silos.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> Groups => _groups;
@@ -33,6 +34,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     public string Create(
         DuckDBConnection database, string text, TableUses uses, IReadOnlyList<string> tables, IReadOnlyList<DuckDBParameter> parameters)
     {
+        _columns = uses.Columns;
         _sources.Clear();
         _groups.Clear();
         _warnings.Clear();
@@ -67,6 +69,9 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
         var withFileName = _sources.Where(source => source.Value.HasFileName).Select(source => source.Key).ToHashSet();
         return withFileName.Count > 0 && uses.HasStar ? TableUses.HideFileName(database, text, withFileName) : text;
     }
+
+    /// <inheritdoc cref="UsedColumns.WidensAfter"/>
+    public bool FetchesMoreAfter(DuckDBException failure) => _columns?.WidensAfter(failure) == true;
 
     /// <summary>
     /// Lets the tables that are single text files be read from their Parquet copies, and copies those that were read before.
@@ -122,7 +127,10 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     /// <summary>Defines a view or macro for some files. Returns false if DuckDB reads them rightly by itself.</summary>
     private bool Add(DuckDBConnection database, TableUses uses, FoundFiles files, string key, string name, string? function)
     {
-        StoreFiles.Fetch(files.Files);
+        // Only a view can leave columns out, and a view lacks DuckDB's hidden columns.
+        var isSparse = UsedColumns.AppliesTo(files.Function, files.Files) && !uses.Names("file_row_number") && !uses.Names("file_index");
+        files = isSparse ? new FoundFiles(files.Function, files.Files, AreAsNamed: false) : files;
+        StoreFiles.Fetch(files.Files, without: isSparse ? null : []);
         var depth = _inspectWhole.Contains(files.Key) ? Inspection.Whole : request.IsTree ? Inspection.Sample : Inspection.Known;
         var reading = TableReadings.Of(database, files, depth, folder, request.SpillBytes);
         if (reading is null || (reading.IsDefault && files.AreAsNamed))
@@ -133,7 +141,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
         var hasFileName = uses.Names(TableUses.FileName) && !ResultColumns.Of(database, reading.Query(false), [])
             .Any(column => column.Name.Equals(TableUses.FileName, StringComparison.OrdinalIgnoreCase));
         var source = _sources[name] = new Source(files, reading, function, hasFileName);
-        Define(database, name, source, Rows(source, uses.HasStar));
+        Define(database, name, source, uses.Columns.Select(database, files.Function, files.Files, Rows(source, uses.HasStar)));
         _warnings.AddRange(reading.WarningsFor(uses));
         if (!(reading.IsDefault && Directory.Exists(key)))
         {

@@ -12,18 +12,18 @@ internal static partial class SliceTable
 
     /// <summary>Creates the table. DuckDB cannot read some lines alone, so these are copied into a folder, within a limit.</summary>
     /// <exception cref="QueryException">The file cannot be divided there.</exception>
-    public static void Create(DuckDBConnection database, FileSlice slice, string folder, long maxBytes)
+    public static void Create(DuckDBConnection database, FileSlice slice, UsedColumns columns, string folder, long maxBytes)
     {
         if (slice.Groups is null)
         {
             throw new QueryException("The silo that divided the table has an older version, which reads files by other rules.");
         }
 
-        StoreFiles.Fetch(slice.Groups.SelectMany(group => group.Files));
         var groups = slice.From is null
-            ? slice.Groups.Select(group => group.Table is null ? group : CatalogTables.Fetch(group))
+            ? slice.Groups.Select(group => group.Table is null ? group : CatalogTables.Reading(group))
             : [Cut(database, slice, folder, maxBytes)];
-        Database.Run(database, $"CREATE TEMP VIEW \"{FileSlice.Table}\" AS {Reading(groups)}");
+        var rows = columns.Select(database, slice.Groups[0].Function, [.. slice.Groups.SelectMany(group => group.Files)], Reading(groups));
+        Database.Run(database, $"CREATE TEMP VIEW \"{FileSlice.Table}\" AS {rows}");
     }
 
     /// <summary>The query that gives the rows of some files.</summary>
@@ -32,6 +32,7 @@ internal static partial class SliceTable
     private static FileGroup Cut(DuckDBConnection database, FileSlice slice, string folder, long maxBytes)
     {
         var (group, file) = (slice.Groups[0], slice.Groups[0].Files[0]);
+        StoreFiles.Fetch([file]);
 
         // DuckDB says whether this file may be read.
         if (TableReadings.NotEmpty(database, [file]) is [])

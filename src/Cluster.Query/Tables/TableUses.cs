@@ -28,6 +28,8 @@ internal sealed partial class TableUses
     /// <summary>The nodes of all tables by name and all table functions.</summary>
     public IReadOnlyList<JsonObject> Sources { get; private set; } = [];
 
+    public UsedColumns Columns { get; private set; } = null!;
+
     public bool HasStar { get; private set; }
 
     public static TableUses Of(DuckDBConnection database, CheckedQuery query, string text) => Known.GetValue(query, _ =>
@@ -37,6 +39,7 @@ internal sealed partial class TableUses
         nodes.ForEach(uses.SeeColumns);
         nodes.ForEach(uses.SeeTable);
         uses.Sources = nodes.FindAll(node => Text(node, "type") is "BASE_TABLE" or "TABLE_FUNCTION");
+        uses.Columns = new UsedColumns(uses, nodes[0]["statements"]![0]!["node"]!);
         return uses;
     });
 

@@ -14,11 +14,19 @@ internal sealed class CachedFile(string path, Action release) : IDisposable
     public void Dispose() => Interlocked.Exchange(ref _release, null)?.Invoke();
 }
 
+/// <summary>A range of a file that only some readers need, such as a chunk of the named column.</summary>
+internal sealed record FilePiece(string Name, long Start, long End);
+
+/// <summary>Lets a copy have holes: finds a file's pieces, adjoining and in order, and tells by name which the reader needs.</summary>
+internal sealed record PartialCopy(Func<Task<FilePiece[]>> FindPieces, Predicate<string> Needs);
+
 /// <summary>Local copies of files in stores, by store, key and version. The least recently used copies make room for new ones.</summary>
 internal sealed class FileCache(string root, long capacity) : IDisposable
 {
+    private const int Downloads = 8;
+
     private readonly LockedFolder _folder = new(root);
-    private readonly SemaphoreSlim _downloads = new(8);
+    private readonly SemaphoreSlim _downloads = new(Downloads);
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Path, string Version, long Length), LinkedListNode<Entry>> _entries = [];
     private readonly LinkedList<Entry> _unused = [];
@@ -40,7 +48,11 @@ internal sealed class FileCache(string root, long capacity) : IDisposable
 
     /// <summary>Returns a copy with the file's extension. Concurrent callers share one download.</summary>
     /// <exception cref="StoreException">The file cannot be read, has changed, or does not fit.</exception>
-    public async Task<CachedFile> GetAsync(FileStore store, StoredFile file, CancellationToken cancellationToken)
+    public Task<CachedFile> GetAsync(FileStore store, StoredFile file, CancellationToken cancellationToken) =>
+        GetAsync(store, file, null, cancellationToken);
+
+    /// <summary>Returns a copy that may lack the pieces that the reader does not need. It counts with its whole length.</summary>
+    public async Task<CachedFile> GetAsync(FileStore store, StoredFile file, PartialCopy? part, CancellationToken cancellationToken)
     {
         var node = Pin(store.PathOf(file.Key), file);
         var entry = node.Value;
@@ -49,10 +61,7 @@ internal sealed class FileCache(string root, long capacity) : IDisposable
             await entry.Turn.WaitAsync(cancellationToken).ConfigureAwait(false);
             try
             {
-                if (!File.Exists(entry.Copy))
-                {
-                    await DownloadAsync(store, file, entry.Copy, cancellationToken).ConfigureAwait(false);
-                }
+                await FillAsync(store, entry, part, cancellationToken).ConfigureAwait(false);
             }
             finally
             {
@@ -119,20 +128,50 @@ internal sealed class FileCache(string root, long capacity) : IDisposable
         }
     }
 
-    private async Task DownloadAsync(FileStore store, StoredFile file, string copy, CancellationToken cancellationToken)
+    /// <summary>Downloads what a reader needs and the copy lacks. A piece counts as present only after all of it is written.</summary>
+    private async Task FillAsync(FileStore store, Entry entry, PartialCopy? part, CancellationToken cancellationToken)
     {
-        var partial = copy + ".part";
+        if (entry.Missing is null || !File.Exists(entry.Copy))
+        {
+            entry.Missing = part is not null && await part.FindPieces().ConfigureAwait(false) is [var first, ..] pieces
+                ? [new("", 0, first.Start), .. pieces, new("", pieces[^1].End, entry.File.Length)]
+                : [new("", 0, entry.File.Length)];
+        }
+
+        var ranges = new List<FilePiece>();
+        foreach (var piece in entry.Missing.Where(IsNeeded))
+        {
+            if (ranges is [.., var last] && last.End == piece.Start)
+            {
+                ranges[^1] = last with { End = piece.End };
+            }
+            else
+            {
+                ranges.Add(piece);
+            }
+        }
+
+        foreach (var batch in ranges.Chunk(Downloads))
+        {
+            await Task.WhenAll(batch.Select(range => DownloadAsync(store, entry.File, range, entry.Copy, cancellationToken)))
+                .ConfigureAwait(false);
+        }
+
+        entry.Missing.RemoveAll(IsNeeded);
+
+        bool IsNeeded(FilePiece piece) => part is null || piece.Name.Length == 0 || part.Needs(piece.Name);
+    }
+
+    private async Task DownloadAsync(FileStore store, StoredFile file, FilePiece range, string copy, CancellationToken cancellationToken)
+    {
         await _downloads.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            using (var source = await store.OpenAsync(file, 0, file.Length, cancellationToken).ConfigureAwait(false))
-            using (var target = File.Create(partial, bufferSize: 0))
-            {
-                await source.CopyToAsync(target, 1 << 20, cancellationToken).ConfigureAwait(false);
-            }
-
-            File.Move(partial, copy);
-            Interlocked.Add(ref _fetchedBytes, file.Length);
+            using var source = await store.OpenAsync(file, range.Start, range.End - range.Start, cancellationToken).ConfigureAwait(false);
+            using var target = new FileStream(copy, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
+            target.Position = range.Start;
+            await source.CopyToAsync(target, 1 << 20, cancellationToken).ConfigureAwait(false);
+            Interlocked.Add(ref _fetchedBytes, range.End - range.Start);
         }
         catch (IOException e) when (e is not StoreException)
         {
@@ -143,13 +182,14 @@ internal sealed class FileCache(string root, long capacity) : IDisposable
         finally
         {
             _downloads.Release();
-            File.Delete(partial);
         }
     }
 
     private sealed record Entry(string Path, StoredFile File, string Copy)
     {
         public SemaphoreSlim Turn { get; } = new(1);
+
+        public List<FilePiece>? Missing { get; set; }
 
         public int Pins { get; set; }
     }

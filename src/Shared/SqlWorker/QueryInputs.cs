@@ -25,6 +25,15 @@ internal sealed class QueryInputs
     public static QueryInputs? Read(byte[]? bytes) => bytes is null or [] ? null : JsonSerializer.Deserialize<QueryInputs>(bytes);
 }
 
+/// <summary>A worker's request for files of its inputs.</summary>
+/// <param name="Paths">Their store paths.</param>
+/// <param name="Without">The columns of Parquet files that will not be read; null if only the footers will.</param>
+internal sealed record FileFetch(string[] Paths, string[]? Without)
+{
+    /// <summary>Smaller files are fetched whole, since more requests would cost more than they save.</summary>
+    public const long SparseBytes = 4 << 20;
+}
+
 /// <summary>One version of a file in a store.</summary>
 internal sealed record PinnedFile(long Length, DateTimeOffset Modified, string Version);
 

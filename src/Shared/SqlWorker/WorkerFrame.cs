@@ -107,7 +107,7 @@ internal enum WorkerFrameKind : byte
     Warnings,
 
     /// <summary>
-    /// The running query needs these files of its inputs, a JSON list of store paths. The silo replies with an empty frame of this kind, or
+    /// The running query needs the files of this <see cref="FileFetch"/>. The silo replies with an empty frame of this kind, or
     /// with a <see cref="Failure"/>.
     /// </summary>
     Fetch,

@@ -52,6 +52,7 @@ internal sealed class QueryBinder
     public async Task<BoundQuery> BindAsync(SqlQuestion question, WorkerFrame names, CancellationToken cancellationToken)
     {
         var text = await BindAsync(question.Text, names, new Scope([], [], false), cancellationToken).ConfigureAwait(false);
+        _listing.CheckNames();
         var notes = await _tables.PinAsync(_inputs, _listing, cancellationToken).ConfigureAwait(false);
         var readsStores = _inputs.Files.Count + _inputs.Tables.Count > 0;
 
@@ -196,8 +197,7 @@ internal sealed class QueryBinder
                 : given;
 
             // DuckDB's own listing would turn store:// into store:/.
-            paths.AddRange(
-                name.IsLeftToDuckDb && _inputs.Listings.TryGetValue(path, out var files) ? files.Select(SqlText.WithoutWildcards) : [path]);
+            paths.AddRange(name.IsLeftToDuckDb && _inputs.Listings.TryGetValue(path, out var files) ? files : [path]);
         }
 
         return paths;

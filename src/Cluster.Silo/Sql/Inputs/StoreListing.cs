@@ -46,6 +46,28 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
             : throw new StoreException($"{given} is a folder. Give the function a glob, such as '{path.TrimEnd('/')}/**/*.csv'.");
     }
 
+    /// <summary>DuckDB takes a listed file's name for a glob again, and would read <c>a1.csv</c> in place of <c>a[1].csv</c>.</summary>
+    /// <exception cref="StoreException">A name matches another file of the query.</exception>
+    public void CheckNames()
+    {
+        var all = new Lazy<SortedSet<string>>(() => new(inputs.Files.Keys, StringComparer.Ordinal));
+        foreach (var name in inputs.Files.Keys)
+        {
+            if (name.AsSpan().IndexOfAny("*?[") is >= 0 and var at)
+            {
+                // Only a name that differs at an opening bracket can match it.
+                var start = name[..at];
+                var others = name[at] == '['
+                    ? all.Value.GetViewBetween(start, $"{start}[").Concat(all.Value.GetViewBetween($"{start}\\", start + char.MaxValue))
+                    : all.Value.GetViewBetween(start, start + char.MaxValue);
+                if (Matching(name, others.Where(other => other != name), other => other) is [var match, ..])
+                {
+                    throw new StoreException($"The name of {name} is also a glob that matches {match}. Rename one of the files.");
+                }
+            }
+        }
+    }
+
     private static async Task<IReadOnlyList<StoredFile>> FolderAsync(FileStore store, string key, CancellationToken cancellationToken)
     {
         var files = await store.ListAsync(key is "" or [.., '/'] ? key : $"{key}/", cancellationToken).ConfigureAwait(false);
@@ -65,15 +87,19 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
         var files = pattern == "**" || pattern.Contains('/', StringComparison.Ordinal)
             ? await store.ListAsync(folder, cancellationToken).ConfigureAwait(false)
             : await store.ListFolderAsync(folder, cancellationToken).ConfigureAwait(false);
-        var expression = $@"\A{GlobPart().Replace(pattern, Translate)}\z";
+        return Matching(store.PathOf(glob), files.Where(file => !file.IsFolder), file => store.PathOf(file.Key));
+    }
+
+    private static List<T> Matching<T>(string glob, IEnumerable<T> files, Func<T, string> pathOf)
+    {
+        var expression = $@"\A{GlobPart().Replace(glob, Translate)}\z";
         try
         {
-            return [.. files.Where(file => !file.IsFolder
-                && Regex.IsMatch(file.Key.AsSpan(folder.Length), expression, RegexOptions.Singleline, TimeSpan.FromSeconds(5)))];
+            return [.. files.Where(file => Regex.IsMatch(pathOf(file), expression, RegexOptions.Singleline, TimeSpan.FromSeconds(5)))];
         }
-        catch (Exception e) when (e is RegexParseException or RegexMatchTimeoutException)
+        catch (RegexMatchTimeoutException e)
         {
-            throw new StoreException($"The glob {store.PathOf(glob)} has a reversed range or too many wildcards. Simplify it.", e);
+            throw new StoreException($"The glob {glob} has too many wildcards. Simplify it.", e);
         }
     }
 
@@ -88,8 +114,12 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
         var letter => Regex.Escape(letter),
     };
 
-    private static string Members(string set) =>
-        string.Concat(set.Select((letter, i) => letter == '-' && i > 0 ? "-" : $"\\u{(int)letter:X4}"));
+    /// <summary>A reversed range, as in <c>[2026-01]</c>, matches nothing. No key contains NUL.</summary>
+    private static string Members(string set) => SetMember().Replace(set, range =>
+        range.Value[0] > range.Value[^1] ? "\0" : $"\\u{(int)range.Value[0]:X4}-\\u{(int)range.Value[^1]:X4}");
+
+    [GeneratedRegex(".(-.)?")]
+    private static partial Regex SetMember();
 
     [GeneratedRegex(@"(?<![^/])\*\*(/|\z)|\[!?[^/][^\]/]*\]|.", RegexOptions.Singleline)]
     private static partial Regex GlobPart();

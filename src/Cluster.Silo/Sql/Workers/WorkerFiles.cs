@@ -14,7 +14,7 @@ internal sealed class WorkerFiles(FileStores stores, FileCache cache) : IDisposa
 {
     private const int AtOnce = 8;
 
-    private readonly ConcurrentQueue<CachedFile> _pinned = [];
+    private readonly ConcurrentDictionary<string, CachedFile> _pinned = [];
 
     /// <summary>The folder; empty until <see cref="Prepare"/> is called.</summary>
     public string Folder { get; private set; } = "";
@@ -35,7 +35,7 @@ internal sealed class WorkerFiles(FileStores stores, FileCache cache) : IDisposa
     /// <summary>Fetches the files of a <see cref="WorkerFrameKind.Fetch"/> frame, and returns the reply to it.</summary>
     public async Task<WorkerFrame> FetchAsync(WorkerFrame wanted, QueryInputs inputs, CancellationToken cancellationToken)
     {
-        var paths = JsonSerializer.Deserialize<string[]>(wanted.Content)!;
+        var (paths, without) = JsonSerializer.Deserialize<FileFetch>(wanted.Content)!;
         if (OperatingSystem.IsWindows())
         {
             return QueryWorkers.Failure("A silo on Windows cannot query stores or tables. Run the silos in WSL or in Linux containers.");
@@ -50,7 +50,8 @@ internal sealed class WorkerFiles(FileStores stores, FileCache cache) : IDisposa
         try
         {
             var options = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken };
-            await Parallel.ForEachAsync(paths, options, (path, stop) => LinkAsync(path, inputs.Files[path], stop)).ConfigureAwait(false);
+            await Parallel.ForEachAsync(paths, options, (path, stop) => LinkAsync(path, inputs.Files[path], without, stop))
+                .ConfigureAwait(false);
             return new WorkerFrame(WorkerFrameKind.Fetch, []);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -67,11 +68,12 @@ internal sealed class WorkerFiles(FileStores stores, FileCache cache) : IDisposa
             return;
         }
 
-        while (_pinned.TryDequeue(out var file))
+        foreach (var file in _pinned.Values)
         {
             file.Dispose();
         }
 
+        _pinned.Clear();
         Delete(Path.Combine(Folder, "store:"));
     }
 
@@ -98,13 +100,22 @@ internal sealed class WorkerFiles(FileStores stores, FileCache cache) : IDisposa
     private static string Unusable(Exception e) =>
         $"The silo cannot link the query's files into its cache: {e.Message} Check the disk of Cluster:Files:CacheFolder.";
 
-    private async ValueTask LinkAsync(string path, PinnedFile file, CancellationToken cancellationToken)
+    private async ValueTask LinkAsync(string path, PinnedFile file, string[]? without, CancellationToken cancellationToken)
     {
         // Resolving also refuses a key that would lead out of the folder.
         var (store, key) = stores.Resolve(path);
-        var copy = await cache.GetAsync(store, new StoredFile(key, file.Length, file.Modified, file.Version), cancellationToken)
-            .ConfigureAwait(false);
-        _pinned.Enqueue(copy);
+        var stored = new StoredFile(key, file.Length, file.Modified, file.Version);
+        var part = without is [] || file.Length < FileFetch.SparseBytes
+            ? null
+            : new PartialCopy(() => ParquetPieces.FindAsync(store, stored, cancellationToken), name => without?.Contains(name) == false);
+        var copy = await cache.GetAsync(store, stored, part, cancellationToken).ConfigureAwait(false);
+        if (!_pinned.TryAdd(path, copy))
+        {
+            // The query has linked the file before, with fewer columns.
+            copy.Dispose();
+            return;
+        }
+
         var link = Path.Join(Folder, path);
         Directory.CreateDirectory(Path.GetDirectoryName(link)!);
         if (AtomicFile.Link(copy.Path, link) != 0)

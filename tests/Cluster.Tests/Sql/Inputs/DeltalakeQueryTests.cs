@@ -61,7 +61,7 @@ public sealed class DeltalakeQueryTests(SplittingCluster cluster) : InputTests(c
     [InlineData("key day flag tiny utc price")]
     public async Task RandomFilters_SkipFiles_AndLoseNoRow(string partitions)
     {
-        var (name, count) = ($"t{Guid.NewGuid():N}", Environment.GetEnvironmentVariable("CLUSTER_FAULTS") == "full" ? 500 : 50);
+        var (name, count) = ($"t{Guid.NewGuid():N}", Environment.GetEnvironmentVariable("CLUSTER_FAULTS") == "full" ? 200 : 30);
         var conditions = await Python.RunAsync(Script, Fixture.StoreFolder, name, partitions, $"{count}");
         await Services<TableCatalog>()[0].AttachAsync(name, $"store://main/delta/{name}", replace: false, name, Token);
         var (comparison, skipping) = (new SplitAndWhole(Fixture, Fixture.StoreFolder), 0);

@@ -29,7 +29,7 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
     [InlineData("read_csv( /* ü */ ['@/y=1/*', $$@/a.csv$$], all_varchar = true)")]
     public async Task Path_InAStore_MeansTheSameFilesAsALocalOne(string from)
     {
-        foreach (var file in new[] { "a.csv", "b.csv", ".hidden.csv", "it's [ü].csv", "y=1/c.csv", "_temporary/d.csv" })
+        foreach (var file in new[] { "a.csv", "b.csv", ".hidden.csv", "it's [ü 26-01].csv", "y=1/c.csv", "_temporary/d.csv" })
         {
             Write(file, $"n,name\n{file.Length},x\n");
         }
@@ -130,12 +130,14 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
     [InlineData("FROM read_csv('@/' || 'a.csv')", "cannot be computed")]
     [InlineData("FROM '@/a.csv', read_csv('@/' || '*.csv')", "read_csv with a computed path")]
     [InlineData("FROM query('FROM ''@/a.csv''')", "cannot call query")]
+    [InlineData("FROM '@/*.csv'", "is also a glob that matches @/a.csv")]
     [InlineData("FROM glob('@/*')", "cluster files ls")]
     [InlineData("FROM '@/a.csv' AT (VERSION => 1)", "only tables have versions")]
     public async Task Query_ThatCannotBeAnswered_SaysWhy(string text, string expected)
     {
         Write("a.csv", "n\n1\n");
         Write("bad.jsonl", "{\"n\":1}\n\n{\"n\":x}\n{\"n\":1}\n");
+        Write("[ab].csv", "n\n2\n");
         Write("t/_delta_log/0.json", "{}");
 
         await FailsAsync(text.Replace("@", Root, StringComparison.Ordinal), expected.Replace("@", Root, StringComparison.Ordinal));

@@ -51,8 +51,10 @@ internal sealed class SplitAndWhole(SplittingCluster cluster, string? folder = n
         Assert.Equal(Rows(expected, isOrdered), Rows(answer, isOrdered));
         return answer.Plan!;
 
-        string Comparable(string message) =>
-            query.Text == text ? message : message.Replace(Prefix, "", StringComparison.Ordinal).Split("\n\nLINE ")[0];
+        // DuckDB's suggestions and marks depend on the text.
+        string Comparable(string message) => query.Text == text
+            ? message
+            : message.Replace(Prefix, "", StringComparison.Ordinal).Split("\n\nLINE ")[0].Split("\nDid you mean")[0];
     }
 
     private async Task<SqlTable> AskAsync(SqlQuery query) =>
