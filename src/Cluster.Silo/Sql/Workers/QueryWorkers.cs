@@ -82,8 +82,14 @@ internal sealed class QueryWorkers(
         {
             worker = Take() ?? QueryWorker.Start(_options.Worker, stores is null || cache is null ? null : new WorkerFiles(stores, cache));
             var result = await work(worker, Request(question), either.Token).ConfigureAwait(false);
-            Return(worker);
-            worker = null;
+
+            // A cancellation just after the answer has killed the process, which may still look alive to the next query.
+            if (!either.IsCancellationRequested)
+            {
+                Return(worker);
+                worker = null;
+            }
+
             return result;
         }
         catch (OperationCanceledException)
