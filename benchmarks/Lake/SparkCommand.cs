@@ -10,13 +10,15 @@ namespace Cluster.Benchmarks.Lake;
 /// <summary>Three everyday jobs on clusters of several sizes, beside Spark in local mode. Each job gets new processes.</summary>
 internal static partial class SparkCommand
 {
+    private static readonly string[] Jobs = ["words", "tpch", "table"];
+
     public static Command Create()
     {
         var megabytes = new Option<int>("--mb") { Description = "Size of the text and of the CSV file.", DefaultValueFactory = _ => 200 };
         var scale = new Option<double>("--scale") { Description = "TPC-H's scale factor.", DefaultValueFactory = _ => 1 };
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
         var alone = new Option<bool>("--alone") { Description = "Measure Cluster without Spark." };
-        var only = new Option<string>("--only") { Description = "One of the jobs." }.AcceptOnlyFromAmong("words", "tpch", "table");
+        var only = new Option<string>("--only") { Description = "One of the jobs." }.AcceptOnlyFromAmong(Jobs);
         var silos = new Option<int[]>("--silos")
         {
             Description = "The sizes of the clusters.",
@@ -29,7 +31,7 @@ internal static partial class SparkCommand
         };
         command.SetAction(async (arguments, cancellationToken) =>
         {
-            foreach (var name in arguments.GetValue(only) is { } one ? [one] : new[] { "words", "tpch", "table" })
+            foreach (var name in arguments.GetValue(only) is { } one ? [one] : Jobs)
             {
                 using var folder = new TemporaryFolder();
                 var job = name switch
@@ -62,6 +64,7 @@ internal static partial class SparkCommand
                 {
                     ["Cluster__Sql__SplitBytes"] = $"{64 << 20}",
                     ["Cluster__Sql__CopyBytes"] = "0",
+                    ["Cluster__Sql__KeepWorker"] = "true",
                     ["Cluster__Data__Workers"] = cores,
                 };
                 clusters.Add(await SiloProcesses.StartAsync(NodeAssembly.Path, size, cancellationToken, settings));
