@@ -5,6 +5,7 @@ using Npgsql;
 namespace Cluster.Browser;
 
 /// <summary>Real PostgreSQL clients, over TLS and with a user's token. The checks in other languages are beside this file.</summary>
+[Collection(PostgresCollection.Name)]
 public sealed class PostgresClientTests(PostgresCluster postgres) : IClassFixture<PostgresCluster>
 {
     private const string JdbcDriver = "/usr/share/java/postgresql.jar";

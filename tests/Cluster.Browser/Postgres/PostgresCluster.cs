@@ -2,6 +2,13 @@ using Npgsql;
 
 namespace Cluster.Browser;
 
+/// <summary>Runs after the other tests. With two clusters starting on two cores, the CLI cannot connect within its time limit.</summary>
+[CollectionDefinition(Name, DisableParallelization = true)]
+public sealed class PostgresCollection
+{
+    public const string Name = "PostgreSQL clients";
+}
+
 /// <summary>A local cluster with <c>--sql-port</c> and a few tables, and a second dashboard on it with users and TLS.</summary>
 public sealed class PostgresCluster : IAsyncLifetime
 {
