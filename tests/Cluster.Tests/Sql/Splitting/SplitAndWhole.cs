@@ -54,7 +54,7 @@ internal sealed class SplitAndWhole(SplittingCluster cluster, string? folder = n
         // DuckDB's suggestions and marks depend on the text.
         string Comparable(string message) => query.Text == text
             ? message
-            : message.Replace(Prefix, "", StringComparison.Ordinal).Split("\n\nLINE ")[0].Split("\nDid you mean")[0];
+            : message.Replace(Prefix, "", StringComparison.Ordinal).Split("\n\nLINE ")[0].Split("\nDid you mean")[0].TrimEnd();
     }
 
     private async Task<SqlTable> AskAsync(SqlQuery query) =>
