@@ -15,7 +15,7 @@ concurrency:
 jobs:
   test-and-pack:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     container:
       # .ci/run installs Debian's packages, and Ubuntu does not have all of them.
       image: debian:12
