@@ -41,7 +41,8 @@ internal sealed class Database : IDisposable
             SET threads = {request.Threads};
             SET temp_directory = {Quoted(folder)};
             SET max_temp_directory_size = '{request.SpillBytes}B';
-            SET GLOBAL partitioned_write_max_open_files = 1000;
+            SET GLOBAL partitioned_write_max_open_files = {TableFileWriter.MostOpen};
+            SET GLOBAL partitioned_write_flush_threshold = 131072;
             SET enable_external_file_cache = false;
             SET autoinstall_known_extensions = false;
             SET autoload_known_extensions = false;

@@ -4,12 +4,15 @@ namespace Cluster.Query;
 
 /// <summary>Stops a command that writes too much to a folder.</summary>
 /// <param name="folder">The folder, with its subfolders.</param>
-/// <param name="maxBytes">How much its files may take.</param>
+/// <param name="maxSize">How much its files may take.</param>
 /// <param name="period">How often they are measured.</param>
 /// <param name="refusal">The error for the user.</param>
-internal sealed class FolderLimit(string folder, long maxBytes, TimeSpan period, string refusal)
+internal sealed class FolderLimit(string folder, long maxSize, TimeSpan period, string refusal)
 {
     private volatile bool _isCancelled;
+
+    /// <summary>How much a file counts. The default is its bytes.</summary>
+    public Func<FileInfo, long> SizeOf { get; init; } = file => file.Length;
 
     /// <exception cref="QueryException">The files exceed the limit.</exception>
     public T Run<T>(DuckDBCommand command, Func<T> write)
@@ -42,5 +45,5 @@ internal sealed class FolderLimit(string folder, long maxBytes, TimeSpan period,
 
     /// <summary>DuckDB removes its own files at any moment, so only those count that still exist.</summary>
     private bool IsExceeded() => new DirectoryInfo(folder) is { Exists: true } files
-        && files.EnumerateFiles("*", SearchOption.AllDirectories).Where(file => file.Exists).Sum(file => file.Length) > maxBytes;
+        && files.EnumerateFiles("*", SearchOption.AllDirectories).Where(file => file.Exists).Sum(SizeOf) > maxSize;
 }

@@ -1,25 +1,18 @@
-using System.Text.RegularExpressions;
 using Cluster.Sql.Protocol;
 
 namespace Cluster.Query;
 
 /// <summary>A column of a table, with the column of the query that fills it. Without one, it is NULL.</summary>
-internal sealed partial record ColumnAssignment(TargetColumn Target, ResultColumn? Source)
+internal sealed record ColumnAssignment(TargetColumn Target, ResultColumn? Source)
 {
     /// <summary>The item of a select list that gives the table's column.</summary>
-    public string Sql
+    public string Sql(ChangedValues? changes)
     {
-        get
-        {
-            var value = $"CAST({(Source is null ? "NULL" : Database.Identifier(Source.Name))} AS {Target.Type})";
-            var refusal = Database.Quoted($"The column {Target.Name} is NOT NULL, but a row has no value for it.");
-            return $"{(Target.IsNullable ? value : $"coalesce({value}, error({refusal}))")} AS {Database.Identifier(Target.Name)}";
-        }
+        var value = Source is null ? "NULL" : Database.Identifier(Source.Name);
+        value = Source is null || changes is null ? $"CAST({value} AS {Target.Type})" : changes.Convert(value, Source.Type, Target);
+        var refusal = Database.Quoted($"The column {Target.Name} is NOT NULL, but a row has no value for it.");
+        return $"{(Target.IsNullable ? value : $"coalesce({value}, error({refusal}))")} AS {Database.Identifier(Target.Name)}";
     }
-
-    private bool MayLoseDigits => Source is not null
-        && ((Fraction().IsMatch(Source.Type) && Target.Type is "TINYINT" or "SMALLINT" or "INTEGER" or "BIGINT")
-            || (Source.Type.StartsWith("TIMESTAMP", StringComparison.Ordinal) && Target.Type == "DATE"));
 
     public static List<ColumnAssignment> ForNewTable(IReadOnlyList<ResultColumn> given, QueryOutput output, List<string> warnings)
     {
@@ -30,7 +23,7 @@ internal sealed partial record ColumnAssignment(TargetColumn Target, ResultColum
             : throw WrongCount(names, $"{given.Count}");
     }
 
-    public static List<ColumnAssignment> ForInsert(IReadOnlyList<ResultColumn> given, QueryOutput output, List<string> warnings)
+    public static List<ColumnAssignment> ForInsert(IReadOnlyList<ResultColumn> given, QueryOutput output)
     {
         if (output.Matching == ColumnMatching.KnownNames)
         {
@@ -47,8 +40,6 @@ internal sealed partial record ColumnAssignment(TargetColumn Target, ResultColum
 
         var sources = targets.Zip(given).ToDictionary();
         var columns = output.Into.Select(column => new ColumnAssignment(column, sources.GetValueOrDefault(column))).ToList();
-        warnings.AddRange(columns.Where(column => column.MayLoseDigits).Select(column =>
-            $"The column {column.Target.Name} is {column.Target.Type}, so the {column.Source!.Type} values for it were rounded or cut."));
         if (output.Names.Count == 0 && targets.Zip(given).Any(pair => !IsNamed(pair.First, pair.Second.Name))
             && targets.TrueForAll(target => given.Any(column => IsNamed(target, column.Name))))
         {
@@ -76,7 +67,4 @@ internal sealed partial record ColumnAssignment(TargetColumn Target, ResultColum
             + "Give one value for each column, or list the columns after the table's name.");
 
     private static bool IsNamed(TargetColumn column, string name) => column.Name.Equals(name, StringComparison.OrdinalIgnoreCase);
-
-    [GeneratedRegex(@"^(FLOAT|DOUBLE|DECIMAL\(\d+,[1-9]\d*\))$")]
-    private static partial Regex Fraction();
 }

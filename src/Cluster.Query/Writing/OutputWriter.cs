@@ -5,7 +5,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Runs a query once, and writes its rows as a <see cref="QueryOutput"/> asks.</summary>
+/// <summary>Runs a query, and writes its rows as a <see cref="QueryOutput"/> asks.</summary>
 /// <param name="database">The query's.</param>
 /// <param name="command">Has the parameters of the query.</param>
 /// <param name="output">What to write.</param>
@@ -14,8 +14,10 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
 {
     private const string SingleFile = "rows";
     private const string ValuesTable = "\"cluster values\"";
+    private const string TextsTable = "\"cluster texts\"";
 
     private readonly List<string> _warnings = [];
+    private readonly ChangedValues _changes = new(database);
 
     /// <summary>Writes the files and moves them to the silo's folder. Returns <see cref="WrittenRows"/> as JSON.</summary>
     public static byte[] Write(DuckDBConnection database, DuckDBCommand command, string text, WorkerRequest request, StoredRows stored)
@@ -35,8 +37,6 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
 
     /// <summary>The query keeps lines of its own, so that it may end with a comment and errors quote only its text.</summary>
     private static string From(string query) => $"FROM (\n{query}\n)";
-
-    private static string Names(IEnumerable<string> names) => string.Join(", ", names.Select(Database.Identifier));
 
     private IReadOnlyList<ResultColumn> ColumnsOf(string rows) =>
         ResultColumns.Of(database, rows, command.Parameters.Cast<DuckDBParameter>());
@@ -69,7 +69,7 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
         var isNew = output.Into.Count == 0;
         var columns = isNew
             ? ColumnAssignment.ForNewTable(ColumnsOf(rows), output, _warnings)
-            : ColumnAssignment.ForInsert(ColumnsOf(rows), output, _warnings);
+            : ColumnAssignment.ForInsert(ColumnsOf(rows), output);
         var targets = columns.ConvertAll(column => column.Target);
         var partitions = ColumnAssignment.Find(targets, output.PartitionBy);
         if (partitions.Count == targets.Count)
@@ -77,46 +77,45 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
             throw new QueryException("A table cannot be partitioned by all of its columns. Leave at least one out of PARTITIONED BY.");
         }
 
-        // Random file names, because different partition values can share a folder, such as 'a' and 'A' on Windows.
-        var layout = partitions.Count > 0 ? $"PARTITION_BY ({Names(partitions.Select(column => column.Name))})" : "FILE_SIZE_BYTES '128MB'";
-        command.CommandText = $"COPY (SELECT {string.Join(", ", columns.Select(column => column.Sql))} {rows}) "
-            + $"TO {Database.Quoted(folder)} "
-            + $"(FORMAT parquet, {layout}, FILENAME_PATTERN '{{uuid}}', WRITE_BLOOM_FILTER false, RETURN_STATS)";
-        try
-        {
-            return new WrittenRows(
-                WrittenStatistics.Read(database, command, targets, folder),
-                isNew ? targets.ConvertAll(column => StoredTypes.Describe(column.Name, new SqlType(column.Type))) : [],
-                [.. _warnings.Distinct()]);
-        }
-        catch (DuckDBException e) when (partitions.Count > 0 && e.Message.StartsWith("Out of Memory Error", StringComparison.Ordinal))
-        {
-            throw new QueryException(
-                "The statement needs more memory than it may use. Each partition that it writes has a buffer, so partition by columns "
-                + "with fewer values, write fewer partitions per statement, or raise Cluster:Sql:MemoryBytes of the silos.");
-        }
-        catch (DuckDBException e) when (partitions.Count > 0 && e.Message.Contains("File name too long", StringComparison.Ordinal))
-        {
-            throw new QueryException("A partition value is too long for a folder name. Shorten it, or partition by another column.");
-        }
+        var values = string.Join(", ", columns.Select(column => column.Sql(isNew ? null : _changes)));
+        return new WrittenRows(
+            new TableFileWriter(database, command, targets, partitions, folder).Write($"SELECT {values} {rows}"),
+            isNew ? targets.ConvertAll(column => StoredTypes.Describe(column.Name, new SqlType(column.Type))) : [],
+            [.. _warnings.Union(_changes.Warnings())]);
     }
 
     /// <summary>As a query, VALUES ('007'), (1) would make both values integers before they reach a string column.</summary>
     private string InsertValues(string values)
     {
-        var columns = ColumnAssignment.Listed(output).Select(column => $"{Database.Identifier(column.Name)} {column.Type}");
-        Database.Run(database, $"CREATE TEMP TABLE {ValuesTable} ({string.Join(", ", columns)})");
-        command.CommandText = $"INSERT INTO {ValuesTable}\n{values}";
+        var columns = ColumnAssignment.Listed(output);
+        Insert(ValuesTable, columns, values);
+
+        // The values as strings show what the conversion has cut.
+        var converted = columns.FindAll(column => column.Type is not ("VARCHAR" or "BLOB"));
+        if (converted.Count > 0)
+        {
+            var texts = columns.ConvertAll(column => converted.Contains(column) ? column with { Type = "VARCHAR" } : column);
+            Insert(TextsTable, texts, values);
+            var counts = converted.Select(column => $"max({_changes.Count(Database.Identifier(column.Name), "VARCHAR", column)})");
+            Database.Run(database, $"SELECT {string.Join(", ", counts)} FROM {TextsTable}");
+        }
+
+        command.Parameters.Clear();
+        return $"FROM {ValuesTable}";
+    }
+
+    private void Insert(string table, List<TargetColumn> columns, string values)
+    {
+        var definitions = columns.Select(column => $"{Database.Identifier(column.Name)} {column.Type}");
+        Database.Run(database, $"CREATE TEMP TABLE {table} ({string.Join(", ", definitions)})");
+        command.CommandText = $"INSERT INTO {table}\n{values}";
         try
         {
             command.ExecuteNonQuery();
         }
         catch (DuckDBException e) when (e.Message.Contains("values were supplied", StringComparison.Ordinal))
         {
-            throw ColumnAssignment.WrongCount(ColumnAssignment.Listed(output).Select(column => column.Name), "another number of");
+            throw ColumnAssignment.WrongCount(columns.Select(column => column.Name), "another number of");
         }
-
-        command.Parameters.Clear();
-        return $"FROM {ValuesTable}";
     }
 }

@@ -1,3 +1,5 @@
+using System.Buffers;
+
 namespace Cluster.Silo.Stores;
 
 /// <summary>
@@ -8,8 +10,12 @@ internal sealed class StoreUpload(FileStore store, string key, CancellationToken
 {
     private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>The shared pool would keep a part for every thread.</summary>
+    private static readonly ArrayPool<byte> Parts = ArrayPool<byte>.Create(FileStore.PartBytes, maxArraysPerBucket: 4);
+
     private readonly List<string> _tags = [];
-    private readonly MemoryStream _part = new();
+    private byte[] _part = [];
+    private int _partLength;
     private long _length;
     private bool _isPrepared;
     private bool _isBroken;
@@ -33,7 +39,7 @@ internal sealed class StoreUpload(FileStore store, string key, CancellationToken
         set => throw new NotSupportedException();
     }
 
-    private ReadOnlyMemory<byte> Part => _part.GetBuffer().AsMemory(0, (int)_part.Length);
+    private ReadOnlyMemory<byte> Part => _part.AsMemory(0, _partLength);
 
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
@@ -62,7 +68,7 @@ internal sealed class StoreUpload(FileStore store, string key, CancellationToken
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         ThrowIfBroken();
         _isPrepared = true;
-        if (Id is not null && _part.Length > 0)
+        if (Id is not null && _partLength > 0)
         {
             await SendPartAsync().ConfigureAwait(false);
         }
@@ -105,15 +111,23 @@ internal sealed class StoreUpload(FileStore store, string key, CancellationToken
     protected override void Dispose(bool disposing)
     {
         AbortAsync().GetAwaiter().GetResult();
-        _part.Dispose();
+
+        // After a failure, a request may still be reading the array.
+        if (_committed is not null)
+        {
+            Parts.Return(Interlocked.Exchange(ref _part, []));
+        }
+
         base.Dispose(disposing);
     }
 
     private int Take(ReadOnlySpan<byte> bytes)
     {
         ObjectDisposedException.ThrowIf(!CanWrite, this);
-        var count = Math.Min(bytes.Length, FileStore.PartBytes - (int)_part.Length);
-        _part.Write(bytes[..count]);
+        var count = Math.Min(bytes.Length, FileStore.PartBytes - _partLength);
+        _part = _part.Length > 0 ? _part : Parts.Rent(FileStore.PartBytes);
+        bytes[..count].CopyTo(_part.AsSpan(_partLength));
+        _partLength += count;
         _length += count;
         return count;
     }
@@ -127,7 +141,7 @@ internal sealed class StoreUpload(FileStore store, string key, CancellationToken
         // Canceling this request could lose the ID of an upload that the store has opened.
         Id ??= await store.BeginAsync(key, CancellationToken.None).ConfigureAwait(false);
         _tags.Add(await store.PutPartAsync(key, Id, _tags.Count + 1, Part, lifetime).ConfigureAwait(false));
-        _part.SetLength(0);
+        _partLength = 0;
         _isBroken = false;
     }
 

@@ -48,8 +48,10 @@ internal sealed class CatalogStorage(IServiceProvider services)
     public async Task<CatalogRecord> ReadAsync(CancellationToken cancellationToken) => Parse(await ReadRowAsync(cancellationToken));
 
     /// <summary>Sets or removes the entry of a name, once for each operation ID.</summary>
+    /// <remarks><paramref name="checkAccess"/> gets the entry that changes, which may be newer than the one the caller saw.</remarks>
     public async Task<CatalogOperation> ChangeAsync(
-        string name, string operationId, Func<CatalogEntry?, CatalogEntry?> change, CancellationToken cancellationToken)
+        string name, string operationId, Action<CatalogEntry>? checkAccess, Func<CatalogEntry?, CatalogEntry?> change,
+        CancellationToken cancellationToken)
     {
         var storage = Storage ?? throw new TableException("Tables need a grain storage named Default. Configure one on every silo.");
         while (true)
@@ -62,6 +64,11 @@ internal sealed class CatalogStorage(IServiceProvider services)
             }
 
             var before = catalog.Find(name);
+            if (before is not null)
+            {
+                checkAccess?.Invoke(before);
+            }
+
             var after = change(before);
             var changed = Replace(catalog, before, after, operationId);
             row.State = new StoredDocument { Json = JsonSerializer.Serialize(changed) };

@@ -38,20 +38,23 @@ internal sealed class TableCatalog(CatalogStorage storage, DeltaTables tables)
     }
 
     public Task CreateViewAsync(CatalogEntry view, bool replace, string operationId, CancellationToken cancellationToken) =>
-        CreateAsync(view, replace, operationId, cancellationToken);
+        CreateAsync(view, replace, operationId, checkAccess: null, cancellationToken);
 
-    /// <summary>Names a table that exists in a store.</summary>
-    public async Task AttachAsync(string name, string location, bool replace, string operationId, CancellationToken cancellationToken)
+    /// <summary>Names a table that exists in a store. <paramref name="checkAccess"/> gets the entry that it replaces.</summary>
+    public async Task AttachAsync(
+        string name, string location, bool replace, string operationId, CancellationToken cancellationToken,
+        Action<CatalogEntry>? checkAccess = null)
     {
         var table = await tables.ReadAsync(location, null, cancellationToken);
-        await CreateAsync(new(name, table.Location, null, IsManaged: false), replace, operationId, cancellationToken);
+        await CreateAsync(new(name, table.Location, null, IsManaged: false), replace, operationId, checkAccess, cancellationToken);
     }
 
     /// <summary>Removes a name, and deletes the files of a managed table. Returns false if the name did not exist.</summary>
-    public async Task<bool> DropAsync(string name, bool isView, string operationId, CancellationToken cancellationToken)
+    public async Task<bool> DropAsync(
+        string name, bool isView, string operationId, CancellationToken cancellationToken, Action<CatalogEntry>? checkAccess = null)
     {
         var dropped = await storage.ChangeAsync(
-            name, operationId,
+            name, operationId, checkAccess,
             entry => entry is null || isView == (entry.Location is null)
                 ? null
                 : throw new TableException($"{entry.Name} is a {KindOf(entry)}. Use DROP {KindOf(entry).ToUpperInvariant()}."),
@@ -71,11 +74,12 @@ internal sealed class TableCatalog(CatalogStorage storage, DeltaTables tables)
     private static string KindOf(CatalogEntry entry) => entry.Location is null ? "view" : "table";
 
     /// <summary>Never replaces a managed table, whose files would be left without a name.</summary>
-    private async Task CreateAsync(CatalogEntry entry, bool replace, string operationId, CancellationToken cancellationToken)
+    private async Task CreateAsync(
+        CatalogEntry entry, bool replace, string operationId, Action<CatalogEntry>? checkAccess, CancellationToken cancellationToken)
     {
         CheckName(entry.Name);
         await storage.ChangeAsync(
-            entry.Name, operationId,
+            entry.Name, operationId, checkAccess,
             before => before is null || (replace && !before.IsManaged && KindOf(before) == KindOf(entry)) ? entry : throw Exists(before),
             cancellationToken);
     }

@@ -36,6 +36,9 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
 
         var removedBy = (now - (retention ?? longest)).ToUnixTimeMilliseconds();
         var writtenBy = now - AtLeastStandard(longest) - Retention.ShortLife;
+
+        // A file system can list a folder under another spelling than the log's: on Windows and macOS, p=a and p=A are one folder.
+        var knownNames = state.Files.Keys.Concat(state.Tombstones.Keys).Select(path => Path.GetFileName(path)).ToHashSet();
         var unused = folder.DataFiles.Where(IsExpired).ToList();
         await folder.DeleteAsync(unused, cancellationToken);
         foreach (var file in log.ExpiredAmong(folder.LogFiles, now - AtLeastStandard(Retention.OfLog(state))))
@@ -48,7 +51,7 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
 
         bool IsExpired(StoredFile file) => state.Tombstones.GetValueOrDefault(folder.PathOf(file))?.DeletionTimestamp is { } removed
             ? removed <= removedBy
-            : !state.Files.ContainsKey(folder.PathOf(file)) && file.Modified < writtenBy;
+            : !knownNames.Contains(Path.GetFileName(file.Key)) && file.Modified < writtenBy;
 
         static TimeSpan AtLeastStandard(TimeSpan span) => span > Retention.Standard ? span : Retention.Standard;
     }

@@ -38,6 +38,11 @@ internal sealed record TableSchema(IReadOnlyList<TableColumn> Columns, IReadOnly
         }
 
         ThrowIfUnknownType();
+        if (Columns.FirstOrDefault(column => column.IsNested && !column.IsNullable) is { } nested)
+        {
+            throw new TableException($"The column '{nested.Name}' is a list, a map or a struct, which cannot be NOT NULL. Remove that.");
+        }
+
         foreach (var name in PartitionColumns)
         {
             var column = Find(name) ?? throw new TableException(

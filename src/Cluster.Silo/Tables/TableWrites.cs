@@ -161,7 +161,7 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
         if (write.ReadVersion < 0)
         {
             await storage.ChangeAsync(
-                write.Name, write.OperationId,
+                write.Name, write.OperationId, checkAccess: null,
                 entry => entry is null ? new(write.Name, write.Location, null, write.IsManaged)
                     : entry.Location == write.Location ? entry
                     : throw new TableException(

@@ -44,6 +44,17 @@ public sealed class TableMaintenanceTests(TableSilos silos) : TableTest
     }
 
     [Fact]
+    public async Task Vacuum_OfAFolderListedUnderAnotherSpelling_KeepsItsFiles()
+    {
+        await silos.WriteAsync(Name, WriteMode.Create, [new Visit(1, "north")], "Shop");
+
+        // This is what Windows and macOS list if a row with North came first.
+        Directory.Move($"{silos.UrlOf(Name)}/Shop=north", $"{silos.UrlOf(Name)}/Shop=North");
+
+        Assert.Equal(0, (await After<TableMaintenance>(days: 8).VacuumAsync(Name, null, Token)).Files);
+    }
+
+    [Fact]
     public async Task Compact_BesideOtherWriters_KeepsTheirChanges()
     {
         await silos.WriteAsync(Name, WriteMode.Create, [1]);

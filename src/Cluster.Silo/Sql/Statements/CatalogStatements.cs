@@ -1,13 +1,17 @@
+using System.Text.Json;
 using Cluster.Formats;
 using Cluster.Silo.Security;
+using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Tables;
 using Cluster.Sql;
+using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Statements;
 
 /// <summary>Runs the statements that add and remove names without writing rows.</summary>
-internal sealed class CatalogStatements(TableCatalog catalog, QueryRunner queries, FileStores stores, WriteRules rules, TimeProvider time)
+internal sealed class CatalogStatements(
+    TableCatalog catalog, QueryRunner queries, QueryWorkers workers, FileStores stores, WriteRules rules, TimeProvider time)
 {
     private const int Looks = 40;
 
@@ -51,8 +55,8 @@ internal sealed class CatalogStatements(TableCatalog catalog, QueryRunner querie
         }
 
         await attempt.WaitForPermitAsync(isIdempotent: true, stop).ConfigureAwait(false);
-        await catalog.AttachAsync(table.Name, table.Location, table.IfExists == IfExists.Replace, attempt.OperationId, stop)
-            .ConfigureAwait(false);
+        var replaces = table.IfExists == IfExists.Replace;
+        await catalog.AttachAsync(table.Name, table.Location, replaces, attempt.OperationId, stop, Recheck(attempt)).ConfigureAwait(false);
         return new SqlStatementResult { Message = $"Created the table {table.Name} for the files in {table.Location}." };
     }
 
@@ -67,6 +71,7 @@ internal sealed class CatalogStatements(TableCatalog catalog, QueryRunner querie
             throw new SqlFailedException($"Several columns of the view are named {twice}. Rename them with AS.");
         }
 
+        await ThrowIfCycleAsync(view, stop).ConfigureAwait(false);
         var entry = new CatalogEntry(view.Name, null, view.Query.Text, IsManaged: false)
         {
             ViewFolder = view.Query.Folder,
@@ -89,7 +94,7 @@ internal sealed class CatalogStatements(TableCatalog catalog, QueryRunner querie
         await attempt.WaitForPermitAsync(isIdempotent: true, stop).ConfigureAwait(false);
         var subject = $"{(drop.IsView ? "view" : "table")} {drop.Name}";
         var files = entry is { IsManaged: false, Location: not null } ? $" Its files remain in {entry.Location}." : "";
-        return await catalog.DropAsync(drop.Name, drop.IsView, attempt.OperationId, stop).ConfigureAwait(false)
+        return await catalog.DropAsync(drop.Name, drop.IsView, attempt.OperationId, stop, Recheck(attempt)).ConfigureAwait(false)
             ? new SqlStatementResult { Message = $"Dropped the {subject}.{files}" }
             : drop.MayBeAbsent ? new SqlStatementResult { Message = $"There is no {subject}." }
             : throw new SqlFailedException($"There is no {subject}. SHOW TABLES lists the tables and views.");
@@ -104,6 +109,48 @@ internal sealed class CatalogStatements(TableCatalog catalog, QueryRunner querie
         {
             var (store, key) = stores.Resolve($"{location?.TrimEnd('/') ?? TableWrites.ManagedRoot + name.ToLowerInvariant()}/");
             rules.Check(attempt.Program, store.Name, key);
+        }
+    }
+
+    /// <summary>Another table can take the name while the statement waits for its permit.</summary>
+    private Action<CatalogEntry> Recheck(StatementAttempt attempt) => entry =>
+    {
+        try
+        {
+            CheckAccess(entry.Name, entry.Location, attempt);
+        }
+        catch (AccessDeniedException e)
+        {
+            // After a permit, the client would report any other exception as an unknown outcome.
+            throw new TableException(e.Message, e);
+        }
+    };
+
+    /// <summary>The query alone is valid in that case, because it reads the view that it is about to replace.</summary>
+    private async Task ThrowIfCycleAsync(CreateView view, CancellationToken stop)
+    {
+        var unvisited = (await catalog.ListAsync(stop).ConfigureAwait(false))
+            .ToDictionary(entry => entry.Name, entry => entry.ViewSql, StringComparer.OrdinalIgnoreCase);
+        var pending = new Queue<(string Path, string Text)>([(view.Name, view.Query.Text)]);
+        while (pending.TryDequeue(out var next))
+        {
+            var frame = await workers.AskAsync(view.Query with { Text = next.Text }, request => request with { OnlyNames = true }, stop)
+                .ConfigureAwait(false);
+            var found = frame.Kind == WorkerFrameKind.Names
+                ? JsonSerializer.Deserialize<QueryNames>(frame.Content)!
+                : throw new SqlFailedException(QueryWorkers.Answer(frame).Error!);
+            foreach (var name in found.Names.Select(name => name.Table).OfType<string>())
+            {
+                if (name.Equals(view.Name, StringComparison.OrdinalIgnoreCase))
+                {
+                    throw new SqlFailedException($"The view {view.Name} would read itself ({next.Path} -> {name}). Give it another name.");
+                }
+
+                if (unvisited.Remove(name, out var text) && text is not null)
+                {
+                    pending.Enqueue(($"{next.Path} -> {name}", text));
+                }
+            }
         }
     }
 }

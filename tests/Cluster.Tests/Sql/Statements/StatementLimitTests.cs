@@ -8,6 +8,32 @@ namespace Cluster.Tests.Sql.Statements;
 public sealed class StatementLimitTests
 {
     [LongFact]
+    public async Task Statement_WithMorePartitionsThanFitInMemory_WritesOneFileForEach()
+    {
+        using var store = new TemporaryFolder();
+        await using var silos = new EmbeddedCluster();
+        await silos.StartSiloAsync("one", settings: new()
+        {
+            ["Cluster:Stores:main:Url"] = store.Path,
+            ["Cluster:Sql:Worker"] = QueryFiles.Worker,
+            ["Cluster:Sql:MemoryBytes"] = $"{64 << 20}",
+            ["Cluster:Sql:Threads"] = "2",
+        });
+        var sql = (await silos.StartClientAsync()).Sql;
+
+        await sql.ExecuteAsync(
+            $"CREATE TABLE spread PARTITIONED BY (p) AS SELECT range::DOUBLE AS n, nullif(range % 400, 0) AS p FROM range({8000})", Token);
+        var many = await Assert.ThrowsAsync<SqlFailedException>(
+            () => sql.ExecuteAsync($"INSERT INTO spread SELECT 1, range FROM range(10001)", Token));
+
+        Assert.Equal(400, Directory.GetFiles(store.Path, "*.parquet", SearchOption.AllDirectories).Length);
+        Assert.Equal(
+            Enumerable.Range(0, 8000),
+            await sql.QueryAsync<int>($"SELECT n::INT FROM spread WHERE n % 400 = coalesce(p, 0) ORDER BY n", Token));
+        Assert.Contains("at most 10,000", many.Message, StringComparison.Ordinal);
+    }
+
+    [LongFact]
     public async Task Statements_StayWithinAccessRulesFoldersAndSize()
     {
         using var store = new TemporaryFolder();
@@ -43,6 +69,8 @@ public sealed class StatementLimitTests
             await Assert.ThrowsAsync<AccessDeniedException>(() => reports.ExecuteAsync(SqlQuery.FromText(statement), Token));
         }
 
+        await LoseNameAsync("bills_a", "DROP TABLE IF EXISTS bills_a");
+        await LoseNameAsync("bills_b", "CREATE OR REPLACE TABLE bills_b LOCATION 'store://main/tables/bills'");
         await ada.ExecuteAsync($"COPY orders TO {open.File("a.csv")}", Token);
         var outside = await Assert.ThrowsAsync<SqlFailedException>(() => ada.ExecuteAsync($"COPY orders TO {closed.File("a.csv")}", Token));
         var large = await Assert.ThrowsAsync<SqlFailedException>(
@@ -51,6 +79,17 @@ public sealed class StatementLimitTests
         Assert.Contains("Cluster:Files:WritableFolders", outside.Message, StringComparison.Ordinal);
         Assert.Contains("writes more than 1 MiB", large.Message, StringComparison.Ordinal);
         Assert.Equal([1], await reports.QueryAsync<int>($"FROM orders", Token));
+
+        // Another program's table takes the name while the statement waits for its permit.
+        async Task LoseNameAsync(string name, string statement)
+        {
+            var client = await silos.StartClientAsync(settings: certificates.Issue("billing"));
+            var (grain, order) = (client.Grains.GetGrain<ISqlStatementGrain>(Guid.NewGuid()), StatementRetryTests.Order(statement));
+            var prepared = await StatementRetryTests.AskAsync(grain, order);
+            await ada.ExecuteAsync(SqlQuery.FromText($"CREATE TABLE {name} LOCATION 'store://main/orders'"), Token);
+            var end = await StatementRetryTests.AskAsync(grain, order with { Permit = prepared.Attempt });
+            Assert.Contains("main/orders", end.Error, StringComparison.Ordinal);
+        }
 
         async Task<ClusterSql> ConnectAsync(string program) => (await silos.StartClientAsync(settings: certificates.Issue(program))).Sql;
     }

@@ -97,11 +97,11 @@ public sealed class StatementRetryTests(SqlCluster cluster)
         Assert.Equal("200000000", await silos.RowsAsync("FROM survived"));
     }
 
-    private static StatementOrder Order(string text) => new(
+    internal static StatementOrder Order(string text) => new(
         Guid.NewGuid(), new SqlQuestion(text, SqlQuery.FromText(text).ParameterBytes(), QueryFiles.Folder, int.MaxValue),
         StatementPurpose.Execute);
 
-    private static Task<StatementProgress> AskAsync(ISqlStatementGrain grain, StatementOrder order) =>
+    internal static Task<StatementProgress> AskAsync(ISqlStatementGrain grain, StatementOrder order) =>
         ClusterSql.PollAsync(wait => grain.RunAsync(order, wait, Token), Token);
 
     private ISqlStatementGrain NewGrain() => cluster.Client.Grains.GetGrain<ISqlStatementGrain>(Guid.NewGuid());

@@ -132,6 +132,18 @@ public sealed class TableStatementTests(SqlCluster cluster)
     }
 
     [Fact]
+    public async Task View_ThatWouldReadItself_IsRefused_AndKeepsItsText()
+    {
+        await cluster.ExecuteAsync("CREATE VIEW hen AS WITH hen AS (SELECT 1 AS n) FROM hen");
+        await cluster.ExecuteAsync("CREATE VIEW egg AS FROM hen");
+
+        await cluster.FailsAsync("CREATE OR REPLACE VIEW hen AS FROM main.HEN WHERE n > 0", "would read itself");
+        await cluster.FailsAsync("CREATE OR REPLACE VIEW hen AS SELECT (FROM egg) AS n", "hen -> egg -> hen");
+
+        Assert.Equal("1", await cluster.RowsAsync("FROM egg"));
+    }
+
+    [Fact]
     public async Task OptimizeAndVacuum_LeaveOneFileAPartition_WithTheSameRows()
     {
         await cluster.ExecuteAsync("CREATE TABLE merged PARTITIONED BY (p) AS SELECT 1 AS n, unnest(['a', NULL]) AS p");
@@ -165,6 +177,7 @@ public sealed class TableStatementTests(SqlCluster cluster)
     [InlineData("CREATE TABLE refused (a INT, UNIQUE (a))", "UNIQUE is not supported")]
     [InlineData("CREATE TABLE refused (a INT NOT NULL DEFAULT 1)", "DEFAULT is not supported")]
     [InlineData("CREATE TABLE refused (a INT, A INT)", "has A twice")]
+    [InlineData("CREATE TABLE refused (a INT[] NOT NULL)", "cannot be NOT NULL")]
     [InlineData("CREATE TABLE refused (a WHOLE)", "WHOLE")]
     [InlineData("CREATE TABLE refused (a TEXT) AS SELECT 1", "the query decides the types")]
     [InlineData("CREATE TABLE refused AS SELECT 'open", "never closed")]

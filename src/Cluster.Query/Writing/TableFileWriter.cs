@@ -1,0 +1,78 @@
+using System.Globalization;
+using Cluster.Sql.Protocol;
+using DuckDB.NET.Data;
+
+namespace Cluster.Query;
+
+/// <summary>Writes rows as a table's data files: one for each partition, or files of a fixed size if there are no partitions.</summary>
+internal sealed class TableFileWriter(
+    DuckDBConnection database, DuckDBCommand command, List<TargetColumn> columns, List<TargetColumn> partitions, string folder)
+{
+    /// <summary>With more partitions, DuckDB closes files and begins new ones all the time.</summary>
+    public const int MostOpen = 1000;
+
+    private const int MostPartitions = 10_000;
+    private const int PartitionsABatch = 32;
+    private const string SortedTable = "\"cluster sorted\"";
+    private const string TooManyFiles = "The rows have too many partitions for one pass.";
+
+    private readonly string _keys = string.Join(", ", partitions.Select(column => Database.Identifier(column.Name)));
+
+    public List<WrittenFile> Write(string query)
+    {
+        if (partitions.Count == 0)
+        {
+            return Copy(query, "all");
+        }
+
+        try
+        {
+            var limit = new FolderLimit(folder, MostOpen, TimeSpan.FromSeconds(1), TooManyFiles) { SizeOf = _ => 1 };
+            return limit.Run(command, () => Copy(query, "all"));
+        }
+        catch (Exception e) when (e is QueryException { Message: TooManyFiles }
+            || (e is DuckDBException && e.Message.StartsWith("Out of Memory Error", StringComparison.Ordinal)))
+        {
+            Array.ForEach(Directory.GetDirectories(folder), written => Directory.Delete(written, recursive: true));
+            return WriteSorted(query);
+        }
+    }
+
+    /// <summary>Each partition of a COPY has buffers that cannot spill to disk. A sort can, so it makes batches of a few.</summary>
+    private List<WrittenFile> WriteSorted(string query)
+    {
+        var rank = $"rank_{Guid.NewGuid():N}";
+        command.CommandText = $"CREATE TEMP TABLE {SortedTable} AS SELECT *, dense_rank() OVER (ORDER BY {_keys}) AS {rank} FROM ({query})";
+        command.ExecuteNonQuery();
+        command.Parameters.Clear();
+        var count = Database.Rows(database, $"SELECT coalesce(max({rank}), 0) FROM {SortedTable}", row => row.GetInt64(0))[0];
+        if (count > MostPartitions)
+        {
+            throw new QueryException(string.Create(CultureInfo.InvariantCulture,
+                $"The rows have {count:N0} partitions, and a statement writes at most {MostPartitions:N0}. "
+                + $"Partition by columns with fewer values, such as a day."));
+        }
+
+        return [.. Enumerable.Range(1, (int)count).Chunk(PartitionsABatch).SelectMany(batch =>
+            Copy($"SELECT * EXCLUDE ({rank}) FROM {SortedTable} WHERE {rank} BETWEEN {batch[0]} AND {batch[^1]}", $"{batch[0]}"))];
+    }
+
+    private List<WrittenFile> Copy(string query, string subfolder)
+    {
+        var target = Path.Combine(folder, subfolder);
+        var layout = partitions.Count > 0 ? $"PARTITION_BY ({_keys})" : "FILE_SIZE_BYTES '128MB'";
+
+        // Random file names, because different partition values can share a folder, such as 'a' and 'A' on Windows.
+        command.CommandText = $"COPY ({query}) TO {Database.Quoted(target)} "
+            + $"(FORMAT parquet, {layout}, FILENAME_PATTERN '{{uuid}}', WRITE_BLOOM_FILTER false, RETURN_STATS)";
+        try
+        {
+            return WrittenStatistics.Read(database, command, columns, target)
+                .ConvertAll(file => file with { Path = Path.Combine(subfolder, file.Path) });
+        }
+        catch (DuckDBException e) when (partitions.Count > 0 && e.Message.Contains("File name too long", StringComparison.Ordinal))
+        {
+            throw new QueryException("A partition value is too long for a folder name. Shorten it, or partition by another column.");
+        }
+    }
+}
