@@ -43,13 +43,7 @@ internal static class InputListing
         try
         {
             var (all, given) = (stores.Match(path), stores.Normalize(path));
-            if (isTable && all.Any(file => file.Path.Contains("/_delta_log/", StringComparison.Ordinal) && !IsData(file)))
-            {
-                throw new InputException(
-                    $"{path} contains a Delta table, whose folder also has the files of its old versions. "
-                    + "Read the table by name, with ReadTable or ReadTableAsync. CREATE TABLE ... LOCATION gives it a name.");
-            }
-
+            stores.RefuseTables(path, all.Where(IsData));
             var files = all.Where(file => !isTable || IsData(file)).ToList();
             return files.Count > 0 ? files
                 : all.Count > 0 ? throw NoData(path)
@@ -70,7 +64,14 @@ internal static class InputListing
         {
             try
             {
-                files.UnionWith(isTable ? TableFiles(path, cancellationToken) : Files(path, cancellationToken));
+                var found = isTable ? TableFiles(path, cancellationToken) : [.. Files(path, cancellationToken)];
+                var given = Path.GetFullPath(path);
+                if (DeltaFolders.FindLocal(found.Where(file => file != given && DataFiles.IsData(given, file))) is { } table)
+                {
+                    throw new InputException(DeltaFolders.Refusal(path, table));
+                }
+
+                files.UnionWith(found);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {

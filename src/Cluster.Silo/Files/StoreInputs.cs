@@ -31,6 +31,14 @@ internal sealed class StoreInputs(FileStores stores, CancellationToken cancellat
         return [.. store.MatchAsync(key, cancellationToken).GetAwaiter().GetResult().Select(file => InputOf(store, file))];
     }
 
+    /// <inheritdoc cref="StoredDeltaFolders.RefuseAsync"/>
+    public void RefuseTables(string path, IEnumerable<InputFile> files)
+    {
+        var (store, key) = stores.Resolve(path);
+        var root = store.PathOf("").Length;
+        StoredDeltaFolders.RefuseAsync(store, key, files.Select(file => file.Path[root..]), cancellationToken).GetAwaiter().GetResult();
+    }
+
     public InputFile? Find(string path)
     {
         var (store, key) = stores.Resolve(path);

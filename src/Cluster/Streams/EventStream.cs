@@ -217,7 +217,6 @@ public sealed class GroupedStream<TKey, T>
     {
         ArgumentNullException.ThrowIfNull(selector);
         GroupCalls.ThrowIfPicks(selector);
-        GroupCalls.ThrowIfSelectorUsesAggregate(selector);
         return new(new GroupNode<TKey, T, TResult>(new NodeParts([_events], [_keySelector, selector])));
     }
 }

@@ -81,7 +81,6 @@ public sealed class WindowGroupedStream<TKey, T>
     {
         ArgumentNullException.ThrowIfNull(selector);
         GroupCalls.ThrowIfPicks(selector);
-        GroupCalls.ThrowIfSelectorUsesAggregate(selector);
         return new(new WindowGroupNode<TKey, T, TResult>(new NodeParts([_events], [_keySelector, selector])));
     }
 }

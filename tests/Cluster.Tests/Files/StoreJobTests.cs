@@ -73,17 +73,6 @@ public sealed class StoreJobTests(StoreSilos silos)
             await Data.ReadJson<Sale>("store://main/sales.json").ToListAsync(Token));
     }
 
-    [LongFact]
-    public async Task Pipeline_OverTheFolderOfADeltaTable_IsRefused()
-    {
-        silos.Folder.Write("delta/_delta_log/00000000000000000000.json", "{}");
-        silos.Folder.Write("delta/removed.parquet");
-
-        var failure = await Assert.ThrowsAsync<JobFailedException>(() => Data.ReadParquet<Key>("store://main/delta").CountAsync(Token));
-
-        Assert.Contains("store://main/delta contains a Delta table", failure.Message);
-    }
-
     [LongTheory]
     [InlineData("store://main/none/*.txt", null, "No file matches store://main/none/*.txt")]
     [InlineData("store://other/a.txt", null, "Cluster:Stores:other:Url")]

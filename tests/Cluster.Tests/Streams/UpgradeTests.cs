@@ -76,6 +76,23 @@ public sealed class UpgradeTests(StreamSilos cluster)
     }
 
     [LongFact]
+    public async Task NewBuild_WithAnotherCapturedValue_KeepsGroupsWhoseCallsAreChecked()
+    {
+        var stream = await Scaled(1).ToView("scaled").StartAsync("scaled", Ended);
+        await stream.PushAsync([new Purchase("a", 1)], null, Ended);
+        await cluster.ShowsAsync("scaled", new Takings("a", 1));
+
+        await Scaled(10).ToView("scaled").StartAsync("scaled", Ended);
+        await stream.PushAsync([new Purchase("a", 2)], null, Ended);
+
+        await cluster.ShowsAsync("scaled", new Takings("a", 21));
+        await stream.StopAsync(Ended);
+
+        EventStream<Takings> Scaled(int rate) => Purchases.GroupBy(sale => sale.Shop)
+            .Select(g => new Takings(g.Key, g.Count() > 0 ? g.Sum(sale => sale.Price * rate) : 0));
+    }
+
+    [LongFact]
     public async Task Operators_ThatLookAlike_AreMatchedByTheirInputsOrNotAtAll()
     {
         var stream = await Counts("x").ToView("x").And(Counts("y").ToView("y")).StartAsync("alike", Ended);

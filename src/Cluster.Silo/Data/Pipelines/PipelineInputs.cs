@@ -13,7 +13,7 @@ internal static class PipelineInputs
     private const string Text = "text";
     private const string Json = "json";
 
-    /// <summary>The files in the order of the sources, with their formats.</summary>
+    /// <summary>The files in the order of their paths, with their formats.</summary>
     /// <exception cref="InputException">An input is missing, unreadable, or no text.</exception>
     public static IReadOnlyList<InputFile> List(
         PipelinePlan plan, Dictionary<int, InputFile[]> tables, int maxLineBytes, StoreInputs stores, CancellationToken cancellationToken)
@@ -58,10 +58,8 @@ internal static class PipelineInputs
             }
         }
 
-        return
-        [
-            .. files.Values.OrderBy(file => uint.TrailingZeroCount(file.Sources!.Value)).ThenBy(file => file.Path, StringComparer.Ordinal),
-        ];
+        // Each source must get its files in this order, even if it shares some with another source.
+        return [.. files.Values.OrderBy(file => file.Path, StringComparer.Ordinal)];
     }
 
     private static IReadOnlyList<InputFile> Inspect(

@@ -42,6 +42,13 @@ internal sealed class PipelineJobCode(
     public override (IReadOnlyList<InputFile> Files, JobTables? Tables) ListInputs(
         StoreInputs stores, PipelineTables tables, CancellationToken cancellationToken)
     {
+        // Only the job's paths have been checked against the folders that may be read.
+        if (!plan.Root.Sources().Select(source => source.Settings.Path).ToHashSet().SetEquals(Spec.Paths))
+        {
+            throw new InputException(
+                "The job's paths differ from those that its pipeline reads. To read other files, change the program and run it again.");
+        }
+
         var (planned, tableFiles) = tables.PlanAsync(plan, pipeline, cancellationToken).GetAwaiter().GetResult();
         return (PipelineInputs.List(plan, tableFiles, maxLineBytes, stores, cancellationToken), planned);
     }

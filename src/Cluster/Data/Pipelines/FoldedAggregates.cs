@@ -4,15 +4,18 @@ using System.Numerics;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>The aggregates of a whole group, from its folded pairs.</summary>
-internal sealed class FoldedAggregates<T>(Flow flow) : IAggregates<T>
+internal sealed class FoldedAggregates<T>(Flow flow, CallHashes hashes) : IAggregates<T>
 {
     private const int HeadBytes = 5;
     private readonly List<(Delegate? Function, int Number)> _functions = [];
     private readonly List<Folded> _pairs = [];
-    private readonly List<byte[]> _callLists = [];
     private readonly RowWriter _bytes = new();
     private readonly RowReader _reader = new();
     private int _calls;
+    private bool _isRefused;
+
+    // The hashes of the first calls, as far as all items that have listed theirs agree. Null if none has.
+    private byte[]? _agreed;
 
     // Known only where pairs are taken back. Those whose value is zero are then as good as none.
     private long? _members;
@@ -26,9 +29,10 @@ internal sealed class FoldedAggregates<T>(Flow flow) : IAggregates<T>
         }
         else if (key is [ItemAggregates<T>.CallList, .. var calls])
         {
-            if (value != 0)
+            if (value > 0 && BinaryPrimitives.TryReadUInt64BigEndian(calls, out var version) && version == hashes.Version)
             {
-                _callLists.Add(calls.ToArray());
+                calls = calls[sizeof(ulong)..];
+                _agreed = (_agreed is null ? calls : calls[..calls.CommonPrefixLength(_agreed)]).ToArray();
             }
         }
         else if (key.Length >= HeadBytes)
@@ -49,28 +53,42 @@ internal sealed class FoldedAggregates<T>(Flow flow) : IAggregates<T>
     /// <summary>Begins to answer. False when all items of the group were taken back.</summary>
     public bool Begin()
     {
-        _calls = 0;
+        (_calls, _isRefused) = (0, false);
+        hashes.Begin();
         return _members != 0;
+    }
+
+    /// <summary>Call it after the function too, which may have caught the exception.</summary>
+    public void ThrowIfRefused()
+    {
+        if (_isRefused)
+        {
+            throw new InvalidOperationException(
+                "The function given to Select asks a whole group for other aggregates than a group of one item, or throws for one item "
+                + "before it has asked for all. Ask for all aggregates first, and decide by their values then. A selector cannot change "
+                + "a variable, or depend on another aggregate or the bounds of a sliding or session window, because it runs before the "
+                + "group is complete. Combine such values outside the selectors, or compute them separately and join them.");
+        }
     }
 
     public void Clear()
     {
         _pairs.Clear();
-        _callLists.Clear();
-        (_bytes.Length, _members) = (0, null);
+        (_bytes.Length, _members, _agreed) = (0, null, null);
     }
 
     public long Count(Func<T, bool>? predicate, Delegate? original) =>
-        Next(original ?? predicate, mayLack: false).FirstOrDefault().Value;
+        Next(nameof(Count), original ?? predicate, mayLack: false).FirstOrDefault().Value;
 
-    public long Sum(Func<T, long> selector, Delegate? original) => Next(original ?? selector, mayLack: false).FirstOrDefault().Value;
+    public long Sum(Func<T, long> selector, Delegate? original) =>
+        Next(nameof(Int64), original ?? selector, mayLack: false).FirstOrDefault().Value;
 
     public double Sum(Func<T, double> selector, Delegate? original) =>
-        DoubleDigits.Sum(Next(original ?? selector, mayLack: false).ConvertAll(pair => (BytesOf(pair)[0], pair.Value)));
+        DoubleDigits.Sum(Next(nameof(Double), original ?? selector, mayLack: false).ConvertAll(pair => (BytesOf(pair)[0], pair.Value)));
 
     public decimal Sum(Func<T, decimal> selector, Delegate? original)
     {
-        var pairs = Next(original ?? selector, mayLack: false);
+        var pairs = Next(nameof(Decimal), original ?? selector, mayLack: false);
         var places = pairs.Select(pair => BytesOf(pair)[0]).DefaultIfEmpty().Max();
         var sum = BigInteger.Zero;
         foreach (var pair in pairs)
@@ -83,7 +101,7 @@ internal sealed class FoldedAggregates<T>(Flow flow) : IAggregates<T>
 
     public TValue Extreme<TValue>(Func<T, TValue> selector, AggregateKind kind)
     {
-        var pairs = Next(selector, mayLack: default(TValue) is null);
+        var pairs = Next(kind == AggregateKind.Least ? "Min" : "Max", selector, mayLack: default(TValue) is null);
         if (pairs.Count == 0)
         {
             return default!;
@@ -107,25 +125,23 @@ internal sealed class FoldedAggregates<T>(Flow flow) : IAggregates<T>
 
     public T Pick<TValue>(Func<T, TValue>? selector, PickKind kind)
     {
-        var winner = BytesOf(Next(selector, mayLack: false, kind)[0]);
+        var winner = BytesOf(Next(nameof(Pick), selector, mayLack: false, kind)[0]);
         _reader.Load(winner[BinaryPrimitives.ReadInt32BigEndian(winner[^sizeof(int)..])..]);
         return flow.Rows.Get<T>().Read(_reader);
     }
 
     private ReadOnlySpan<byte> BytesOf(Folded pair) => _bytes.Written.Slice(pair.Start, pair.Length);
 
-    private List<Folded> Next(Delegate? function, bool mayLack, PickKind pick = default)
+    private List<Folded> Next(string aggregate, Delegate? function, bool mayLack, PickKind pick = default)
     {
         var number = ItemAggregates<T>.NumberOf(_functions, _calls, function) ^ (int)pick;
         var call = _calls++;
         var pairs = _pairs.FindAll(pair => pair.Call == call && pair.Number == number && (_members is null || pair.Value != 0));
-        var hasAllItems = _callLists.Count == 0 || _callLists.TrueForAll(
-            calls => BinaryPrimitives.TryReadInt32BigEndian(calls.AsSpan(call * sizeof(int)), out var asked) && asked == number);
-        return hasAllItems && (pairs.Count > 0 || mayLack || _members is not null)
-            ? pairs
-            : throw new InvalidOperationException(
-                "The function given to Select asks a whole group for other aggregates than a group of one item, or throws for one item "
-                + "before it has asked for all. Ask for all aggregates first, and decide by their values then.");
+        var hasAllItems = _agreed is null || (call < _agreed.Length / sizeof(ulong) && (!hashes.AreNeeded
+            || BinaryPrimitives.ReadUInt64BigEndian(_agreed.AsSpan(call * sizeof(ulong))) == hashes.Of(aggregate, function) + (ulong)pick));
+        _isRefused |= !hasAllItems || (pairs.Count == 0 && !mayLack && _members is null);
+        ThrowIfRefused();
+        return pairs;
     }
 
     private readonly record struct Folded(int Call, int Number, int Start, int Length, long Value);

@@ -5,7 +5,7 @@ namespace Cluster.Data;
 /// <summary>
 /// Exposes aggregates over the items that share a key. Aggregates are computed where the items are read, so a group can be any size.
 /// Request every aggregate unconditionally: <c>g.Count() &gt; 1 ? g.Sum(...) : 0</c> fails, but works if you first assign the sum to a
-/// variable.
+/// variable. A selector that depends on another aggregate fails too, as in <c>g.Sum(x =&gt; x.Price - mean)</c>.
 /// </summary>
 public class Group<TKey, T>
 {

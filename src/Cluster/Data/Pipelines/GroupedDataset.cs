@@ -24,7 +24,6 @@ public sealed class GroupedDataset<TKey, T>
     public Dataset<TResult> Select<TResult>(Func<Group<TKey, T>, TResult> selector)
     {
         ArgumentNullException.ThrowIfNull(selector);
-        GroupCalls.ThrowIfSelectorUsesAggregate(selector);
         return new(_data, new GroupNode<TKey, T, TResult>(new NodeParts([_items], [_keySelector, selector])));
     }
 }

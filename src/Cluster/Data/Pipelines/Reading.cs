@@ -54,7 +54,8 @@ public sealed partial class ClusterData
 
     /// <summary>
     /// Creates a dataset of the rows of a table, in no particular order. Properties match columns as in <see cref="ReadParquet{T}"/>. A job
-    /// reads one version of the table, whatever is written while it runs.
+    /// reads one version of the table, whatever is written while it runs. It reads all data files: to skip files by a filter, use
+    /// <see cref="ReadSql{T}"/>.
     /// </summary>
     /// <param name="name">The table's name. To read a view, use <see cref="ReadSql{T}"/>.</param>
     /// <param name="version">The version to read, or null for the latest one when the job starts.</param>

@@ -128,7 +128,7 @@ internal sealed class WindowGroupNode<TKey, T, TResult>(NodeParts parts) : Gathe
         var selector = (Func<WindowGroup<TKey, T>, TResult>)Parts.Functions[1];
         var zone = EventTime.WindowsOf(this)?.FindZone();
         Func<Group<TKey, T>, TResult> windowed = group => selector(new WindowGroup<TKey, T>(group, flow.Windows[0], zone));
-        return new(Parts with { Functions = [Parts.Functions[0], windowed] });
+        return new(Parts with { Functions = [Parts.Functions[0], windowed] }) { Written = selector };
     }
 }
 

@@ -23,6 +23,33 @@ public sealed class OperatorTests(DataCluster cluster) : IDisposable
     public Task Operators_InSeveralSplits_EqualLinq() => CompareAsync(45_000, 9000);
 
     [Fact]
+    public async Task Sources_ThatShareAFile_EachKeepTheirOrder()
+    {
+        var (early, late) = (cluster.Data.ReadText(_folder.Write("1.txt", "a")), cluster.Data.ReadText(_folder.Write("2.txt", "b")));
+        var all = cluster.Data.ReadText(_folder.Path);
+
+        Assert.Equal(["b", "a", "b", "a"], await late.Concat(all).Concat(early).ToListAsync(Token));
+        Assert.Equal(["b", "b"], await late.Concat(all.GroupBy(_ => 0).Select(g => g.Last())).ToListAsync(Token));
+    }
+
+    [Fact]
+    public async Task Pipeline_RepeatedWithOtherPaths_IsRefused()
+    {
+        var plan = new PlanWriter().Write(cluster.Data.ReadText(_folder.Write("first.txt", "a")).Node);
+        var options = new MapReduceOptions
+        {
+            Paths = [_folder.Write("other.txt", "b")],
+            Mapper = PipelinePlan.Name,
+            Reducer = PipelinePlan.Name,
+            Settings = new Dictionary<string, string> { [PipelinePlan.Setting] = plan.Write() },
+        };
+
+        var job = await cluster.Data.StartAsync(options, Token);
+
+        Assert.Contains("paths differ", (await Assert.ThrowsAsync<JobFailedException>(() => job.WaitAsync(null, Token))).Message);
+    }
+
+    [Fact]
     public void ThenBy_NotAfterASort_IsRefused()
     {
         var lines = cluster.Data.ReadText(_folder.Path);
@@ -39,38 +66,13 @@ public sealed class OperatorTests(DataCluster cluster) : IDisposable
         [
             groups.Select(g => g.First()[0] + g.Count()),
             groups.Select(g => g.First().Length > 1 ? g.Count() : 0),
-            groups.Select(g => (6 / g.Sum(line => line.Length)) + g.Count()),
+            groups.Select(g => (6 / g.Max(line => line.Length)) + g.Count()),
         ];
 
         await Assert.AllAsync(lossy, async counts => Assert.Contains(
             "Ask for all aggregates first",
             (await Assert.ThrowsAsync<JobFailedException>(() => counts.ToListAsync(Token))).Message,
             StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public void Selector_ThatUsesAnotherAggregate_IsRefused()
-    {
-        var groups = cluster.Data.ReadJson<Row>(_folder.Path).GroupBy(row => row.Key);
-
-        _ = groups.Select(g => g.First().Id + g.Count(row => row.Id == g.Key));
-        Assert.Throws<NotSupportedException>(() => groups.Select(g => g.Count(row => row.Note == g.Last().Note)));
-        Assert.Throws<NotSupportedException>(() => groups.Select(g =>
-        {
-            var opening = g.First().Price;
-            return g.Sum(row => row.Price - opening);
-        }));
-        Assert.Throws<NotSupportedException>(() => groups.Select(g =>
-        {
-            var mean = Math.Round(g.Average(row => row.Id) * 2, 3);
-            return g.Sum(row => row.Id - mean);
-        }));
-        _ = groups.Select(g =>
-        {
-            var count = g.Count();
-            var key = g.Key;
-            return count + g.Count(row => row.Id == key);
-        });
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Cluster.Cli.Json;
 using Cluster.Data;
 using Cluster.Silo.Data.Messages;
 using Cluster.Tests.Hosting;
@@ -30,6 +31,7 @@ public sealed class PipelineTableTests(DataCluster cluster) : IDisposable
 
         Assert.Equal(
             [(0L, 50L), (1, 30), (2, 5)], new[] { created, appended, replaced }.Select(job => (job.TableVersion ?? -1, job.Total)));
+        Assert.Equal(2, JobResultDocument.From(replaced).TableVersion);
         Assert.Equal(Range(75, 5), await ReadAsync());
         Assert.Equal(
             Range(0, 50).Concat(Range(0, 80)).OrderBy(item => item.Id),
@@ -62,6 +64,29 @@ public sealed class PipelineTableTests(DataCluster cluster) : IDisposable
         await FailsAsync("'Shelf', the value is missing", cluster.Data.ReadTable<Shelved>(_table).CountAsync(Token));
         await FailsAsync("version 1", cluster.Data.ReadTable<Item>(_table, 1).CountAsync(Token));
         Assert.Equal(Range(0, 4), await ReadAsync());
+    }
+
+    [LongFact]
+    public async Task FolderOrGlob_WithOldFilesOfATable_IsRefused()
+    {
+        await Items(1, 2).WriteTableAsync(_table, partitionBy: ["Shelf"], cancellationToken: Token);
+        await WriteAsync(Items(4, 2), TableWriteMode.Append);
+        var log = Directory.GetDirectories(Path.Combine(cluster.StoreFolder, "tables", _table), "_delta_log", SearchOption.AllDirectories);
+        var local = Path.GetDirectoryName(log.Single())!;
+        var file = Path.GetRelativePath(local, Directory.GetFiles(local, "*.parquet", SearchOption.AllDirectories)[0]);
+        Assert.Equal(4, await cluster.Data.ReadParquet<Item>(local).CountAsync(Token));
+
+        await Items(7, 2).WriteTableAsync(_table, TableWriteMode.Replace, ["Shelf"], Token);
+
+        foreach (var table in new[] { local, $"store://main/{Path.GetRelativePath(cluster.StoreFolder, local)}" })
+        {
+            await Assert.AllAsync(
+                [table, $"{table}/*/*.parquet", $"{table}/Shelf=1", $"{table}*/**"],
+                path => FailsAsync($"the Delta table {table},", cluster.Data.ReadParquet<Item>(path).CountAsync(Token)));
+            await FailsAsync("Read the table by name", cluster.Data.WordCountAsync(new() { Paths = [table] }, null, Token));
+            Assert.Equal(1, await cluster.Data.ReadParquet<Item>($"{table}/{file}").CountAsync(Token));
+            Assert.NotEqual(0, await cluster.Data.ReadText($"{table}/_delta_log").CountAsync(Token));
+        }
     }
 
     [LongFact]

@@ -49,6 +49,16 @@ public sealed class StoredSourceTests : IDisposable
         Assert.True(Assert.Single(run.Readers).HasEnded);
     }
 
+    [Fact]
+    public async Task Folder_OfADeltaTable_IsRefused()
+    {
+        await PutAsync("sales/_delta_log/00000000000000000000.json", [.. "{}"u8]);
+        await PutAsync("sales/old.parquet", [.. "PAR1"u8]);
+        await using var run = Run(new TextLines());
+
+        Assert.Contains("Read the table by name", (await Assert.ThrowsAsync<StoreException>(() => run.ReadAsync(1))).Message);
+    }
+
     [Theory]
     [InlineData("openpyxl.xlsx", 1, 2)]
     [InlineData("sales.csv.zst", 0, 2000)]

@@ -68,9 +68,10 @@ internal sealed class StoredFileSource<T>(
         try
         {
             var (store, key) = _place;
-            return (await store.MatchAsync(key, cancellationToken))
-                .Where(file => file.Length > 0 && (!format.IsTable || DataFiles.IsData(key, file.Key)))
-                .ToDictionary(file => store.PathOf(file.Key), file => file.Version);
+            var files = (await store.MatchAsync(key, cancellationToken))
+                .Where(file => file.Length > 0 && (!format.IsTable || DataFiles.IsData(key, file.Key))).ToList();
+            await StoredDeltaFolders.RefuseAsync(store, key, files.Select(file => file.Key), cancellationToken);
+            return files.ToDictionary(file => store.PathOf(file.Key), file => file.Version);
         }
         finally
         {

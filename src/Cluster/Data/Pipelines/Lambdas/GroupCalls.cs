@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Reflection.Emit;
 
 namespace Cluster.Data.Pipelines;
 
@@ -23,27 +22,9 @@ internal static class GroupCalls
         }
     }
 
-    /// <summary>Finds the plain cases of a selector that uses an aggregate. It would see the aggregate of each single item.</summary>
-    /// <exception cref="NotSupportedException">The function has such a selector.</exception>
-    public static void ThrowIfSelectorUsesAggregate(Delegate function)
-    {
-        var steps = Reached(function.Method).SelectMany(MethodCode.Resolved).ToArray();
-        var captured = steps.Index().Where(step => IsAggregate(step.Item.Operand))
-            .Select(call => steps.Skip(call.Index + 1).First(step => !Computes(step.Code, step.Operand)))
-            .Where(step => step.Code == OpCodes.Stfld && step.Operand is FieldInfo { DeclaringType.Name: ['<', ..] })
-            .Select(step => step.Operand).ToHashSet();
-
-        // A lambda that captures variables is loaded, made into a delegate, and passed.
-        var selectors = steps.Zip(steps.Skip(2))
-            .Where(pair => pair.First.Code == OpCodes.Ldftn && IsGroup((pair.Second.Operand as MethodInfo)?.DeclaringType))
-            .Select(pair => (MethodBase)pair.First.Operand!);
-        if (selectors.SelectMany(MethodCode.Resolved).Any(step => IsAggregate(step.Operand) || captured.Contains(step.Operand)))
-        {
-            throw new NotSupportedException(
-                "An aggregate's selector cannot use another aggregate, such as Average or First, because it runs before the group is "
-                + "complete. Combine the aggregates outside the selectors, or compute the first one separately and join it.");
-        }
-    }
+    /// <summary>How many aggregates the function's code names. An average is a sum and a count.</summary>
+    public static int Count(Delegate selector) => CallsOf(selector).Where(called => IsGroup(called.DeclaringType) && !called.IsSpecialName)
+        .Sum(called => called.Name == nameof(Group<,>.Average) ? 2 : 1);
 
     public static NotSupportedException Unordered(string pick) => new(
         $"{pick} is not supported in a stream, because the events of a group have no fixed order. "
@@ -56,16 +37,7 @@ internal static class GroupCalls
     public static bool IsGroup(Type? type) =>
         type is { IsGenericType: true } && (type.GetGenericTypeDefinition() == typeof(Group<,>) || IsGroup(type.BaseType));
 
-    private static bool TakesGroup(MethodBase method) => method.GetParameters().Any(parameter => IsGroup(parameter.ParameterType));
-
-    private static bool IsAggregate(object? operand) =>
-        operand is MethodInfo { IsSpecialName: false } called && IsGroup(called.DeclaringType);
-
-    /// <summary>Whether an instruction can only continue an expression. An assignment to a captured variable begins otherwise.</summary>
-    private static bool Computes(OpCode code, object? operand) =>
-        code.Name!.Split('.')[0] is "conv" or "ldc" or "add" or "sub" or "mul" or "div" or "neg" or "ldfld"
-        || operand is MethodInfo { IsSpecialName: true }
-        || (operand is MethodBase { DeclaringType: var type } && (type == typeof(Math) || type == typeof(decimal)));
+    public static bool TakesGroup(MethodBase method) => method.GetParameters().Any(parameter => IsGroup(parameter.ParameterType));
 
     private static bool IsPick(object? operand) =>
         operand is MethodInfo called && IsGroup(called.DeclaringType) && Enum.TryParse<PickKind>(called.Name, out _);

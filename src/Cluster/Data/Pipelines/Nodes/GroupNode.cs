@@ -9,6 +9,9 @@ namespace Cluster.Data.Pipelines;
 /// </summary>
 internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNode<TResult>(parts)
 {
+    /// <summary>The function as the user has written it, where the node's own is a wrapper.</summary>
+    public Delegate? Written { get; init; }
+
     public override bool Sums => false;
 
     public override bool IsExtended => GroupCalls.MayBeNew(Parts.Functions[1]);
@@ -16,9 +19,7 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
     public override void Feed(Flow flow, MapOutput output) =>
         flow.Connect(
             Input<T>(),
-            new Grouping(
-                flow, output, flow.IsOrdered && IsExtended, (Func<T, TKey>)Parts.Functions[0],
-                (Func<Group<TKey, T>, TResult>)Parts.Functions[1]));
+            new Grouping(flow, output, Hashes(flow), (Func<T, TKey>)Parts.Functions[0], (Func<Group<TKey, T>, TResult>)Parts.Functions[1]));
 
     public override long Fold(ReadOnlySpan<byte> key, long left, long right) => (AggregateKind)key[^1] switch
     {
@@ -30,14 +31,16 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^ItemAggregates<T>.TailBytes..]);
 
     public override Draining Drain(Flow flow, Receiver<TResult> next) =>
-        new Grouped(flow, (Func<Group<TKey, T>, TResult>)Parts.Functions[1], next);
+        new Grouped(flow, Hashes(flow), (Func<Group<TKey, T>, TResult>)Parts.Functions[1], next);
+
+    private CallHashes Hashes(Flow flow) => new(Written ?? Parts.Functions[1], flow);
 
     private sealed class Grouping(
-        Flow flow, MapOutput output, bool checksCalls, Func<T, TKey> keySelector, Func<Group<TKey, T>, TResult> resultSelector)
+        Flow flow, MapOutput output, CallHashes hashes, Func<T, TKey> keySelector, Func<Group<TKey, T>, TResult> resultSelector)
         : Feeding<T>(output)
     {
         private readonly Codec<TKey> _keys = flow.Keys.Get<TKey>();
-        private readonly ItemAggregates<T> _aggregates = new(flow, output);
+        private readonly ItemAggregates<T> _aggregates = new(flow, output, hashes);
 
         public override void Take(T item)
         {
@@ -45,28 +48,38 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
             _aggregates.Key.Length = 0;
             _keys.Write(_aggregates.Key, key);
             _aggregates.Begin(item);
-            var threw = false;
+            var mayDiffer = !TrySelect(key) || hashes.AreNeeded;
+            if (mayDiffer && _aggregates.TryBeginAgain())
+            {
+                TrySelect(key);
+            }
+
+            _aggregates.End(listsCalls: mayDiffer);
+        }
+
+        public override void Complete() => _aggregates.Flush();
+
+        private bool TrySelect(TKey key)
+        {
             try
             {
                 resultSelector(new Group<TKey, T>(key, _aggregates));
+                return true;
             }
             catch (Exception) when (!_aggregates.HasFailed)
             {
                 // What the function makes of a single item's aggregates may fail where that of the whole group's does not, as a division by
                 // Count() - 1 does.
-                threw = true;
+                return false;
             }
-
-            _aggregates.End(listsCalls: checksCalls || threw);
         }
-
-        public override void Complete() => _aggregates.Flush();
     }
 
-    private sealed class Grouped(Flow flow, Func<Group<TKey, T>, TResult> resultSelector, Receiver<TResult> next) : Draining
+    private sealed class Grouped(Flow flow, CallHashes hashes, Func<Group<TKey, T>, TResult> resultSelector, Receiver<TResult> next)
+        : Draining
     {
         private readonly Codec<TKey> _keys = flow.Keys.Get<TKey>();
-        private readonly FoldedAggregates<T> _aggregates = new(flow);
+        private readonly FoldedAggregates<T> _aggregates = new(flow, hashes);
         private readonly RowReader _reader = new();
         private readonly RowWriter _current = new();
         private TKey _key = default!;
@@ -108,6 +121,7 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
             try
             {
                 result = resultSelector(new Group<TKey, T>(_key, _aggregates));
+                _aggregates.ThrowIfRefused();
                 return true;
             }
             catch (Exception e) when (flow.HandlesErrors)
