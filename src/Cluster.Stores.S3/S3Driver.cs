@@ -15,6 +15,12 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
     private const string MarkHeader = "x-amz-meta-clusterupload";
     private const int ConflictAttempts = 5;
 
+    /// <summary>
+    /// S3's own default. SeaweedFS gzips a part that is labeled as text, or as application/octet-stream and looks like text. It then
+    /// unpacks the whole part for every range that is read.
+    /// </summary>
+    private const string ContentType = "binary/octet-stream";
+
     private readonly AmazonS3Client _client = Connect(settings);
 
     public async IAsyncEnumerable<StoredFile> ListAsync(
@@ -78,7 +84,7 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
                 BucketName = settings.Bucket,
                 Key = Full(key),
                 InputStream = AsStream(content),
-                ContentType = "application/octet-stream",
+                ContentType = ContentType,
                 IfNoneMatch = overwrite ? null : "*",
                 UseChunkEncoding = false,
             };
@@ -105,7 +111,7 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
     public async Task<string> BeginAsync(string key, CancellationToken cancellationToken)
     {
         var mark = Guid.NewGuid().ToString("N");
-        var request = new InitiateMultipartUploadRequest { BucketName = settings.Bucket, Key = Full(key) };
+        var request = new InitiateMultipartUploadRequest { BucketName = settings.Bucket, Key = Full(key), ContentType = ContentType };
         request.Metadata[MarkHeader] = mark;
         return $"{mark}:{(await _client.InitiateMultipartUploadAsync(request, cancellationToken).ConfigureAwait(false)).UploadId}";
     }
@@ -191,7 +197,16 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
         // Some servers store the framing of the optional checksums as content. The request's signature already covers the content.
         config.RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED;
         config.ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED;
-        return settings.UsesPlatform ? new AmazonS3Client(config) : new AmazonS3Client(options.AccessKey, options.SecretKey, config);
+        var client = settings.UsesPlatform ? new AmazonS3Client(config) : new AmazonS3Client(options.AccessKey, options.SecretKey, config);
+        client.BeforeRequestEvent += (_, e) =>
+        {
+            // The request has no property for the header.
+            if (e is WebServiceRequestEventArgs { Request: UploadPartRequest } part)
+            {
+                part.Headers["Content-Type"] = ContentType;
+            }
+        };
+        return client;
     }
 
     private static StoredFile Describe(string key, long length, DateTime? modified, string? etag) => new(

@@ -51,6 +51,8 @@ internal sealed class ObjectServer : IAsyncDisposable
         _server.BeginErrorReadLine();
     }
 
+    public string Folder => _folder.Path;
+
     public string Endpoint => $"http://127.0.0.1:{_ports[0]}{(_program == Azurite ? $"/{AccessKey}" : "")}";
 
     public string Url => $"{(_program == Azurite ? "az" : "s3")}://{Bucket}";

@@ -28,7 +28,7 @@ internal sealed class LineReader : IDisposable
         _range = range;
         _maxLineBytes = maxLineBytes;
         range.File.ThrowIfChanged();
-        _lines = new RangeStream(range);
+        _lines = new RangeStream(range) { IsReadToEnd = true };
         _text = TextStream.Open(range, _lines);
         _buffer = new byte[bufferBytes];
     }

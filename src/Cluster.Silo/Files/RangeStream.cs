@@ -1,4 +1,5 @@
 using System.Buffers;
+using Cluster.Silo.Stores;
 
 namespace Cluster.Silo.Files;
 
@@ -37,6 +38,9 @@ internal sealed class RangeStream : ReadStream
         set => throw new NotSupportedException();
     }
 
+    /// <summary>Whether the caller intends to read the whole range, and not just its beginning.</summary>
+    public bool IsReadToEnd { get; init; }
+
     private int Unit => Math.Max(1, _lineFeed.Length);
 
     /// <summary>Fills the buffer, which must hold a character; less is read only where the lines end.</summary>
@@ -45,6 +49,11 @@ internal sealed class RangeStream : ReadStream
         if (_position < 0)
         {
             Begin();
+            if (IsReadToEnd && _bytes is StoreReader stored)
+            {
+                // The last read fills its buffer beyond the range.
+                stored.Expect(_position, _end - _position + buffer.Length);
+            }
         }
 
         var wanted = (int)Math.Min(buffer.Length / Unit * Unit, _file.Length - _position);

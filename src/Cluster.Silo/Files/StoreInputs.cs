@@ -15,7 +15,31 @@ internal interface IStoreInputs
 /// <summary>Lists and opens the input files that are in this silo's stores, without the cache. Its methods block.</summary>
 internal sealed class StoreInputs(FileStores stores, CancellationToken cancellationToken) : IStoreInputs
 {
+    private const int InspectedAtOnce = 8;
+
     public FileStores Stores => stores;
+
+    /// <summary>Calls a blocking function for each file, and keeps their order. Stored files take turns on several threads.</summary>
+    public static T[] InspectAll<T>(IReadOnlyList<InputFile> files, Func<InputFile, T> inspect, CancellationToken cancellation)
+    {
+        if (files.Count(file => file.Version is not null) < 2)
+        {
+            return InspectEach(files);
+        }
+
+        // The threads are not the pool's, which must stay free to receive the responses.
+        var shares = files.Chunk(((files.Count - 1) / InspectedAtOnce) + 1).Select(share =>
+            Task.Factory.StartNew(() => InspectEach(share), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        return [.. Task.WhenAll(shares).GetAwaiter().GetResult().SelectMany(share => share)];
+
+        T[] InspectEach(IEnumerable<InputFile> share) => [.. share.Select(Inspect)];
+
+        T Inspect(InputFile file)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return inspect(file);
+        }
+    }
 
     /// <summary>Whether a failure was caused by a store that may answer the next time.</summary>
     public static bool IsTransient(Exception? failure) =>

@@ -33,10 +33,10 @@ internal static class TextInspection
             : TextEncodings.Find(encoding) ?? throw new InputException($"This silo does not know the encoding '{encoding}'.");
         var inspected = new List<InputFile>(files.Count);
         var refused = new List<(InputFile File, string Name, string Remedy)>();
-        foreach (var file in files)
+        var results = StoreInputs.InspectAll(files, file => (file.Inspect(declared, out var why, workbooks), why), cancellationToken);
+        foreach (var (file, refusal) in results)
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            inspected.Add(file.Inspect(declared, out var refusal, workbooks));
+            inspected.Add(file);
             if (refusal is var (name, remedy))
             {
                 refused.Add((file, name, remedy));

@@ -176,6 +176,19 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
         _isProbed = true;
     }
 
+    /// <summary>Throws if a folder of a key is a file. SeaweedFS would turn that file into a folder, and lose its content.</summary>
+    public async Task CheckParentsAsync(string key, CancellationToken cancellationToken)
+    {
+        var parents = key.Index().Where(letter => letter.Item == '/').Select(slash => FindAsync(key[..slash.Index], cancellationToken));
+
+        // An empty file may be the marker of a folder.
+        if (Array.Find(await Task.WhenAll(parents).ConfigureAwait(false), parent => parent is { Length: > 0 }) is { } file)
+        {
+            throw new StoreException(
+                $"{PathOf(key)} cannot be written, because {PathOf(file.Key)} is a file. Delete it, or choose another folder.");
+        }
+    }
+
     /// <summary>Runs a request of the driver, and turns its failure into a <see cref="StoreException"/>.</summary>
     public async Task<T> CallAsync<T>(string key, string action, Func<Task<T>> request, CancellationToken cancellationToken)
     {

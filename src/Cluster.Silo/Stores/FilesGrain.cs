@@ -1,5 +1,6 @@
 using Cluster.Files;
 using Cluster.Silo.Security;
+using Cluster.Silo.Tables;
 using Orleans.Concurrency;
 using Orleans.Placement;
 
@@ -8,7 +9,7 @@ namespace Cluster.Silo.Stores;
 /// <summary>Serves <see cref="ClusterFiles"/> on the client's gateway, so that a piece crosses the network only once.</summary>
 [Reentrant, PreferLocalPlacement]
 [GrainType(IFilesGrain.GrainName)]
-internal sealed class FilesGrain(FileStores stores, WriteRules rules) : Grain, IFilesGrain
+internal sealed class FilesGrain(FileStores stores, WriteRules rules, TargetGuard targets) : Grain, IFilesGrain
 {
     private const int MostEntries = 200_000;
 
@@ -56,12 +57,16 @@ internal sealed class FilesGrain(FileStores stores, WriteRules rules) : Grain, I
     public Task<FileEntry> PutAsync(string path, byte[] content, CancellationToken cancellationToken) =>
         ChangeAsync(path, async (store, key) =>
         {
+            await targets.CheckWriteAsync(store, key, cancellationToken);
             await store.PutAsync(key, content, cancellationToken);
             return EntryOf(store, await store.FindWrittenAsync(key, cancellationToken));
         });
 
-    public Task<string> BeginAsync(string path, CancellationToken cancellationToken) =>
-        ChangeAsync(path, (store, key) => store.BeginAsync(key, cancellationToken));
+    public Task<string> BeginAsync(string path, CancellationToken cancellationToken) => ChangeAsync(path, async (store, key) =>
+    {
+        await targets.CheckWriteAsync(store, key, cancellationToken);
+        return await store.BeginAsync(key, cancellationToken);
+    });
 
     public Task<string> PutPartAsync(string path, string upload, int number, byte[] content, CancellationToken cancellationToken) =>
         ChangeAsync(path, (store, key) => store.PutPartAsync(key, upload, number, content, cancellationToken));
@@ -77,10 +82,17 @@ internal sealed class FilesGrain(FileStores stores, WriteRules rules) : Grain, I
 
     public Task<bool> DeleteAsync(string path, CancellationToken cancellationToken) => ChangeAsync(path, async (store, key) =>
     {
-        var file = await store.FindAsync(key, cancellationToken);
-        await store.DeleteAsync(key, cancellationToken);
-        return file is not null;
+        await targets.CheckDeleteAsync(store, key, cancellationToken);
+        if (await store.FindAsync(key, cancellationToken) is not null)
+        {
+            await store.DeleteAsync(key, cancellationToken);
+            return true;
+        }
+
+        return (await store.ListFolderAsync(key, cancellationToken)).Count > 0 ? throw NotAFile(path) : false;
     });
+
+    private static FileStoreException NotAFile(string path) => new(FileStoreError.Refused, $"'{path}' is a folder. Name a file in it.");
 
     private static bool IsFolder(string key) => key is "" or [.., '/'];
 
@@ -95,7 +107,7 @@ internal sealed class FilesGrain(FileStores stores, WriteRules rules) : Grain, I
     {
         if (IsFolder(key))
         {
-            throw new FileStoreException(FileStoreError.Refused, $"'{path}' is a folder. Add the name of a file.");
+            throw NotAFile(path);
         }
 
         rules.Check(WriteRules.Caller, store.Name, key);

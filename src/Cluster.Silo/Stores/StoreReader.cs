@@ -35,6 +35,9 @@ internal sealed class StoreReader(FileStore store, StoredFile file, long start, 
         }
     }
 
+    /// <summary>Moves to a position, and announces how much the caller will read from there, so that one request fetches it.</summary>
+    public void Expect(long position, long count) => (Position, _window) = (position, count);
+
     /// <summary>Requests the whole range now, which also checks the version.</summary>
     public async Task RequestAllAsync()
     {

@@ -11,6 +11,7 @@ internal static class TableServices
         services.AddSingleton<DeltaTables>();
         services.AddSingleton<CatalogStorage>();
         services.AddSingleton<TableCatalog>();
+        services.AddSingleton<TargetGuard>();
         services.AddSingleton<TableWrites>();
         services.AddSingleton<TableMaintenance>();
     }

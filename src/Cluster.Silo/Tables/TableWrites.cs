@@ -142,6 +142,7 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
         {
             if ((await TableFolder.ListAsync(log, cancellationToken)).IsFree)
             {
+                await log.Store.CheckParentsAsync(log.Root, cancellationToken);
                 return (log, null);
             }
 

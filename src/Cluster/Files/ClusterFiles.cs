@@ -8,7 +8,8 @@ namespace Cluster.Files;
 /// await cluster.Files.PutAsync("sales.csv", "store://main/raw/sales.csv");
 /// </code>
 /// Files travel through a silo in pieces of 8 MiB, so the client needs no credentials for the store. If the silo dies, another one
-/// continues. Every method throws <see cref="FileStoreException"/> if the path is not valid or the store fails.
+/// continues. Every method throws <see cref="FileStoreException"/> if the path is not valid or the store fails. The files of a
+/// table can only be read.
 /// </summary>
 public sealed class ClusterFiles
 {
@@ -71,7 +72,8 @@ public sealed class ClusterFiles
         var piece = await ReadPieceAsync(content, cancellationToken).ConfigureAwait(false);
         if (piece.Length < IFilesGrain.PieceBytes)
         {
-            var file = await _calls.CommitAsync(path, grain => grain.PutAsync(path, piece, cancellationToken), cancellationToken)
+            var file = await _calls.CommitAsync(
+                path, isRepeatable: false, grain => grain.PutAsync(path, piece, cancellationToken), cancellationToken)
                 .ConfigureAwait(false);
             progress?.Report(piece.Length);
             return file;
@@ -100,7 +102,8 @@ public sealed class ClusterFiles
             }
 
             return await _calls.CommitAsync(
-                path, grain => grain.CompleteAsync(path, upload, [.. tags], cancellationToken), cancellationToken).ConfigureAwait(false);
+                path, isRepeatable: true, grain => grain.CompleteAsync(path, upload, [.. tags], cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
         }
         catch
         {
@@ -164,12 +167,10 @@ public sealed class ClusterFiles
     /// <summary>Deletes the file with exactly this path, and returns whether it existed. A folder is refused.</summary>
     /// <exception cref="AccessDeniedException">No access rule allows this program to write the path.</exception>
     /// <exception cref="OutcomeUnknownException">The call got no response. The file may have been deleted.</exception>
-    public async Task<bool> DeleteAsync(string path, CancellationToken cancellationToken = default)
+    public Task<bool> DeleteAsync(string path, CancellationToken cancellationToken = default)
     {
-        // Asked first, because a repeated call no longer finds the file that its first attempt deleted.
-        var file = await FindFileAsync(path, cancellationToken).ConfigureAwait(false);
-        return await _calls.CommitAsync(path, grain => grain.DeleteAsync(path, cancellationToken), cancellationToken).ConfigureAwait(false)
-            || file is not null;
+        Validate(path);
+        return _calls.CommitAsync(path, isRepeatable: false, grain => grain.DeleteAsync(path, cancellationToken), cancellationToken);
     }
 
     private static void Validate(string path)
@@ -203,14 +204,10 @@ public sealed class ClusterFiles
     }
 
     private async Task<FileEntry> RequireAsync(string path, CancellationToken cancellationToken) =>
-        await FindFileAsync(path, cancellationToken).ConfigureAwait(false)
-        ?? throw new FileStoreException(FileStoreError.NotFound, $"'{path}' does not exist.");
-
-    private async Task<FileEntry?> FindFileAsync(string path, CancellationToken cancellationToken)
-    {
-        var found = await FindAsync(path, cancellationToken).ConfigureAwait(false);
-        return found is { IsFolder: true }
-            ? throw new FileStoreException(FileStoreError.Refused, $"'{path}' is a folder. Name a file in it.")
-            : found;
-    }
+        await FindAsync(path, cancellationToken).ConfigureAwait(false) switch
+        {
+            null => throw new FileStoreException(FileStoreError.NotFound, $"'{path}' does not exist."),
+            { IsFolder: true } => throw new FileStoreException(FileStoreError.Refused, $"'{path}' is a folder. Name a file in it."),
+            var file => file,
+        };
 }

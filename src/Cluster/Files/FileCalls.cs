@@ -47,8 +47,12 @@ internal sealed class FileCalls(IGrainFactory grains)
         }
     }
 
-    /// <summary>Makes a call that replaces or deletes a file. After a lost response, no failure proves that nothing happened.</summary>
-    public async Task<T> CommitAsync<T>(string path, Func<IFilesGrain, Task<T>> call, CancellationToken cancellationToken)
+    /// <summary>
+    /// Makes a call that replaces or deletes a file. After a lost response, no failure proves that nothing happened. A call that the store
+    /// cannot recognize as a repeat is sent only once, because either attempt could undo a later write.
+    /// </summary>
+    public async Task<T> CommitAsync<T>(
+        string path, bool isRepeatable, Func<IFilesGrain, Task<T>> call, CancellationToken cancellationToken)
     {
         var sent = 0;
         try
@@ -61,11 +65,8 @@ internal sealed class FileCalls(IGrainFactory grains)
             throw new OutcomeUnknownException($"'{path}' may or may not have been changed. Check it, or try again. {e.Message}", e);
         }
 
-        Task<T> Send(IFilesGrain grain)
-        {
-            sent++;
-            return call(grain);
-        }
+        Task<T> Send(IFilesGrain grain) =>
+            ++sent == 1 || isRepeatable ? call(grain) : throw new ClusterException("The silo did not respond.");
     }
 
     /// <summary>Waits for a response while the same activation lives. Orleans does not tell a client that a silo has died.</summary>

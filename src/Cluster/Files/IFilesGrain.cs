@@ -1,8 +1,8 @@
 namespace Cluster.Files;
 
 /// <summary>
-/// Gives one client access to the stores. It keeps no state, so any silo can continue a transfer. <see cref="FileCalls"/> repeats its
-/// calls.
+/// Gives one client access to the stores. It keeps no state, so any silo can continue a transfer. <see cref="FileCalls"/> decides which
+/// calls to repeat.
 /// </summary>
 [Alias("Cluster.Files.IFilesGrain")]
 internal interface IFilesGrain : IGrainWithGuidKey

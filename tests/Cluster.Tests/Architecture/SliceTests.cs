@@ -25,6 +25,7 @@ public sealed class SliceTests
         ("Files", "Data"), // The options and exceptions of file readers are public types of Cluster.Data.
         ("Files", "Registers"), ("Files", "Sql"), // ProtectedPaths keeps users' work out of their folders.
         ("Files", "Stores"), ("Stores", "Files"), ("Stores", "Compute"), ("Tables", "Stores"), // Both kinds of path have the same rules.
+        ("Stores", "Tables"), // Uploads and deletions stay out of the folders of tables.
         ("Tables", "Files"), ("Tables", "Data"), // Records become rows with the shapes and codecs of pipelines.
         .. new[] { "Data", "Sql", "Streams", "Learning" }.SelectMany(slice => DataHelpers.Select(helper => (slice, helper))),
     ];

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Text;
 using Cluster.Data;
+using Cluster.Silo.Files;
 using Cluster.Streams;
 using Cluster.Tests.Data;
 using Cluster.Tests.Hosting;
@@ -38,6 +39,21 @@ public sealed class StoreJobTests(StoreSilos silos)
 
         Assert.Equal((local.Sha256, local.Files, cached), (stored.Sha256, stored.Files, silos.CachedBytes));
         Assert.Equal(Read("local.tsv"), Read("new/folder/stored.tsv"));
+    }
+
+    [LongFact]
+    public void Split_OfAStoredFile_TakesOneRequestForItsStartAndOneForItsLines()
+    {
+        silos.Folder.Write("split.txt", Words);
+        var file = new StoreInputs(new([silos.Store]), Token).Find("store://main/split.txt")!;
+        using var reader = new LineReader(new FileRange(file, 1000, 500_000), 4096, 4096);
+
+        while (reader.TryRead(out var lines))
+        {
+            Assert.True(lines.IndexOf("caf"u8) == 0);
+        }
+
+        Assert.Equal(-2, silos.Failures["seek split.txt"]);
     }
 
     [LongFact]

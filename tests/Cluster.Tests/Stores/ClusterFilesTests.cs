@@ -18,6 +18,9 @@ public sealed class ClusterFilesTests(FilesCluster cluster) : IDisposable
     public static TheoryData<string> Steps =>
         [.. FullSize.OneOrAll([nameof(IFilesGrain.PutPartAsync), nameof(IFilesGrain.CompleteAsync), nameof(IFilesGrain.ReadAsync)])];
 
+    public static TheoryData<string> Changes =>
+        [.. FullSize.OneOrAll([nameof(IFilesGrain.PutAsync), nameof(IFilesGrain.DeleteAsync), nameof(IFilesGrain.CompleteAsync)])];
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     public void Dispose() => _local.Dispose();
@@ -135,7 +138,7 @@ public sealed class ClusterFilesTests(FilesCluster cluster) : IDisposable
     public async Task Transfer_WhoseSiloDiesBeforeItResponds_ContinuesOnAnother(string method)
     {
         var victim = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var silos = await LocalCluster.StartAsync(options => (options.Silos, options.ConfigureSilo) = (3, Configure), Cancel);
+        await using var silos = await StartSilosAsync(method, victim);
         var content = RandomNumberGenerator.GetBytes(Piece + 1);
 
         var transfer = TransferAsync();
@@ -145,22 +148,31 @@ public sealed class ClusterFilesTests(FilesCluster cluster) : IDisposable
 
         AssertContent(content, _local.File("copy"));
 
-        void Configure(ISiloBuilder silo) => silo.AddClusterStore("main", store => store.Url = _local.File("store"))
-            .AddIncomingGrainCallFilter(async call =>
-            {
-                await call.Invoke();
-                if (call.Grain is IFilesGrain && call.MethodName == method
-                    && victim.TrySetResult(call.TargetContext.ActivationServices.GetRequiredService<ILocalSiloDetails>().Name))
-                {
-                    await new TaskCompletionSource().Task;
-                }
-            });
-
         async Task TransferAsync()
         {
             await silos.Client.Files.PutAsync(new MemoryStream(content), "store://main/large", null, Cancel);
             await silos.Client.Files.GetAsync("store://main/large", _local.File("copy"), null, Cancel);
         }
+    }
+
+    [LongTheory]
+    [MemberData(nameof(Changes))]
+    public async Task Change_WhoseSiloDiesBeforeItResponds_HasAnUnknownOutcome_AndKeepsALaterWrite(string method)
+    {
+        var victim = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var silos = await StartSilosAsync(method, victim);
+        var stored = _local.Write("store/a", "old");
+        var content = new MemoryStream(new byte[method == nameof(IFilesGrain.PutAsync) ? 1 : Piece]);
+
+        Task change = method == nameof(IFilesGrain.DeleteAsync)
+            ? silos.Client.Files.DeleteAsync("store://main/a", Cancel)
+            : silos.Client.Files.PutAsync(content, "store://main/a", null, Cancel);
+        await await Task.WhenAny(victim.Task, change);
+        await silos.Client.Files.PutAsync(new MemoryStream("later"u8.ToArray()), "store://main/a", null, Cancel);
+        await silos.KillSiloAsync(await victim.Task);
+
+        Assert.Contains("may or may not", (await Assert.ThrowsAsync<OutcomeUnknownException>(() => change)).Message);
+        AssertContent("later"u8, stored);
     }
 
     [LongestFact]
@@ -213,6 +225,23 @@ public sealed class ClusterFilesTests(FilesCluster cluster) : IDisposable
 
     private static void AssertContent(ReadOnlySpan<byte> expected, string file) =>
         Assert.True(expected.SequenceEqual(File.ReadAllBytes(file)), $"{file} has other bytes.");
+
+    /// <summary>Starts three silos. The first one that runs a method reports its name, and withholds the response.</summary>
+    private Task<LocalCluster> StartSilosAsync(string method, TaskCompletionSource<string> victim)
+    {
+        return LocalCluster.StartAsync(options => (options.Silos, options.ConfigureSilo) = (3, Configure), Cancel);
+
+        void Configure(ISiloBuilder silo) => silo.AddClusterStore("main", store => store.Url = _local.File("store"))
+            .AddIncomingGrainCallFilter(async call =>
+            {
+                await call.Invoke();
+                if (call.Grain is IFilesGrain && call.MethodName == method
+                    && victim.TrySetResult(call.TargetContext.ActivationServices.GetRequiredService<ILocalSiloDetails>().Name))
+                {
+                    await new TaskCompletionSource().Task;
+                }
+            });
+    }
 
     /// <summary>Unlike <see cref="Progress{T}"/>, runs before the transfer continues.</summary>
     private sealed class Reporter(Action<long> report) : IProgress<long>

@@ -2,7 +2,24 @@ using Cluster.Silo.Stores;
 
 namespace Cluster.Tests.Stores;
 
-public sealed class SeaweedFsStoreTests(StoreFixture stores) : ServerStoreContract(stores, ObjectServer.SeaweedFs);
+public sealed class SeaweedFsStoreTests(StoreFixture stores) : ServerStoreContract(stores, ObjectServer.SeaweedFs)
+{
+    [Theory]
+    [InlineData(FileStore.PartBytes)]
+    [InlineData(FileStore.PartBytes + 1)]
+    public async Task Text_IsNotCompressedByTheServer(int length)
+    {
+        await using var upload = new StoreUpload(await FilledAsync(), "text.txt", Ended);
+        var before = VolumeBytes();
+
+        await upload.WriteAsync(Enumerable.Repeat((byte)'a', length).ToArray(), Ended);
+        await upload.CommitAsync();
+
+        Assert.InRange(VolumeBytes() - before, length, long.MaxValue);
+
+        long VolumeBytes() => new DirectoryInfo(Stores.Server!.Folder).GetFiles("*.dat").Sum(volume => volume.Length);
+    }
+}
 
 public sealed class MinioStoreTests(StoreFixture stores) : ServerStoreContract(stores, ObjectServer.MinIO);
 

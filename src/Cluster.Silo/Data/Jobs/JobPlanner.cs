@@ -6,13 +6,15 @@ using Cluster.Silo.Data.Results;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Files;
 using Cluster.Silo.Stores;
+using Cluster.Silo.Tables;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Data.Jobs;
 
 /// <summary>Finds out what a job has to read, and refuses at once what could only fail later.</summary>
 internal sealed class JobPlanner(
-    IOptions<ClusterDataOptions> options, FileGuard guard, FileStores stores, PipelineTables tables, SiloUploads uploads)
+    IOptions<ClusterDataOptions> options, FileGuard guard, TargetGuard targets, FileStores stores, PipelineTables tables,
+    SiloUploads uploads)
 {
     private const int PartitionsASilo = 2;
     private const int MostPartitions = 1024;
@@ -92,8 +94,6 @@ internal sealed class JobPlanner(
         TraceParent = traceParent,
     };
 
-    private static ResultException IsFolder(string output) => new($"The output {output} is a folder; give the name of a file in it.");
-
     /// <summary>Returns the output's path as a listing would spell it.</summary>
     private async Task<string?> CheckOutputAsync(string? output, CancellationToken cancellationToken)
     {
@@ -111,10 +111,8 @@ internal sealed class JobPlanner(
         try
         {
             var (store, key) = stores.Resolve(output);
-            await store.CheckWritableAsync(cancellationToken);
-            return key.Length == 0 || (await store.ListFolderAsync(key, cancellationToken)).Count > 0
-                ? throw IsFolder(output)
-                : store.PathOf(key);
+            await targets.CheckWriteAsync(store, key, cancellationToken);
+            return store.PathOf(key);
         }
         catch (StoreException e)
         {
@@ -127,7 +125,7 @@ internal sealed class JobPlanner(
         guard.CheckWrite(output);
         if (Directory.Exists(output))
         {
-            throw IsFolder(output);
+            throw new ResultException($"The output {output} is a folder; give the name of a file in it.");
         }
 
         if (!Directory.Exists(Path.GetDirectoryName(output)))

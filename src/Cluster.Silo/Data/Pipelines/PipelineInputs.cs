@@ -30,13 +30,9 @@ internal static class PipelineInputs
         for (var source = 0; source < sources.Count; source++)
         {
             var (kind, settings) = sources[source];
-            foreach (var listed in tables.GetValueOrDefault(source) ?? Inspect(kind, settings, stores, cancellationToken))
+            var listed = tables.GetValueOrDefault(source) ?? Inspect(kind, settings, stores, cancellationToken);
+            foreach (var file in StoreInputs.InspectAll(listed, one => KeepWhole(one, kind, settings, maxLineBytes), cancellationToken))
             {
-                // A value with a line break must not be cut.
-                var isWhole = settings.Csv is { } csv
-                    ? csv.HasLineBreaks || CsvBreaks.Shows(listed, maxLineBytes)
-                    : kind == Json && listed.Format is not { CanSplit: false } && !JsonLayout.IsLines(listed);
-                var file = isWhole ? listed with { Format = (listed.Format ?? TextFormat.Plain) with { CanSplit = false } } : listed;
                 var known = files.GetValueOrDefault((file.Path, file.Format?.Sheet));
                 if (known is not null && known.IsParquet != file.IsParquet)
                 {
@@ -60,6 +56,15 @@ internal static class PipelineInputs
 
         // Each source must get its files in this order, even if it shares some with another source.
         return [.. files.Values.OrderBy(file => file.Path, StringComparer.Ordinal)];
+    }
+
+    /// <summary>Keeps a file from being split if a value in it has a line break.</summary>
+    private static InputFile KeepWhole(InputFile file, string kind, SourceSettings settings, int maxLineBytes)
+    {
+        var isWhole = settings.Csv is { } csv
+            ? csv.HasLineBreaks || CsvBreaks.Shows(file, maxLineBytes)
+            : kind == Json && file.Format is not { CanSplit: false } && !JsonLayout.IsLines(file);
+        return isWhole ? file with { Format = (file.Format ?? TextFormat.Plain) with { CanSplit = false } } : file;
     }
 
     private static IReadOnlyList<InputFile> Inspect(

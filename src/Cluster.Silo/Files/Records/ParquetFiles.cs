@@ -21,12 +21,7 @@ internal static class ParquetFiles
             throw new InputException($"No file of {path} is a Parquet file: their names all begin with _.");
         }
 
-        foreach (var file in files)
-        {
-            ThrowIfOther(file);
-        }
-
-        return files.ConvertAll(file => file with { IsParquet = true });
+        return StoreInputs.InspectAll(files, AsParquet, CancellationToken.None);
     }
 
     /// <summary>
@@ -75,7 +70,7 @@ internal static class ParquetFiles
         }
     }
 
-    private static void ThrowIfOther(InputFile file)
+    private static InputFile AsParquet(InputFile file)
     {
         if (MarkAt(file, 0) is not Mark and var mark)
         {
@@ -83,6 +78,8 @@ internal static class ParquetFiles
                 $"The input file {file.Path} is not a Parquet file{(mark == "PARE" ? " that can be read: it is encrypted" : "")}. "
                 + $"Read text with ReadText, ReadCsv or ReadJson.");
         }
+
+        return file with { IsParquet = true };
     }
 
     private static string MarkAt(InputFile file, long offset)

@@ -144,7 +144,8 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     private static IEnumerable<InputFile> List(ReadTask task, StoreInputs stores, CancellationToken cancellationToken)
     {
         var listed = InputListing.ListTable(task.Paths, stores, cancellationToken);
-        var parquet = listed.Where(ParquetFiles.IsParquet).ToList();
+        var isParquet = StoreInputs.InspectAll(listed, ParquetFiles.IsParquet, cancellationToken);
+        var parquet = listed.Where((_, i) => isParquet[i]).ToList();
         return TextInspection.InspectTable([.. listed.Except(parquet)], task.Options.Encoding, task.Options.Sheet, cancellationToken)
             .Concat(parquet.Select(file => file with { IsParquet = true }))
             .OrderBy(file => file.Path, StringComparer.Ordinal);

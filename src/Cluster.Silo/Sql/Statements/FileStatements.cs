@@ -1,6 +1,7 @@
 using Cluster.Silo.Files;
 using Cluster.Silo.Security;
 using Cluster.Silo.Stores;
+using Cluster.Silo.Tables;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
 using Cluster.Storage;
@@ -9,7 +10,8 @@ namespace Cluster.Silo.Sql.Statements;
 
 /// <summary>Writes a query's result to one file: for <c>COPY ... TO</c>, and as <see cref="ExportedRows"/>.</summary>
 internal sealed class FileStatements(
-    QueryRunner queries, FileStores stores, FileGuard guard, WriteRules rules, ILocalSiloDetails silo, TimeProvider time)
+    QueryRunner queries, FileStores stores, FileGuard guard, TargetGuard targets, WriteRules rules, ILocalSiloDetails silo,
+    TimeProvider time)
 {
     private static readonly TimeSpan ExportLifetime = TimeSpan.FromDays(1);
 
@@ -52,7 +54,7 @@ internal sealed class FileStatements(
         var (store, key) = stores.Resolve(copy.Path);
         store.CheckKey(key);
         rules.Check(attempt.Program, store.Name, key);
-        await store.CheckWritableAsync(stop).ConfigureAwait(false);
+        await targets.CheckWriteAsync(store, key, stop).ConfigureAwait(false);
         var upload = new StoreUpload(store, key, stop);
         await using (upload.ConfigureAwait(false))
         {
