@@ -2,7 +2,6 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 
 namespace Cluster.PgWire;
 
@@ -14,8 +13,10 @@ internal sealed class PgServer(
     public const int MaxPendingLogins = 256;
 
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<long, Session> _sessions = [];
+    private readonly MemoryBudget _memory = new(options.MemoryBytes);
     private int _pendingLogins;
 
     /// <summary>Serves a connection to its end, and closes it. Nothing that a client sends makes this throw.</summary>
@@ -32,6 +33,16 @@ internal sealed class PgServer(
         catch (Exception e) when (e is IOException or AuthenticationException or OperationCanceledException)
         {
             // The client has left, failed at TLS or run out of time, or the server is stopping.
+        }
+        catch (Exception e)
+        {
+            // The session's state is unknown, so it ends. The details go only to the host's log: the client may not have logged in.
+            using var timeout = new CancellationTokenSource(Farewell, time);
+            connection.Writer.Fatal(new PgException(
+                e is OutOfMemoryException ? SqlState.OutOfMemory : SqlState.InternalError,
+                $"The server failed with {e.GetType().Name}; see the dashboard's log. Writes of this request may have committed."));
+            await connection.Writer.FlushAsync(timeout.Token).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
         }
     }
 
@@ -62,14 +73,12 @@ internal sealed class PgServer(
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var pipe = new Pipe();
         var receiving = ReceiveAsync(connection.Stream, pipe.Writer, end);
-
-        // Clients take the first half for a process ID, which is positive.
-        var key = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8)) & long.MaxValue;
+        using var prepared = new Prepared(_memory);
         try
         {
-            var session = new Session(backend, login, connection.Writer, time);
-            Register(key, session);
-            connection.Writer.Begin('K').Int64(key).End();
+            var session = new Session(backend, login, prepared, connection.Writer, time);
+            Register(login.Key, session);
+            connection.Writer.Begin('K').Int64(login.Key).End();
             await session.RunAsync(pipe.Reader.AsStream(), options.MaxMessageBytes, end.Token);
         }
         catch (PgException e)
@@ -80,16 +89,19 @@ internal sealed class PgServer(
             await connection.Writer.FlushAsync(timeout.Token);
 
             // A client that is still sending an oversized message would see a reset in place of the error.
-            if (e.State == SqlState.LimitExceeded)
+            // But libpq reports the error only once the connection closes, so a pause ends the wait.
+            while (e.State == SqlState.LimitExceeded)
             {
-                await pipe.Reader.CopyToAsync(Stream.Null, timeout.Token);
+                using var pause = new CancellationTokenSource(Pause, time);
+                await using var ends = pause.Token.Register(timeout.Cancel);
+                pipe.Reader.AdvanceTo((await pipe.Reader.ReadAsync(timeout.Token)).Buffer.End);
             }
         }
         finally
         {
             lock (_sessions)
             {
-                _sessions.Remove(key);
+                _sessions.Remove(login.Key);
             }
 
             await end.CancelAsync();

@@ -21,15 +21,19 @@ internal sealed class PostgresOptions
 
     public int MaxMessageBytes { get; set; } = 4 << 20;
 
+    /// <summary>The memory for the statements and unread results of all connections.</summary>
+    public long MemoryBytes { get; set; } = Math.Min(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2, 2L << 30);
+
     public TimeSpan LoginTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     public IEnumerable<string> Problems()
     {
-        (string Key, double? Value, int Min, int Max, string Unit)[] ranges =
+        (string Key, double? Value, int Min, long Max, string Unit)[] ranges =
         [
             (nameof(Port), Port, 1, 65_535, ""),
             (nameof(MaxConnections), MaxConnections, 1, 10_000, ""),
             (nameof(MaxMessageBytes), MaxMessageBytes, 64 << 10, 16 << 20, ""),
+            (nameof(MemoryBytes), MemoryBytes, 1 << 20, 1L << 40, ""),
             (nameof(LoginTimeout), LoginTimeout.TotalSeconds, 1, 600, " seconds"),
         ];
         foreach (var (key, value, min, max, unit) in ranges.Where(range => range.Value < range.Min || range.Value > range.Max))

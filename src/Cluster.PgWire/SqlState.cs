@@ -7,6 +7,7 @@ internal static class SqlState
     public const string ProtocolViolation = "08P01";
     public const string NotSupported = "0A000";
     public const string OutOfRange = "22003";
+    public const string InvalidTime = "22007";
     public const string InvalidCharacter = "22021";
     public const string InvalidText = "22P02";
     public const string InvalidBinary = "22P03";
@@ -27,10 +28,12 @@ internal static class SqlState
     public const string DuplicatePortal = "42P03";
     public const string DuplicateStatement = "42P05";
     public const string UnclearType = "42P18";
+    public const string OutOfMemory = "53200";
     public const string TooManyConnections = "53300";
     public const string LimitExceeded = "54000";
     public const string Canceled = "57014";
     public const string Unavailable = "58000";
+    public const string InternalError = "XX000";
 
     private const string DataError = "22000";
 
@@ -42,7 +45,7 @@ internal static class SqlState
         ("Referenced column", "42703"), ("does not have a column", "42703"), ("Function with name", "42883"),
         ("No function matches", "42883"), ("Binder Error", "42000"), ("Catalog Error", "42000"), ("No files found", "58P01"),
         ("Only queries", NotSupported), ("not supported", NotSupported), ("Sql:MaxResultBytes", LimitExceeded),
-        ("Sql:MemoryBytes", "53200"), ("Sql:TimeLimit", Canceled),
+        ("Sql:MemoryBytes", OutOfMemory), ("Sql:TimeLimit", Canceled),
     ];
 
     /// <summary>Returns the code for the message of a failed statement.</summary>

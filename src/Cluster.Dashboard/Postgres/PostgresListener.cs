@@ -77,7 +77,7 @@ internal sealed partial class PostgresListener(
         }
         catch (Exception e)
         {
-            // Nobody awaits this task. The client sees its connection close.
+            // Nobody awaits this task.
             LogFailed(logger, e);
         }
         finally

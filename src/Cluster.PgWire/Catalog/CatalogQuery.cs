@@ -18,7 +18,7 @@ internal sealed class CatalogQuery(List<Token> tokens)
         var tokens = Token.Of(statement.Text).ToList();
         var takesFunctions = statement.Keyword == "select" && !tokens.Exists(token => token.Text == "from");
         var usesCatalog = Enumerable.Range(0, tokens.Count).Any(at => tokens[at] is { IsString: false, Value: var name }
-            && (IsSchema(tokens, at) || (takesFunctions && IsFunction(name, tokens.At(at + 1)))
+            && (IsSchema(tokens, at) || IsOfSession(tokens, at) || (takesFunctions && IsFunction(name, tokens.At(at + 1)))
                 || (name.StartsWith("pg_", StringComparison.Ordinal) && CatalogDefinitions.Has(name))));
         if (!usesCatalog)
         {
@@ -28,15 +28,21 @@ internal sealed class CatalogQuery(List<Token> tokens)
         CheckSize(statement.Text.Length, 0);
         return statement.Keyword is "select" or "with" or "from" or "table" or "("
             ? new CatalogQuery(tokens).Translate()
-            : throw new PgException(SqlState.NotSupported, "Only SELECT can read pg_catalog and information_schema.");
+            : throw new PgException(
+                SqlState.NotSupported, "Only SELECT can read pg_catalog, information_schema and session values such as current_user.");
     }
 
     private static bool IsSchema(List<Token> tokens, int at) =>
         tokens.At(at + 1) == "." && at + 2 < tokens.Count && tokens[at].Value is "pg_catalog" or "information_schema";
 
+    /// <summary>DuckDB has most of these too, and would answer with its own user, database and schema.</summary>
+    private static bool IsOfSession(List<Token> tokens, int at) => tokens.At(at - 1) is not ("." or "as")
+        && (IsFunction(tokens.At(at), "")
+            || (tokens.At(at), tokens.At(at + 1)) is ("current_database" or "current_schemas" or "pg_backend_pid", "("));
+
     private static bool IsFunction(string name, string next) => next == "("
         ? CatalogDefinitions.Has($"{name}()")
-        : name is "current_user" or "session_user" or "current_schema" or "current_catalog";
+        : name is "current_user" or "current_role" or "session_user" or "current_schema" or "current_catalog";
 
     private static void CheckSize(int length, int depth)
     {
@@ -80,7 +86,7 @@ internal sealed class CatalogQuery(List<Token> tokens)
                 // Drivers escape the underscores of a name, and DuckDB has no default escape character.
                 term += @" ESCAPE '\'";
             }
-            else if (previous == "collate")
+            else if (previous == "collate" && term.Trim('"') is "default" or "C")
             {
                 terms[^1] = term = "";
             }

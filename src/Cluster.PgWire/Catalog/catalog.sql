@@ -5,7 +5,7 @@
 --   name() AS expression      a function, whose arguments are @1 and @2
 -- The supplied columns start with an underscore, so that they never hide a column in a function's argument.
 
-_session $pg_session _user TEXT, _database TEXT;
+_session $pg_session _user TEXT, _database TEXT, _pid INT;
 _settings $pg_settings _key TEXT, _value TEXT;
 _types $pg_types _type INT, _short TEXT, _long TEXT, _length SMALLINT, _array INT, _element INT;
 _tables $pg_tables _table INT, _name TEXT, _query TEXT;
@@ -105,7 +105,8 @@ version() AS 'PostgreSQL 14.0 (Cluster, with the SQL of DuckDB ' || version() ||
 current_schema() AS 'public';
 current_schemas() AS if(@1, ['pg_catalog', 'public'], ['public']);
 current_database(), current_catalog() AS SELECT _database FROM _session;
-current_user(), session_user(), pg_get_userbyid() AS SELECT _user FROM _session;
+pg_backend_pid() AS SELECT _pid FROM _session;
+current_user(), current_role(), session_user(), pg_get_userbyid() AS SELECT _user FROM _session;
 current_setting() AS
   coalesce((SELECT _value FROM _settings WHERE lower(_key) = lower(@1)), error('The setting ' || @1 || ' is not supported.'));
 pg_encoding_to_char() AS 'UTF8';

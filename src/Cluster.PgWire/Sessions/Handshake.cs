@@ -1,10 +1,15 @@
 using System.Net;
 using System.Net.Security;
+using System.Security.Cryptography;
 
 namespace Cluster.PgWire;
 
 /// <summary>A client that has logged in. <c>User</c> is the owner of the password, whatever name the client gave.</summary>
-internal sealed record Login(string User, string? Password, IPAddress Peer, IReadOnlyDictionary<string, string> Startup);
+internal sealed record Login(string User, string? Password, IPAddress Peer, IReadOnlyDictionary<string, string> Startup)
+{
+    /// <summary>The key of cancel requests: a positive process ID, then a secret.</summary>
+    public long Key { get; } = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8)) & long.MaxValue;
+}
 
 /// <summary>The start of a connection: TLS, the startup message and the password.</summary>
 internal sealed class Handshake(Stream stream, IPAddress peer, IPgBackend backend, Func<SslStreamCertificateContext>? certificate)

@@ -1,12 +1,15 @@
 namespace Cluster.PgWire;
 
 /// <summary>The prepared statements and portals of a session, within their limits.</summary>
-internal sealed class Prepared
+internal sealed class Prepared(MemoryBudget memory) : IDisposable
 {
     public const int MaxStatements = 1000;
     public const int MaxPortals = 100;
     private const int MaxNameLength = 256;
     private const long MaxBytes = 256 << 20;
+    private const long SmallBytes = 64 << 10;
+
+    private long _counted;
 
     public Dictionary<string, Statement> Statements { get; } = [];
 
@@ -19,22 +22,45 @@ internal sealed class Prepared
         ?? throw new PgException(SqlState.UnknownPortal, $"The portal \"{name}\" does not exist. Portals end with their transaction.");
 
     public void Add(string name, Statement statement) =>
-        Add(Statements, name, statement, MaxStatements, "prepared statement", SqlState.DuplicateStatement);
+        Add(Statements, name, statement, statement.Bytes, MaxStatements, "prepared statement", SqlState.DuplicateStatement);
 
-    public void Add(string name, Portal portal) => Add(Portals, name, portal, MaxPortals, "portal", SqlState.DuplicatePortal);
+    public void Add(string name, Portal portal) =>
+        Add(Portals, name, portal, portal.Bytes, MaxPortals, "portal", SqlState.DuplicatePortal);
 
     public void CheckMemory()
     {
-        if (Statements.Values.Sum(statement => statement.Bytes) + Portals.Values.Sum(portal => portal.Bytes) > MaxBytes)
+        Recount();
+        if (_counted > MaxBytes)
         {
             throw new PgException(
                 SqlState.LimitExceeded, $"This connection holds over {MaxBytes >> 20} MiB of statements and unread results. Close some.");
         }
     }
 
-    private void Add<T>(Dictionary<string, T> all, string name, T item, int limit, string kind, string duplicate)
+    /// <summary>Takes memory for an item that is about to be kept. Small ones pass, so that a client can always clean up.</summary>
+    public void Reserve(long bytes, bool exemptsSmall = true)
     {
-        // The unnamed one is replaced without being closed, and is always allowed, so that the client can still clean up.
+        if (bytes > SmallBytes || !exemptsSmall)
+        {
+            Recount();
+            memory.Take(bytes);
+            _counted += bytes;
+        }
+    }
+
+    /// <summary>Gives back the memory of the items that were closed or read.</summary>
+    public void Recount()
+    {
+        var held = Statements.Values.Sum(statement => statement.Bytes) + Portals.Values.Sum(portal => portal.Bytes);
+        memory.Adjust(held - _counted);
+        _counted = held;
+    }
+
+    public void Dispose() => memory.Adjust(-Interlocked.Exchange(ref _counted, 0));
+
+    private void Add<T>(Dictionary<string, T> all, string name, T item, long bytes, int limit, string kind, string duplicate)
+    {
+        // The unnamed one is replaced without being closed, and is exempt from these limits, so that the client can still clean up.
         if (name.Length > 0)
         {
             if (all.ContainsKey(name))
@@ -52,6 +78,8 @@ internal sealed class Prepared
             CheckMemory();
         }
 
+        all.Remove(name);
+        Reserve(bytes, exemptsSmall: name.Length == 0);
         all[name] = item;
     }
 }

@@ -3,7 +3,7 @@ namespace Cluster.PgWire;
 /// <summary>Answers the messages of a client that has logged in: the simple and the extended query protocol.</summary>
 internal sealed class Session
 {
-    private readonly Prepared _prepared = new();
+    private readonly Prepared _prepared;
     private readonly MessageWriter _writer;
     private readonly Settings _settings;
     private readonly SessionCommands _commands;
@@ -12,8 +12,9 @@ internal sealed class Session
     private bool _skipsToSync;
     private int _writesInRequest;
 
-    public Session(IPgBackend backend, Login login, MessageWriter writer, TimeProvider time)
+    public Session(IPgBackend backend, Login login, Prepared prepared, MessageWriter writer, TimeProvider time)
     {
+        _prepared = prepared;
         _writer = writer;
         _settings = new Settings(login.Startup, writer.Warn);
         _commands = new SessionCommands(_settings, _prepared, Warn);
@@ -70,6 +71,7 @@ internal sealed class Session
         }
         else if (type == 'H' || _skipsToSync || _writer.IsFull)
         {
+            _prepared.Recount();
             await _writer.FlushAsync(cancellationToken);
         }
     }
@@ -207,6 +209,7 @@ internal sealed class Session
             _prepared.CheckMemory();
             var result = _commands.Show(portal.Statement)
                 ?? await _runner.QueryAsync(portal.Statement, portal.Parameters, cancellationToken);
+            _prepared.Reserve(result.Bytes);
             portal.Open(result, expected);
         }
 
@@ -297,6 +300,7 @@ internal sealed class Session
             _prepared.Portals.Clear();
         }
 
+        _prepared.Recount();
         (_isIdle, _writesInRequest) = (true, 0);
         _settings.Report(_writer);
         _writer.Begin('Z').Byte(_commands.Status).End();

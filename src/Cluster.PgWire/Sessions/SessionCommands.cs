@@ -79,12 +79,13 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
         switch (words)
         {
             case ["begin" or "start", .. var modes]:
-                ReadModes(modes);
+                var isReadOnly = ReadModes(modes);
                 if (!IsInBlock)
                 {
                     Mark(null);
                 }
 
+                SetReadOnly(isReadOnly);
                 return "BEGIN";
             case ["commit" or "end" or "rollback" or "abort"]:
                 return EndBlock(commits: words[0] is "commit" or "end" && !_hasFailed);
@@ -99,7 +100,7 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
                 _marks[^1].Restore();
                 break;
             case ["set", "transaction", .. var modes]:
-                ReadModes(modes);
+                SetReadOnly(ReadModes(modes));
                 break;
             case ["set", "session", "characteristics", "as", "transaction", .. var modes]:
                 settings.Set("default_transaction_read_only", ReadModes(modes) ?? settings.IsReadOnly ? "on" : "off", isLocal: false);
@@ -162,6 +163,19 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
         : throw new PgException(
             SqlState.NotSupported,
             $"The transaction mode '{string.Join(' ', words)}' is not supported: each query reads the latest data. Use READ COMMITTED.");
+
+    private void SetReadOnly(bool? isReadOnly)
+    {
+        if (IsInBlock && isReadOnly is { } given)
+        {
+            settings.Set("transaction_read_only", given ? "on" : "off", isLocal: true);
+        }
+        else if (isReadOnly == true)
+        {
+            // In PostgreSQL, this would keep the rest of the request from writing.
+            throw new PgException(SqlState.NoTransaction, "SET TRANSACTION READ ONLY needs a transaction block. Send BEGIN first.");
+        }
+    }
 
     private void Set(string[] words, bool isLocal)
     {

@@ -36,7 +36,7 @@ internal sealed partial class Settings
         new("statement_timeout", "0", "[0-9]{1,9}( ?ms)?|[0-9]{1,4} ?(s|min)|[0-9]{1,2} ?h", Advice: "a time such as 500ms, 30s or 5min"),
         new("TimeZone", "UTC", @"(etc/)?(utc|gmt)|[-+]?00?(:00)?", IsReported: true),
         new("transaction_isolation", "read committed", Isolation),
-        new("transaction_read_only", "off"),
+        new("transaction_read_only", "off", Boolean, Advice: "on or off"),
     }.ToDictionary(setting => setting.Name, StringComparer.OrdinalIgnoreCase);
 
     private readonly Dictionary<string, string> _reported = [];
@@ -51,8 +51,8 @@ internal sealed partial class Settings
             KeyValuePair.Create(option.Groups[1].Value, option.Groups[2].Value.Replace("\\ ", " ", StringComparison.Ordinal)));
         foreach (var (name, value) in startup.Where(given => given.Key is not ("user" or "database" or "options")).Concat(options))
         {
-            // JDBC always sends the zone of its machine, so a refusal would lock it out.
-            if (name == "TimeZone" && !Find(name).Accepts(value))
+            // JDBC always sends the zone of its machine, so a refusal would lock it out. Unlike Npgsql, it also sends DateStyle.
+            if (name == "TimeZone" && startup.ContainsKey("DateStyle") && !Find(name).Accepts(value))
             {
                 warn($"The session's time zone is UTC, not {value}. Use AT TIME ZONE for local dates and times.");
             }
@@ -82,7 +82,7 @@ internal sealed partial class Settings
         }
     }
 
-    public string this[string name] => Values.Current[name == "transaction_read_only" ? $"default_{name}" : name];
+    public string this[string name] => name == "transaction_read_only" && IsReadOnly ? "on" : Values.Current[name];
 
     /// <summary>Returns a setting's name in its usual case, or null if there is no such setting.</summary>
     public static string? NameOf(string name) => Known.GetValueOrDefault(name)?.Name;
@@ -96,6 +96,11 @@ internal sealed partial class Settings
         {
             throw new PgException(
                 SqlState.NotSupported, $"'{value}' is not supported for {setting.Name}. Use {setting.Advice ?? setting.Default}.");
+        }
+
+        if (setting.Name == "transaction_read_only" && !isLocal)
+        {
+            throw new PgException(SqlState.NotSupported, "Use SET TRANSACTION, or set default_transaction_read_only for the session.");
         }
 
         value = setting.Advice is null ? setting.Default

@@ -16,26 +16,25 @@ internal sealed partial class BoundSql
         var tokens = Token.Of(text).ToList();
         for (var at = 0; at < tokens.Count; at++)
         {
-            var cast = tokens.At(at + 1) == "::" && tokens.At(at + 3) != "(" ? tokens.At(at + 2) : null;
             if (tokens[at].IsParameter)
             {
                 var index = Statement.IndexOf(tokens[at], parameters.Count);
-                var (sql, value) = (tokens.At(at - 3), tokens.At(at - 2), tokens.At(at - 1), parameters[index]) switch
+                var (start, end) = BareNumericCast(tokens, at, parameters[index], out var exact);
+                var parameter = exact is null ? parameters[index] : Parameter.Of(index, exact, parameters[index].Text);
+                var (sql, value) = (tokens.At(at - 3), tokens.At(at - 2), tokens.At(at - 1), parameter) switch
                 {
                     // AT takes no expression, and psycopg gives an empty list no type.
                     ("version", "=", ">", var given) when given.Sql.Split('\'') is [_, var number, _] && number.All(char.IsAsciiDigit) =>
                         new Parameter(number),
                     (_, "any" or "all", "(", { Value: List<string> { Count: 0 } }) => new Parameter("[]"),
-                    _ => parameters[index],
+                    _ => parameter,
                 };
                 if (value is not null)
                 {
                     Values[Parameter.NameOf(index)] = value;
                 }
 
-                // Drivers add ::numeric, which in DuckDB would round the value to three places.
-                var dropsCast = cast is "numeric" or "decimal" && sql.Contains(" AS DECIMAL(", StringComparison.Ordinal);
-                Replace(at, !dropsCast ? at : (tokens.At(at + 3), tokens.At(at + 4)) is ("[", "]") ? at + 4 : at + 2, sql);
+                Replace(start, end, sql);
             }
             else if (tokens[at].Text is "public" or "\"public\"" && (tokens.At(at + 1), tokens.At(at + 3)) is (".", ".")
                 && tokens.At(at - 1) is not ("." or "from" or "join"))
@@ -43,7 +42,8 @@ internal sealed partial class BoundSql
                 // Silos know the schema before a table, but not before a column, as in public.sales.city.
                 Replace(at, at + 1, "");
             }
-            else if (cast == "bytea" && HexBytes().Match(tokens[at].Text) is { Success: true } bytes)
+            else if ((tokens.At(at + 1), tokens.At(at + 2)) is ("::", "bytea")
+                && HexBytes().Match(tokens[at].Text) is { Success: true } bytes)
             {
                 // This is how psycopg2 writes bytes. DuckDB would take only the first two digits as hexadecimal.
                 Replace(at, at, $"from_hex('{bytes.Groups[1].Value}')");
@@ -69,6 +69,21 @@ internal sealed partial class BoundSql
         var last = Math.Max(0, _places.FindLastIndex(place => place.Bound <= index));
         var limit = last + 1 < _places.Count ? _places[last + 1].Original - 1 : int.MaxValue;
         return Math.Clamp(_places[last].Original + index - _places[last].Bound, 0, limit);
+    }
+
+    /// <summary>
+    /// Finds a cast of a parameter to numeric without a precision, which in DuckDB would round to three places. Returns the tokens of the
+    /// cast and its type, or else the parameter's token and no type.
+    /// </summary>
+    private static (int First, int Last) BareNumericCast(List<Token> tokens, int at, Parameter parameter, out PgType? type)
+    {
+        var isArray = (tokens.At(at + 3), tokens.At(at + 4)) is ("[", "]");
+        var last = at + (isArray ? 4 : 2);
+        var isCall = (tokens.At(at - 2), tokens.At(at - 1), tokens.At(at + 1), tokens.At(last + 1)) is ("cast", "(", "as", ")");
+        var isCast = isCall || (tokens.At(at + 1) == "::" && tokens.At(last + 1) is not ("(" or "["));
+        type = !isCast || parameter.Text is null || tokens.At(at + 2) is not ("numeric" or "decimal") ? null
+            : isArray ? PgType.Numeric.ToArray() : PgType.Numeric;
+        return type is null ? (at, at) : isCall ? (at - 2, last + 1) : (at, last);
     }
 
     [GeneratedRegex(@"^(?:[eE]'\\|')\\x((?:[0-9a-fA-F]{2})*)'\z")]

@@ -50,7 +50,8 @@ internal sealed class Statement(string source, int start, int end)
 
     private static PgType? Infer(List<Token> tokens, int at)
     {
-        if (tokens.At(at + 1) == "::" && tokens.At(at + 3) is not ("(" or "with" or "without" or "precision"))
+        var isCast = (tokens.At(at - 2), tokens.At(at - 1), tokens.At(at + 1)) is (_, _, "::") or ("cast", "(", "as");
+        if (isCast && tokens.At(at + 3) is not ("(" or "with" or "without" or "precision"))
         {
             var type = PgType.Named(tokens.At(at + 2));
             return tokens.At(at + 3) == "[" ? type?.ToArray() : type;

@@ -38,7 +38,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     public Task<ResultSet> QueryAsync(Statement statement, List<Parameter> values, CancellationToken cancellationToken) =>
         RunAsync(async stop =>
         {
-            var typed = await UntypedFractions.ResolveAsync(statement, values, (probe, given) => ColumnsAsync(probe, given, stop));
+            var typed = await UntypedParameters.ResolveAsync(statement, values, (probe, given) => ColumnsAsync(probe, given, stop));
             return await AskAsync(statement, typed, describes: false, stop);
         }, cancellationToken);
 
@@ -46,7 +46,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     public Task<string> WriteAsync(Statement statement, List<Parameter> values, CancellationToken cancellationToken) =>
         RunAsync(async stop =>
         {
-            var typed = await UntypedFractions.ResolveAsync(statement, values, describe: null);
+            var typed = await UntypedParameters.ResolveAsync(statement, values, describe: null);
             var sql = new BoundSql(CatalogQuery.Rewrite(statement) ?? statement.Text, typed);
             try
             {
@@ -116,6 +116,11 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         {
             ThrowIfCanceled();
             throw new PgException(SqlState.Canceled, "The statement was canceled because it ran longer than statement_timeout.");
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        {
+            // The server would take these for a client that has left, and report nothing.
+            throw new InvalidOperationException("A statement failed unexpectedly.", e);
         }
         finally
         {

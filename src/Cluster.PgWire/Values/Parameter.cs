@@ -10,8 +10,11 @@ internal sealed partial record Parameter(string Sql, object? Value = null)
 {
     private const int MaxDigits = 38;
 
-    /// <summary>The value as a number, if it is one of the <see cref="UntypedFractions"/>.</summary>
-    public Parameter? AsNumber { get; private init; }
+    /// <summary>The value in the text format; null for NULL.</summary>
+    public string? Text { get; private init; }
+
+    /// <summary>The type; null for <see cref="UntypedParameters"/>.</summary>
+    public PgType? Type { get; private init; }
 
     public static string NameOf(int index) => $"p{index + 1}";
 
@@ -21,9 +24,14 @@ internal sealed partial record Parameter(string Sql, object? Value = null)
     /// <param name="index">The zero-based position of the parameter.</param>
     /// <param name="type">Its type; null to let the context decide, as for a quoted literal.</param>
     /// <param name="text">Its value in the text format.</param>
-    public static Parameter Of(int index, PgType? type, string? text)
+    public static Parameter Of(int index, PgType? type, string? text) =>
+        Translate($"${NameOf(index)}", type, text) with { Text = text, Type = type };
+
+    public static PgException NoDecimal() => new(
+        SqlState.OutOfRange, $"A numeric parameter must be a finite number of at most {MaxDigits} digits. Send it as float8 or as text.");
+
+    private static Parameter Translate(string name, PgType? type, string? text)
     {
-        var name = $"${NameOf(index)}";
         if (text is null)
         {
             return new(type is null ? "(NULL)" : $"CAST(NULL AS {type.DuckName})");
@@ -37,7 +45,7 @@ internal sealed partial record Parameter(string Sql, object? Value = null)
 
         if (type is null && NumberOrTime().IsMatch(text))
         {
-            return new($"('{text}')") { AsNumber = Fraction().IsMatch(text) ? Of(index, TypeOfFraction(text), text) : null };
+            return new($"('{text}')");
         }
 
         // Silos recognize a path, as in read_csv($1), only in a bare parameter.
@@ -53,18 +61,6 @@ internal sealed partial record Parameter(string Sql, object? Value = null)
             : new($"CAST({name}::VARCHAR AS {DuckType(type, [text])})", text);
     }
 
-    public static PgException NoDecimal() => new(
-        SqlState.OutOfRange, $"A numeric parameter must be a finite number of at most {MaxDigits} digits. Send it as float8 or as text.");
-
-    /// <summary>A double that was printed with all its digits must stay one: as a decimal, it could differ in the last bit.</summary>
-    private static PgType TypeOfFraction(string text)
-    {
-        var value = double.Parse(text, CultureInfo.InvariantCulture);
-        var isDouble = text.AsSpan().ContainsAny('e', 'E') || (text.Count(char.IsAsciiDigit) > 15
-            && (text == value.ToString("G17", CultureInfo.InvariantCulture) || text == TextFormat.Of(value)));
-        return isDouble ? PgType.Named("float8")! : PgType.Numeric;
-    }
-
     /// <summary>Converts or refuses the values that DuckDB would read differently from PostgreSQL.</summary>
     private static string ForDuckDb(string text, PgType type) => type.Name switch
     {
@@ -73,11 +69,25 @@ internal sealed partial record Parameter(string Sql, object? Value = null)
         "bytea" => text is ['\\', 'x', .. var hex] && hex.Length % 2 == 0 && hex.All(char.IsAsciiHexDigit)
             ? HexPair().Replace(hex, @"\x$0")
             : throw new PgException(SqlState.InvalidText, @"A bytea parameter must be binary, or in the hex format, as in \x00ff."),
+        "float4" or "float8" when text.Any(char.IsAsciiDigit) && double.TryParse(text, CultureInfo.InvariantCulture, out var number)
+            && double.IsInfinity(type.Length == 4 ? (float)number : number) =>
+            throw new PgException(SqlState.OutOfRange, $"A parameter is outside the range of {type.SqlName}."),
+
+        // DuckDB reads 01/02/03 as the year 1, and ignores what follows a time, such as PM or "ago".
+        "date" or "timestamp" or "timestamptz" when ShortYear().IsMatch(text) => throw NoTime(type, "2026-01-31, with the year first"),
+        "time" when WordAfterTime().IsMatch(text) => throw NoTime(type, "22:30:00"),
+        "interval" when WordAfterTime().IsMatch(text) => throw NoTime(type, "-1 day -02:30:00, with the time last"),
         "date" or "timestamp" or "timestamptz" when text.Contains(" BC", StringComparison.Ordinal) =>
             text.Insert(text.IndexOf(' '), " (BC)").Replace(" BC", "", StringComparison.Ordinal),
         "interval" => text.Replace(" +", " ", StringComparison.Ordinal),
+
+        // Queries run in UTC, and only a time without an offset lets a filter skip files.
+        "timestamptz" when text.EndsWith("+00", StringComparison.Ordinal) => text[..^3],
         _ => text,
     };
+
+    private static PgException NoTime(PgType type, string example) =>
+        new(SqlState.InvalidTime, $"Write a parameter of type {type.SqlName} as in {example}.");
 
     /// <summary>A bare DECIMAL has three decimal places, so a numeric gets the digits that its values need.</summary>
     private static string DuckType(PgType type, List<string?> values)
@@ -101,11 +111,14 @@ internal sealed partial record Parameter(string Sql, object? Value = null)
     [GeneratedRegex(@"^-?[0-9][0-9 .:+eETZ-]{0,63}\z")]
     private static partial Regex NumberOrTime();
 
-    [GeneratedRegex(@"^(?> *[-+]?0*([0-9]*)\.?([0-9]*))(?:[eE]([-+]?[0-9]{1,3}))?\z")]
+    [GeneratedRegex(@"^(?> *[-+]?0*([0-9]*)\.?([0-9]*))(?:[eE]([-+]?[0-9]{1,3}))? *\z")]
     private static partial Regex Number();
 
-    [GeneratedRegex(@"^-?([0-9]+\.[0-9]+|[0-9]+(\.[0-9]+)?[eE]-[0-9]{1,3})\z")]
-    private static partial Regex Fraction();
+    [GeneratedRegex(@"^\s*[0-9]{1,3}[^0-9]")]
+    private static partial Regex ShortYear();
+
+    [GeneratedRegex("^[^:]*:[^a-z]*[a-y]", RegexOptions.IgnoreCase)]
+    private static partial Regex WordAfterTime();
 
     [GeneratedRegex("..")]
     private static partial Regex HexPair();

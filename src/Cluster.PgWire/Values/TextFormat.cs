@@ -24,7 +24,7 @@ internal static partial class TextFormat
 
     /// <summary>Splits a one-dimensional array into its elements.</summary>
     public static List<string?> ReadArray(string text) => ArrayText().Match(text) is { Success: true } array
-        ? [.. array.Groups["item"].Captures.Select(item => item.Value.TrimEnd() switch
+        ? [.. array.Groups["item"].Captures.Select(item => item.Value.TrimEnd(' ', '\t', '\n', '\v', '\f', '\r') switch
         {
             ['"', .. var quoted, '"'] => Escape().Replace(quoted, "$1"),
             var bare => bare.Equals("NULL", StringComparison.OrdinalIgnoreCase) ? null : bare,
@@ -50,7 +50,8 @@ internal static partial class TextFormat
     [GeneratedRegex("""^(null)?$|[\s{},"\\]""", RegexOptions.IgnoreCase)]
     private static partial Regex NeedsQuotes();
 
-    [GeneratedRegex("""^\{(?>(?>\s*)(?<item>(?>"(?>[^"\\]+|\\.)*"\s*|[^{},"\\]+))(?:,(?!\})|(?=\})))*\}\z""", RegexOptions.Singleline)]
+    [GeneratedRegex(
+        """^\{(?>(?>[ \t-\r]*)(?<item>(?>"(?>[^"\\]+|\\.)*"[ \t-\r]*|[^{},"\\]+))(?:,(?!\})|(?=\})))*\}\z""", RegexOptions.Singleline)]
     private static partial Regex ArrayText();
 
     [GeneratedRegex(@"\\(.)", RegexOptions.Singleline)]

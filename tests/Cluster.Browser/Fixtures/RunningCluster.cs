@@ -28,7 +28,10 @@ public sealed class RunningCluster : IAsyncLifetime
     /// <summary>A folder for what tests write.</summary>
     public string Folder => _folder.FullName;
 
-    /// <summary>The AppHost's arguments, besides those for storage and output.</summary>
+    /// <summary>The dashboard's port for PostgreSQL clients.</summary>
+    public int SqlPort { get; } = FreePorts.Take(1)[0];
+
+    /// <summary>The AppHost's arguments, besides those for storage, output and that port.</summary>
     internal string[] Arguments { get; init; } = ["--no-tour", "--drills"];
 
     /// <summary>How many silos those arguments start.</summary>
@@ -41,7 +44,8 @@ public sealed class RunningCluster : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         var data = Path.Combine(_folder.FullName, "data");
-        _appHost = ProgramRun.Start(Repository.AppHost, Folder, ["--embedded", "--plain", "--data", data, .. Arguments], Variables);
+        _appHost = ProgramRun.Start(
+            Repository.AppHost, Folder, ["--embedded", "--plain", "--data", data, "--sql-port", $"{SqlPort}", .. Arguments], Variables);
         var info = await Patience.UntilAsync(
             () =>
             {

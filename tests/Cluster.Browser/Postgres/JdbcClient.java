@@ -45,6 +45,14 @@ public class JdbcClient {
         dated.setBigDecimal(3, new BigDecimal("3.250001"));
         same(List.of("3"), rows(dated.executeQuery(), 1));
 
+        // The driver adds +01 to both values. Only a type with a zone may apply it.
+        for (var type : List.of("TIMESTAMP_NS", "TIMESTAMPTZ")) {
+            var timed = connection.prepareStatement("SELECT id FROM big_sales WHERE sold::" + type + " BETWEEN ? AND ? ORDER BY id");
+            timed.setDate(1, Date.valueOf("2026-01-03"));
+            timed.setTimestamp(2, Timestamp.valueOf("2026-01-04 00:30:00"));
+            same(type.equals("TIMESTAMPTZ") ? List.of("2") : List.of("2", "3"), rows(timed.executeQuery(), 1));
+        }
+
         // With a fetch size the driver reads a portal in steps. From the fifth run on, it prepares the statement and asks for binary.
         connection.setAutoCommit(false);
         var query = connection.prepareStatement(args[3]);

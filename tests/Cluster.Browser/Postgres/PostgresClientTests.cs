@@ -5,7 +5,7 @@ using Npgsql;
 namespace Cluster.Browser;
 
 /// <summary>Real PostgreSQL clients, over TLS and with a user's token. The checks in other languages are beside this file.</summary>
-[Collection(PostgresCollection.Name)]
+[Collection(ClusterCollection.Name)]
 public sealed class PostgresClientTests(PostgresCluster postgres) : IClassFixture<PostgresCluster>
 {
     private const string JdbcDriver = "/usr/share/java/postgresql.jar";
@@ -14,20 +14,27 @@ public sealed class PostgresClientTests(PostgresCluster postgres) : IClassFixtur
 
     [LongTheory]
     [InlineData("psql")]
-    [InlineData("psycopg2")]
     [InlineData("psycopg")]
     [InlineData("pandas")]
     [InlineData("odbc")]
     public async Task Client_GetsTheRowsOfTheCli_AndPassesItsChecks(string client) => Assert.Equal(postgres.Rows, await CheckAsync(client));
 
+    /// <summary>The check of pandas uses this driver too.</summary>
+    [LongestFact]
+    public async Task Psycopg2_GetsTheRowsOfTheCli_AndPassesItsChecks() => Assert.Equal(postgres.Rows, await CheckAsync("psycopg2"));
+
     [LongTheory]
     [InlineData("errors")]
     [InlineData("settings")]
     [InlineData("writes")]
+    [InlineData("typed_parameters")]
     [InlineData("untyped_parameters")]
     [InlineData("catalog")]
     [InlineData("duckdb_types")]
     public Task Session_DoesWhatItIsAsked_OrSaysWhyNot(string check) => CheckAsync(check);
+
+    [LongFact]
+    public Task Query_SplitOverSilos_KeepsItsParametersAndTypes() => CheckAsync("split", postgres.Cluster.Url);
 
     [LongFact]
     public async Task Values_InTextAndBinary_AreTheBytesOfARealPostgres()
@@ -123,6 +130,10 @@ public sealed class PostgresClientTests(PostgresCluster postgres) : IClassFixtur
         Assert.Equal(state, (await Assert.ThrowsAsync<PostgresException>(() => postgres.ConnectAsync(token))).SqlState);
 
     [LongFact]
+    public async Task Login_WithAChosenTimeZone_IsRefused() => Assert.Equal(
+        "0A000", (await Assert.ThrowsAsync<PostgresException>(() => postgres.ConnectAsync(options: "Timezone=Asia/Tokyo"))).SqlState);
+
+    [LongestFact]
     public async Task Certificate_WhenReplaced_IsServedIfItIsUsable()
     {
         var first = await ServedAsync();

@@ -2,15 +2,8 @@ using Npgsql;
 
 namespace Cluster.Browser;
 
-/// <summary>Runs after the other tests. With two clusters starting on two cores, the CLI cannot connect within its time limit.</summary>
-[CollectionDefinition(Name, DisableParallelization = true)]
-public sealed class PostgresCollection
-{
-    public const string Name = "PostgreSQL clients";
-}
-
-/// <summary>A local cluster with <c>--sql-port</c> and a few tables, and a second dashboard on it with users and TLS.</summary>
-public sealed class PostgresCluster : IAsyncLifetime
+/// <summary>A few tables in the shared cluster, and a second dashboard on it with users and TLS.</summary>
+public sealed class PostgresCluster(RunningCluster cluster) : IAsyncLifetime
 {
     public const string Token = "the-token-of-a-developer";
 
@@ -19,11 +12,7 @@ public sealed class PostgresCluster : IAsyncLifetime
 
     private AnotherDashboard? _secured;
 
-    public PostgresCluster() => Cluster = new() { Arguments = ["--no-tour", "--silos", "1", "--sql-port", $"{OpenPort}"], Silos = 1 };
-
-    public RunningCluster Cluster { get; }
-
-    public int OpenPort { get; } = FreePorts.Take(1)[0];
+    public RunningCluster Cluster => cluster;
 
     public int Port { get; } = FreePorts.Take(1)[0];
 
@@ -41,7 +30,7 @@ public sealed class PostgresCluster : IAsyncLifetime
             return;
         }
 
-        await Cluster.InitializeAsync();
+        await Cluster.HealthyAsync();
         await IssueCertificateAsync();
         _secured = await Cluster.AnotherDashboardAsync(new()
         {
@@ -52,14 +41,11 @@ public sealed class PostgresCluster : IAsyncLifetime
             ["Cluster__Dashboard__Users__vera__Token"] = LoneDashboard.ViewersToken,
         }, Token);
 
-        await using var open = NpgsqlDataSource.Create(
-            $"Host=127.0.0.1;Port={OpenPort};Username=any;GSS Encryption Mode=Disable;Timeout=120");
-        await using var create = open.CreateCommand("""
+        await ExecuteAsync("""
             CREATE TABLE big_sales AS SELECT id, city, price::DECIMAL(10, 2) AS price, DATE '2026-01-01' + id AS sold
             FROM (VALUES (1, 'Oslo', 1.25), (2, 'Zürich', 20.75), (3, 'x''; --', 3.25), (4, 'L''Aquila', 0.05)) t(id, city, price);
             CREATE VIEW cities AS SELECT city FROM big_sales
             """);
-        await create.ExecuteNonQueryAsync();
         await using var cli = Cluster.Run("sql", Query.Replace(" ? AND city <> ?", " 1 AND id <> 3", StringComparison.Ordinal), "--csv");
         Assert.True(await cli.HasEndedAsync());
         Rows = [.. cli.Output.Split('\n', StringSplitOptions.TrimEntries).Where(line => line is [>= '0' and <= '9', ',', ..])];
@@ -72,10 +58,10 @@ public sealed class PostgresCluster : IAsyncLifetime
         Assert.True(await cli.HasEndedAsync() && File.Exists(Certificate), cli.Output);
     }
 
-    public async Task<NpgsqlConnection> ConnectAsync(string token = Token)
+    public async Task<NpgsqlConnection> ConnectAsync(string token = Token, string options = "")
     {
         var connection = new NpgsqlConnection($"Host=localhost;Port={Port};Username=any;Database=cluster;Password={token};Timeout=120;"
-            + $"SSL Mode=VerifyFull;Root Certificate={Issuer};GSS Encryption Mode=Disable;Cancellation Timeout=120000");
+            + $"SSL Mode=VerifyFull;Root Certificate={Issuer};GSS Encryption Mode=Disable;Cancellation Timeout=120000;{options}");
         await connection.OpenAsync(TestContext.Current.CancellationToken);
         return connection;
     }
@@ -85,8 +71,16 @@ public sealed class PostgresCluster : IAsyncLifetime
         if (_secured is not null)
         {
             await _secured.DisposeAsync();
+            await ExecuteAsync("DROP VIEW IF EXISTS cities; DROP TABLE IF EXISTS big_sales");
         }
+    }
 
-        await Cluster.DisposeAsync();
+    /// <summary>Uses the cluster's own dashboard, which has neither TLS nor tokens.</summary>
+    private async Task ExecuteAsync(string statements)
+    {
+        await using var open = NpgsqlDataSource.Create(
+            $"Host=127.0.0.1;Port={Cluster.SqlPort};Username=any;GSS Encryption Mode=Disable;Timeout=120;Command Timeout=120");
+        await using var command = open.CreateCommand(statements);
+        await command.ExecuteNonQueryAsync();
     }
 }

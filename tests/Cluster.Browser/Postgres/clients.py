@@ -1,5 +1,5 @@
 """Runs one check with a PostgreSQL client, and prints the rows that it returns as JSON."""
-import faulthandler, glob, hashlib, json, os, shutil, signal, socket, ssl, struct, subprocess, sys, uuid
+import faulthandler, glob, hashlib, json, os, shutil, signal, socket, ssl, struct, subprocess, sys, urllib.request, uuid
 from concurrent.futures import ThreadPoolExecutor
 from datetime import date, datetime, timedelta
 from decimal import Decimal
@@ -159,8 +159,16 @@ def check_duckdb_types():
     for state, cell in [("0A000", "[TIMETZ '10:00:00+02']"), ("0A000", "{'a': 1::UHUGEINT}"), ("22021", "'a' || chr(0)"),
                         ("22003", "TIMESTAMP_NS '2026-01-01 00:00:00.000000001'")]:
         fails(state, connection.execute, f"SELECT {cell}")
-    fails("22003", connection.execute, "SELECT %s", [Decimal("0." + "1" * 39)])
-    same((Decimal("1.23456"),), connection.execute("SELECT %s::numeric", ["1.23456"]).fetchone())
+
+
+def check_typed_parameters():
+    connection, exact, spaces = connect(), Decimal("1.23456"), ["\u00a0a", "b\u3000"]
+    same((exact, exact, exact, [exact], spaces), connection.execute(
+        "SELECT %s::numeric, %s::numeric, CAST(%s AS numeric), %s::numeric[], %t::text[]",
+        ["1.23456", 1.23456, exact, [1.23456], spaces]).fetchone())
+    for state, kind, value in [("22003", "numeric", "0." + "1" * 39), ("22003", "real", "1e40"), ("22007", "date", "01/02/03"),
+                               ("22007", "time", "10:00:00 PM"), ("22007", "interval", "1 day 01:00:00 ago")]:
+        fails(state, connection.execute, f"SELECT CAST(%s AS {kind})", [value])
 
 
 def check_untyped_parameters():
@@ -170,10 +178,36 @@ def check_untyped_parameters():
                                    ("name <> %s AND price < %s", ["1.10", "1.251"], [1]), ("name NOT IN (%s, %s)", ["1.1", "7.5"], [2]),
                                    ("price IN (%s, %s)", ["1.251", "1.26"], [2]), ("id BETWEEN %s AND %s", ["1.4", "2.4"], [2]),
                                    ("ratio = %s", ["0.30000000000000004"], [1]), ("name LIKE %s", ["1.1"], [1]),
-                                   ("price * %s > 1.26", ["1.001"], [2]), ("id = ANY(%s)", [[]], [])]:
+                                   ("price * %s > 1.26", ["1.001"], [2]), ("id = ANY(%s)", [[]], []), ("id > %s", [".6"], [1, 2]),
+                                   ("id > %s", ["+0.16e1"], [2]), ("%s IS NULL OR id > %s", ["1.6", "1.6"], [2]),
+                                   ("'2026-01-0' || id || ' +01' = %s", ["2026-01-02 +01"], [2])]:
         same((condition, ids), (condition, [row[0] for row in connection.execute(f"FROM {rows} WHERE {condition}", values)]))
     same(("1.50", 4), connection.execute("SELECT %s, count(*) FROM big_sales AT (VERSION => %s)", ["1.50", 0]).fetchone())
     fails("42P18", connection.execute, "CREATE TABLE unclear AS FROM big_sales WHERE id > %s", ["1.6"])
+    fails("42P18", connection.execute, f"FROM {rows} WHERE name = (SELECT %s)", ["1.10"])
+    fails("42P18", connection.execute, "FROM big_sales WHERE sold > %s", ["3000-01-01 BC"])
+
+
+def check_split(url):
+    import duckdb
+    path, alone = f"{PIPE}.parquet", duckdb.connect()
+    alone.execute(f"""
+        COPY (SELECT n, 'c' || n % 3 AS city, n * 0.01 AS price, TIMESTAMP '2026-01-01' + to_seconds(n) AS sold, md5(n::TEXT)::UUID AS key,
+            repeat(md5(n::TEXT), 75) AS padding FROM range(30000) t(n))
+        TO '{path}' (COMPRESSION uncompressed, ROW_GROUP_SIZE 2048)""")
+    query = (f"SELECT city, count(*), sum(n), sum(price), max(sold), min(key) FROM '{path}' "
+             "WHERE n > %s AND city <> %s AND price < %s GROUP BY city ORDER BY city")
+    try:
+        # The protocol has no place for a plan, so HTTP gives that of the text that the port sends.
+        sent, values = query % ("CAST('7' AS SMALLINT)", "$p2", "CAST('250.001' AS DECIMAL(6,3))"), {"p2": "c1"}
+        body = json.dumps({"query": sent, "parameters": values}).encode()
+        request = urllib.request.Request(f"{url}/api/sql", body, {"Content-Type": "application/json"})
+        plan = json.loads(urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request).headers["Sql-Plan"])
+        assert len(plan["silos"]) > 1, plan
+        for binary in False, True:
+            same(alone.execute(sent, values).fetchall(), connect().execute(query, [7, "c1", "250.001"], binary=binary).fetchall())
+    finally:
+        os.remove(path)
 
 
 def check_errors():
@@ -197,6 +231,8 @@ def check_settings():
     for query in "SET TIME ZONE 'Asia/Tokyo'", "SET search_path = other", "SET DateStyle = German", "BEGIN ISOLATION LEVEL SERIALIZABLE":
         fails("0A000", connection.execute, query)
     fails("42704", connection.execute, "SET integer_division = true")
+    for query, value in ("BEGIN READ ONLY", "on"), ("COMMIT", "off"):
+        same((value,), connection.execute(query).execute("SHOW transaction_read_only").fetchone())
     connection.execute("SET application_name = 'One'; BEGIN; SET application_name = 'Two'; SET LOCAL statement_timeout = 50")
     same("Two", connection.info.parameter_status("application_name"))
     fails("57014", connection.execute, ENDLESS)
@@ -213,6 +249,8 @@ def check_writes():
         same(1, connection.execute("INSERT INTO public.notes VALUES (%s, %s)", (2, "1.50")).rowcount)
         fails("25001", connection.execute, "BEGIN; INSERT INTO notes VALUES (3, 'in a block')")
         connection.execute("ROLLBACK")
+        fails("25P01", connection.execute, "SET TRANSACTION READ ONLY; INSERT INTO notes VALUES (3, 'read only')")
+        fails("0A000", connection.execute, "INSERT INTO notes VALUES (3, current_user)")
         fails("25006", connect(options="-c default_transaction_read_only=on").execute, "DROP TABLE notes")
         assert "stay committed" in str(fails("42703", connection.execute, "INSERT INTO notes VALUES (4, 'b'); SELECT nope"))
         same([(1, "a"), (2, "1.50"), (4, "b")], connection.execute("FROM notes ORDER BY id").fetchall())
@@ -229,6 +267,8 @@ def check_catalog():
         "SELECT attrelid::regclass, atttypid::regtype FROM pg_attribute WHERE attrelid = 'public.cities'::regclass": [("cities", "text")],
         "SELECT count(*) FROM information_schema.table_constraints": [(0,)],
         "SELECT current_database(), current_schema, 'pg_catalog.pg_class'": [("cluster", "public", "pg_catalog.pg_class")],
+        "SELECT pg_backend_pid()": [(connection.info.backend_pid,)],
+        "SELECT current_user, current_database() FROM big_sales WHERE city COLLATE nocase = 'OSLO'": [("ada", "cluster")],
     }.items():
         same(rows, connection.execute(query).fetchall())
     same(["big_sales", "cities"], [row[0] for row in connection.execute("SHOW TABLES")])

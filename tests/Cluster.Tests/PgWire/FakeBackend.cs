@@ -12,6 +12,10 @@ internal sealed class FakeBackend : IPgBackend
 
     public string ColumnName { get; set; } = "a";
 
+    public string FirstCell { get; set; } = "x";
+
+    public Exception? Failure { get; set; }
+
     public TaskCompletionSource<CancellationToken> Waiting { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public List<BoundSql> Received { get; } = [];
@@ -19,7 +23,8 @@ internal sealed class FakeBackend : IPgBackend
     public bool NeedsPassword => true;
 
     public Task<string> AuthorizeAsync(string? password, IPAddress peer, CancellationToken cancellationToken) =>
-        Task.FromResult(password == Password ? "ada" : throw new PgException(SqlState.WrongPassword, "Wrong."));
+        Failure is not null ? throw Failure
+        : Task.FromResult(password == Password ? "ada" : throw new PgException(SqlState.WrongPassword, "Wrong."));
 
     public bool Writes(string text) => text.StartsWith("insert", StringComparison.Ordinal);
 
@@ -33,7 +38,7 @@ internal sealed class FakeBackend : IPgBackend
             await Task.Delay(Timeout.Infinite, cancellationToken);
         }
 
-        var cells = new StringArray.Builder().AppendRange(["x", "y", "z"]).Build();
+        var cells = new StringArray.Builder().AppendRange([FirstCell, "y", "z"]).Build();
         using var batch = new RecordBatch.Builder().Append(ColumnName, true, cells).Append("b", true, cells).Build();
         var stream = new MemoryStream();
         using var writer = new ArrowStreamWriter(stream, new Schema(batch.Schema.FieldsList, [new("cluster:types", "[]")]));

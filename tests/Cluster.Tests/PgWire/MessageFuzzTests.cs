@@ -29,7 +29,8 @@ public sealed class MessageFuzzTests
             var random = new Random(seed);
             var input = new MemoryStream([.. Conversation(random).SelectMany(message => Damage(message, random, oneIn: 10))]);
             var output = new MemoryStream();
-            var session = new Session(new FakeBackend(), login, new MessageWriter(output), TimeProvider.System);
+            using var prepared = new Prepared(new MemoryBudget(1 << 30));
+            var session = new Session(new FakeBackend(), login, prepared, new MessageWriter(output), TimeProvider.System);
 
             var failure = await Record.ExceptionAsync(() => session.RunAsync(input, 1 << 16, TestContext.Current.CancellationToken));
 

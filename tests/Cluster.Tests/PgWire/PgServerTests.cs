@@ -101,6 +101,40 @@ public sealed class PgServerTests
         Assert.Equal("(28P01)Z", await client.AskAsync(Message('Q', "select")));
     }
 
+    [Theory]
+    [InlineData(typeof(FormatException))]
+    [InlineData(typeof(IOException))]
+    [InlineData(typeof(TaskCanceledException))]
+    public async Task Statement_ThatFailsUnexpectedly_IsReportedToClientAndHost(Type failure)
+    {
+        using var client = await LogInAsync(_server);
+        _backend.Failure = (Exception)Activator.CreateInstance(failure)!;
+
+        Assert.Equal("(XX000)", await client.AskAsync(Message('Q', "select")));
+        Assert.Same(_backend.Failure, (await Assert.ThrowsAnyAsync<Exception>(() => client.Served)).GetBaseException());
+    }
+
+    [Fact]
+    public async Task Memory_IsSharedByAllConnections_UntilResultsAreReadOrLeft()
+    {
+        var server = new PgServer(new PostgresOptions { MemoryBytes = 1 << 20 }, _backend, null, _time);
+        _backend.FirstCell = new string('x', 300_000);
+        var first = await LogInAsync(server);
+        using var second = await LogInAsync(server);
+        await first.AskAsync(Message('Q', "begin"));
+        Assert.Equal("12DsZ", await first.AskAsync(Parse("", "select"), Bind("p", ""), Message('E', "p", 1), Sync));
+
+        Assert.Equal("(53200)Z", await second.AskAsync(Message('Q', "select")));
+        Assert.Equal("(53200)Z", await second.AskAsync(Parse("s", "select".PadRight(150_000)), Sync));
+        Assert.Equal("DDCZ", await first.AskAsync(Message('E', "p", 0), Sync));
+        Assert.Equal("TDDDCTDDDCZ", await second.AskAsync(Message('Q', "select; select")));
+
+        Assert.Equal("2DsZ", await first.AskAsync(Bind("q", ""), Message('E', "q", 1), Sync));
+        first.Dispose();
+        await first.Served;
+        Assert.Equal("TDDDCZ", await second.AskAsync(Message('Q', "select")));
+    }
+
     [Fact]
     public async Task Portal_WithARowLimit_RunsOnce_AndEndsWithItsTransaction()
     {

@@ -1,0 +1,29 @@
+namespace Cluster.PgWire;
+
+/// <summary>Counts the memory that the statements and unread results of all connections hold.</summary>
+internal sealed class MemoryBudget(long limit)
+{
+    private readonly Lock _gate = new();
+    private long _used;
+
+    /// <summary>Counts bytes if they fit.</summary>
+    public void Take(long bytes)
+    {
+        lock (_gate)
+        {
+            _used += _used + bytes <= limit ? bytes : throw new PgException(
+                SqlState.OutOfMemory,
+                $"The statements and unread results of all connections would exceed {limit >> 20:N0} MiB. "
+                + $"Select fewer rows, try again later, or raise {PostgresOptions.Section}:MemoryBytes.");
+        }
+    }
+
+    /// <summary>Corrects the count in either direction, whatever the limit.</summary>
+    public void Adjust(long bytes)
+    {
+        lock (_gate)
+        {
+            _used += bytes;
+        }
+    }
+}
