@@ -68,11 +68,13 @@ internal static class QueryRun
         var uses = TableUses.Of(database, query, text);
         var finder = new NameFinder(text, uses, parameters);
         if ((request.ReportsNames || request.OnlyNames) && finder.Find(query) is var found
-            && (request.OnlyNames || found.Names.Any(name => name.Table is not null || name.Paths.Any(StoreFiles.IsStorePath))))
+            && (request.OnlyNames || found.TableLists.Count > 0
+                || found.Names.Any(name => name.Table is not null || name.Paths.Any(StoreFiles.IsStorePath))))
         {
             return new WorkerFrame(WorkerFrameKind.Names, JsonSerializer.SerializeToUtf8Bytes(found));
         }
 
+        FolderTables.RefuseDeltaTables(database, request.IsTree ? [] : finder.UnlistedParquetPaths());
         var files = query.Tables.Where(name => CatalogTables.Find(name) is null);
         text = tables.Create(database, text, uses, ViewTables.Create(database, request.Views, files), parameters);
         StoreFiles.Fetch(finder.PathsLeftToDuckDb(tables).SelectMany(path => StoreFiles.List(path) ?? []));

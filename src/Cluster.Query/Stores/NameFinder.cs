@@ -21,6 +21,7 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
     public QueryNames Find(CheckedQuery query)
     {
         var (names, opaque) = (new List<QueryName>(), (string?)null);
+        List<string> lists = uses.ShowsTables ? ["This form of SHOW TABLES"] : [];
         foreach (var source in uses.Sources.Where(source => !IsDefinedByWith(source)))
         {
             if (Text(source["function"], "function_name") is not { } function)
@@ -36,12 +37,18 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
             else if (TableReader().IsMatch(function))
             {
                 opaque = function;
+                lists.AddRange((Paths(source) ?? []).SelectMany(argument => TableList().Matches(argument)).Select(list => list.Value));
+            }
+            else if (IsTableList(function))
+            {
+                lists.Add($"{function}()");
             }
         }
 
+        lists.AddRange(names.SelectMany(name => name.Paths).Where(IsTableList));
         var inner = query.Tables.Except(query.Defined, StringComparer.OrdinalIgnoreCase).Where(_ => opaque is not null);
         names.AddRange(inner.Select(name => new QueryName(null, [name]) { Table = IsPlain(name) ? name : null }));
-        return new QueryNames(names, query.Defined, opaque);
+        return new QueryNames(names, query.Defined, opaque) { TableLists = lists };
     }
 
     /// <summary>The paths that DuckDB opens itself, given the tables that <see cref="QueryTables"/> reads in its place.</summary>
@@ -49,6 +56,17 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
         Text(source["function"], "function_name") is { } function
             ? tables.Groups.ContainsKey($"{function}@{source["query_location"]}") ? [] : Paths(source) ?? []
             : Text(source, "table_name") is { } name && !tables.Groups.ContainsKey(name) ? [name] : []);
+
+    /// <summary>The paths of the calls that read Parquet files without <see cref="FolderTables"/> having listed them.</summary>
+    public IEnumerable<string> UnlistedParquetPaths() =>
+        from call in uses.Sources
+        where FolderTables.PlainReader(Text(call["function"], "function_name") ?? "") == "read_parquet"
+        let paths = Paths(call) ?? []
+        where IsLeftToDuckDb(call) || paths.Exists(Directory.Exists)
+        from path in paths
+        select path;
+
+    private static bool IsTableList(string name) => TableList().Match(name) is { Success: true } list && list.Length == name.Length;
 
     private static bool IsPlain(string name) => name.All(letter => char.IsLetterOrDigit(letter) || letter == '_');
 
@@ -96,9 +114,12 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
         var name = string.Join('.', parts.Where(part => part.Length > 0));
         var path = FolderTables.IsGlob(name) || Path.Exists(name) ? Absolute(name) : name;
         var start = Start(table);
+
+        // Tables become temporary views. Unreported, temp.sales would have only the files that other uses of sales need.
+        var isInCatalog = $"{parts[0]}.{parts[1]}".ToUpperInvariant() is "." or ".MAIN" or ".PUBLIC" or ".TEMP" or "TEMP.MAIN";
         return new QueryName(start is null ? null : RangeOf(Token().Match(text, start.Value)), [path])
         {
-            Table = parts[0] == "" && parts[1].ToUpperInvariant() is "" or "MAIN" or "PUBLIC" && IsPlain(parts[2]) ? parts[2] : null,
+            Table = isInCatalog && IsPlain(parts[2]) ? parts[2] : null,
             IsRelative = path != name,
             IsQualified = name != parts[2],
             HasAlias = Text(table, "alias") != "",
@@ -123,9 +144,11 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
         {
             Function = function,
             IsRelative = paths.Exists(path => Absolute(path) != path),
-            IsLeftToDuckDb = !uses.Tables.Any(table => table.Place == (int)call["query_location"]!),
+            IsLeftToDuckDb = IsLeftToDuckDb(call),
         }
         : null;
+
+    private bool IsLeftToDuckDb(JsonObject call) => !uses.Tables.Any(table => (ulong)table.Place == (ulong)call["query_location"]!);
 
     /// <summary>The strings in a call's first argument; null if it has anything else.</summary>
     private List<string>? Paths(JsonObject call)
@@ -160,6 +183,12 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
 
     [GeneratedRegex("^(query|histogram)", Sql)]
     private static partial Regex TableReader();
+
+    [GeneratedRegex(
+        @"\b((\w+\.){0,2}((information_schema\.|duckdb_)(tables|views|columns)|pg_(tables|views|class|attribute)|sqlite_(master|schema))"
+        + @"|SHOW\s+(ALL|TABLES))\b",
+        Sql)]
+    private static partial Regex TableList();
 
     [GeneratedRegex(@"(?<!--[^\n]*)\b((DESCRIBE|DESC|SHOW|SUMMARIZE)(?<word>\s+)|(?<word>TABLE\s+))\G", Sql | RegexOptions.RightToLeft)]
     private static partial Regex KeywordBefore();

@@ -8,7 +8,7 @@ namespace Cluster.Query;
 /// <summary>
 /// Finds what a WHERE requires of one table's rows. It knows a short list of conditions, and any other may hold for every row.
 /// </summary>
-internal sealed class TableFilter(string alias, List<string> joinKeys, Func<JsonNode, object?> valueOf)
+internal sealed class TableFilter(string alias, List<JsonNode> joins, Func<JsonNode, object?> valueOf)
 {
     private const int MostDepth = 12;
 
@@ -30,22 +30,24 @@ internal sealed class TableFilter(string alias, List<string> joinKeys, Func<Json
     /// <summary>The filter of the query that has the table in its FROM; null if rows that fail it could still affect the result.</summary>
     public static RowFilter? Of(JsonObject table, Func<JsonNode, object?> valueOf)
     {
-        var (node, joinKeys) = (table, new List<string>());
+        var node = table;
         while (IsUnchanged(node) && node.Parent is JsonObject join && Text(join, "ref_type") is "REGULAR" or "CROSS"
             && (Text(join, "join_type"), join["left"] == node) is ("INNER", _) or ("LEFT" or "SEMI" or "ANTI", true) or ("RIGHT", false))
         {
-            joinKeys.AddRange(join["using_columns"]!.AsArray().Select(name => (string)name!));
             node = join;
         }
 
         var alias = Text(table, "alias") is { Length: > 0 } given ? given : Text(table, "table_name")!;
         return IsUnchanged(node) && node.Parent is JsonObject query && query["from_table"] == node && IsUnchanged(query)
             && query["where_clause"] is { } where
-            ? new TableFilter(alias, joinKeys, valueOf).Read(where, 0)
+            ? new TableFilter(alias, [.. Joins(node)], valueOf).Read(where, 0)
             : null;
     }
 
     private static bool IsUnchanged(JsonObject node) => node["sample"] is null && node["column_name_alias"] is not JsonArray { Count: > 0 };
+
+    private static IEnumerable<JsonNode> Joins(JsonNode from) =>
+        Text(from, "type") == "JOIN" ? [from, .. Joins(from["left"]!), .. Joins(from["right"]!)] : [];
 
     private RowFilter Read(JsonNode condition, int depth)
     {
@@ -89,13 +91,17 @@ internal sealed class TableFilter(string alias, List<string> joinKeys, Func<Json
         return new RowFilter(kind, Column(column), bytes.ToArray());
     }
 
-    /// <summary>The column that an expression is, provided that the table has it. A key of USING may be the other table's.</summary>
+    /// <summary>The column that an expression is, provided that the table has it.</summary>
     private string? Column(JsonNode node) => (node["column_names"] as JsonArray)?.Select(name => (string)name!).ToList() switch
     {
-        [var name] when !joinKeys.Contains(name, StringComparer.OrdinalIgnoreCase) => name,
+        [var name] when !MayBeJoinKey(name) => name,
         [var table, var name] when SqlText.IsSameName(table, alias) => name,
         _ => null,
     };
+
+    /// <summary>DuckDB prefers a key of USING or NATURAL to any other column, even if this table has no part in that join.</summary>
+    private bool MayBeJoinKey(string name) => joins.Exists(join => Text(join, "ref_type") == "NATURAL"
+        || join["using_columns"]!.AsArray().Any(key => SqlText.IsSameName((string?)key, name)));
 
     private object? Constant(JsonNode node) => Text(node, "class") != "CAST" ? valueOf(node)
         : (Text(node["cast_type"], "id"), valueOf(node["child"]!)) switch

@@ -19,14 +19,14 @@ internal sealed class UsedColumns(TableUses uses, JsonNode query)
     /// <summary>The unread columns by the hash of a reading, which spells out its columns and their types.</summary>
     private readonly Dictionary<string, List<ResultColumn>> _unread = [];
 
-    private bool _needsAll = ReturnsStar(query);
+    public bool NeedsAll { get; set; } = ReturnsStar(query);
 
     public static bool AppliesTo(string function, IEnumerable<string> files) =>
         function == "read_parquet" && files.Any(file => StoreFiles.Inputs.Files.GetValueOrDefault(file)?.Length >= FileFetch.SparseBytes);
 
     /// <summary>Returns whether the query should run again with all columns.</summary>
     public bool WidensAfter(DuckDBException failure) =>
-        !_needsAll && (_needsAll = failure.Message.Contains(NotFetched, StringComparison.Ordinal));
+        !NeedsAll && (NeedsAll = failure.Message.Contains(NotFetched, StringComparison.Ordinal));
 
     /// <summary>Orders what the query needs of some files, and returns what to read instead of their <paramref name="rows"/>.</summary>
     public string Select(DuckDBConnection database, string function, IReadOnlyList<string> files, string rows)
@@ -38,7 +38,7 @@ internal sealed class UsedColumns(TableUses uses, JsonNode query)
         }
 
         StoreFiles.Fetch(files, without: null);
-        var unread = _needsAll ? [] : Unread(database, rows);
+        var unread = NeedsAll ? [] : Unread(database, rows);
         StoreFiles.FetchLater(files, [.. unread.Select(column => column.Name)]);
         var errors = unread.Select(column => $"error('{NotFetched}')::VARCHAR::{column.Type} AS {Database.Identifier(column.Name)}");
         return unread.Count == 0 ? rows : $"SELECT * REPLACE ({string.Join(", ", errors)}) FROM ({rows})";

@@ -102,10 +102,31 @@ internal static class FolderTables
         };
     }
 
+    /// <summary>Applies the rule of <see cref="DeltaFolders"/> to paths that DuckDB lists by itself.</summary>
+    /// <exception cref="QueryException">A local folder or glob has files that are not in their table's latest version.</exception>
+    public static void RefuseDeltaTables(DuckDBConnection database, IEnumerable<string> paths)
+    {
+        foreach (var path in paths.Where(path => !StoreFiles.IsStorePath(path) && (IsGlob(path) || Directory.Exists(path))))
+        {
+            RefuseDeltaTable(path, List(database, IsGlob(path) ? path : Path.Combine(path, "**")));
+        }
+    }
+
+    /// <summary>The silo checks the paths in stores.</summary>
+    private static void RefuseDeltaTable(string path, IEnumerable<string> files)
+    {
+        if (!StoreFiles.IsStorePath(path) && DeltaFolders.FindLocal(files.Where(file => file != path)) is { } table)
+        {
+            throw new QueryException(DeltaFolders.Refusal(path, table));
+        }
+    }
+
     private static string[] Data(string path, IEnumerable<string> files)
     {
         path = path.StartsWith('~') ? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile) + path[1..] : path;
-        return [.. files.Where(file => DataFiles.IsData(path, file))];
+        string[] data = [.. files.Where(file => DataFiles.IsData(path, file))];
+        RefuseDeltaTable(path, data);
+        return data;
     }
 }
 

@@ -34,6 +34,8 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     public string Create(
         DuckDBConnection database, string text, TableUses uses, IReadOnlyList<string> tables, IReadOnlyList<DuckDBParameter> parameters)
     {
+        // A long query is parsed again for each attempt, and would forget that it needs all columns.
+        uses.Columns.NeedsAll |= _columns?.NeedsAll == true;
         _columns = uses.Columns;
         _sources.Clear();
         _groups.Clear();

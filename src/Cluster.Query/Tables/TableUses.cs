@@ -32,6 +32,8 @@ internal sealed partial class TableUses
 
     public bool HasStar { get; private set; }
 
+    public bool ShowsTables { get; private set; }
+
     public static TableUses Of(DuckDBConnection database, CheckedQuery query, string text) => Known.GetValue(query, _ =>
     {
         var uses = new TableUses();
@@ -39,6 +41,8 @@ internal sealed partial class TableUses
         nodes.ForEach(uses.SeeColumns);
         nodes.ForEach(uses.SeeTable);
         uses.Sources = nodes.FindAll(node => Text(node, "type") is "BASE_TABLE" or "TABLE_FUNCTION");
+        uses.ShowsTables = nodes.Exists(node => (Text(node, "show_type"), Text(node, "table_name"))
+            is ("SHOW_FROM", _) or ("SHOW_UNQUALIFIED", "\"tables\"" or "__show_tables_expanded"));
         uses.Columns = new UsedColumns(uses, nodes[0]["statements"]![0]!["node"]!);
         return uses;
     });

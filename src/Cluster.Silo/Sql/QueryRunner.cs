@@ -116,12 +116,14 @@ internal sealed class QueryRunner(
         return Answer(frame, $"{Whole}{obstacle}.");
     }
 
-    /// <summary>Binds each view alone. As a subquery, it would take a column that its table has lost from the query around it.</summary>
+    /// <summary>
+    /// Binds each view alone. As a subquery, it would take a lost column from the query around it, and a lost file from that one's folder.
+    /// </summary>
     private async Task CheckViewsAsync(BoundQuery query, CancellationToken cancellationToken)
     {
-        foreach (var (name, text) in query.Views)
+        foreach (var (name, view) in query.Views)
         {
-            var question = new SqlQuestion($"DESCRIBE ({text}\n)", query.Question.Parameters, query.Question.Folder, MaxRows: 1)
+            var question = new SqlQuestion($"DESCRIBE ({view.Text}\n)", query.Question.Parameters, view.Folder, MaxRows: 1)
             {
                 Inputs = query.Question.Inputs!.WithoutRows(),
             };

@@ -4,7 +4,11 @@ namespace Cluster.Sql.Protocol;
 /// <param name="Names">One for each place in the text.</param>
 /// <param name="Defined">The names that the query defines with WITH.</param>
 /// <param name="Opaque">A function in the query that may read more than <paramref name="Names"/>; null if there is none.</param>
-internal sealed record QueryNames(IReadOnlyList<QueryName> Names, IReadOnlyList<string> Defined, string? Opaque);
+internal sealed record QueryNames(IReadOnlyList<QueryName> Names, IReadOnlyList<string> Defined, string? Opaque)
+{
+    /// <summary>DuckDB's own lists of tables that the query reads, such as <c>information_schema.tables</c>.</summary>
+    public IReadOnlyList<string> TableLists { get; init; } = [];
+}
 
 /// <summary>A table in FROM, or the first argument of a file reader.</summary>
 /// <param name="Place">Its place in the text; null within <c>query('...')</c>.</param>

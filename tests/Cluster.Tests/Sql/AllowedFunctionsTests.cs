@@ -34,7 +34,7 @@ public sealed class AllowedFunctionsTests(SqlCluster cluster) : IDisposable
 
     [Theory]
     [InlineData("FROM query_table('checkpoint()')")]
-    [InlineData("FROM query_table(['duckdb_tables', 'checkpoint()'])")]
+    [InlineData("FROM query_table(['duckdb_types', 'checkpoint()'])")]
     [InlineData("FROM histogram('checkpoint()', n)")]
     public async Task Name_ThatLooksLikeACall_StaysAName(string query)
     {

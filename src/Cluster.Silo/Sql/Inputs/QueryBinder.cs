@@ -11,11 +11,11 @@ namespace Cluster.Silo.Sql.Inputs;
 
 /// <summary>A query whose names are resolved.</summary>
 /// <param name="Question">Its new text and its inputs.</param>
-/// <param name="Views">The text that replaced each catalog view, innermost first.</param>
+/// <param name="Views">The text that replaced each catalog view, and its folder, innermost first.</param>
 /// <param name="StreamViews">The streams' views that it reads.</param>
 /// <param name="Notes">Sentences about its tables, for the plan.</param>
 internal sealed record BoundQuery(
-    SqlQuestion Question, OrderedDictionary<string, string> Views, IReadOnlyList<NamedTable> StreamViews, string Notes);
+    SqlQuestion Question, OrderedDictionary<string, SqlQuestion> Views, IReadOnlyList<NamedTable> StreamViews, string Notes);
 
 /// <summary>
 /// Resolves the names of one query: lists its store paths, chooses its tables' files, and replaces catalog views with their text.
@@ -29,7 +29,7 @@ internal sealed class QueryBinder
 
     private readonly QueryInputs _inputs = new();
     private readonly Dictionary<string, NamedTable?> _streamViews = new(StringComparer.OrdinalIgnoreCase);
-    private readonly OrderedDictionary<string, string> _views = [];
+    private readonly OrderedDictionary<string, SqlQuestion> _views = [];
     private readonly QueryWorkers _workers;
     private readonly TableCatalog _catalog;
     private readonly INamedTables? _streams;
@@ -73,6 +73,7 @@ internal sealed class QueryBinder
     {
         var found = JsonSerializer.Deserialize<QueryNames>(frame.Content)!;
         _opaque ??= found.Opaque;
+        await RefuseTableListsAsync(found, cancellationToken).ConfigureAwait(false);
         var (edits, local) = (new Dictionary<TextRange, string>(), new List<QueryName>());
         foreach (var name in found.Names)
         {
@@ -156,6 +157,20 @@ internal sealed class QueryBinder
         : (_entries ??= await _catalog.ListAsync(cancellationToken).ConfigureAwait(false))
             .FirstOrDefault(entry => entry.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
+    /// <summary>DuckDB's lists are right only while the catalog is empty.</summary>
+    private async Task RefuseTableListsAsync(QueryNames query, CancellationToken cancellationToken)
+    {
+        foreach (var list in query.TableLists)
+        {
+            if (await FindAsync(list, cancellationToken).ConfigureAwait(false) is null && _entries is { Count: > 0 })
+            {
+                throw new TableException(
+                    $"{list} would omit the cluster's tables and views. Run SHOW TABLES by itself, and DESCRIBE name for the columns. "
+                    + "A program can call cluster.Tables.ListAsync.");
+            }
+        }
+    }
+
     private async Task<bool> IsStreamViewAsync(QueryName name, CancellationToken cancellationToken) =>
         name.Table is { } table && Ascii.IsValid(table) && _streams is not null
         && (_streamViews[table] = _streamViews.GetValueOrDefault(table)
@@ -177,9 +192,11 @@ internal sealed class QueryBinder
         var question = new SqlQuestion(view.ViewSql!, new byte[sizeof(int)], view.ViewFolder ?? "", 0);
         var names = await _workers.AskAsync(question, request => request with { OnlyNames = true }, cancellationToken)
             .ConfigureAwait(false);
-        return names.Kind == WorkerFrameKind.Names
-            ? _views[view.Name] = await BindAsync(question.Text, names, scope, cancellationToken).ConfigureAwait(false)
+        var text = names.Kind == WorkerFrameKind.Names
+            ? await BindAsync(question.Text, names, scope, cancellationToken).ConfigureAwait(false)
             : throw new TableException($"The view {view.Name} cannot be read: {Encoding.UTF8.GetString(names.Content)}");
+        _views[view.Name] = question with { Text = text };
+        return text;
     }
 
     private async Task<List<string>> ListAsync(QueryName name, CancellationToken cancellationToken)
@@ -193,7 +210,7 @@ internal sealed class QueryBinder
         foreach (var given in name.Paths)
         {
             var path = StorePaths.IsStorePath(given)
-                ? await _listing.AddAsync(given, allowsFolder: name.Function is null, cancellationToken).ConfigureAwait(false)
+                ? await _listing.AddAsync(given, name.Function, cancellationToken).ConfigureAwait(false)
                 : given;
 
             // DuckDB's own listing would turn store:// into store:/.

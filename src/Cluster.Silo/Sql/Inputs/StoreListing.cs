@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cluster.Silo.Files;
 using Cluster.Silo.Stores;
 using Cluster.Sql.Protocol;
 
@@ -16,8 +17,8 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
     }
 
     /// <summary>Adds the files of a file, folder or glob to the inputs, and returns the path by which the worker knows it.</summary>
-    /// <exception cref="StoreException">The path has no files, or cannot be listed.</exception>
-    public async Task<string> AddAsync(string given, bool allowsFolder, CancellationToken cancellationToken)
+    /// <exception cref="StoreException">The path has no files, cannot be listed, or has the rows of a Delta table.</exception>
+    public async Task<string> AddAsync(string given, string? function, CancellationToken cancellationToken)
     {
         var (store, key) = stores.Resolve(given);
         var path = store.PathOf(key);
@@ -30,7 +31,7 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
             // Some tools mark a folder with an empty file of the same name.
             if (wildcard < 0 && named is not { Length: > 0 })
             {
-                files = await FolderAsync(store, key, cancellationToken).ConfigureAwait(false);
+                files = await store.ListAsync(key is "" or [.., '/'] ? key : $"{key}/", cancellationToken).ConfigureAwait(false);
             }
 
             if (files.Count == 0)
@@ -41,7 +42,14 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
             inputs.Listings[path] = [.. files.Select(file => Pin(store, file))];
         }
 
-        return allowsFolder || wildcard >= 0 || !inputs.Listings.ContainsKey(path)
+        // Functions such as parquet_metadata describe files, whichever version they belong to.
+        if (function?.ToUpperInvariant() is null or "READ_PARQUET" or "PARQUET_SCAN" && inputs.Listings.TryGetValue(path, out var listed))
+        {
+            var keys = listed.Select(file => file[(path.Length - key.Length)..]);
+            await StoredDeltaFolders.RefuseAsync(store, key, keys, cancellationToken).ConfigureAwait(false);
+        }
+
+        return function is null || wildcard >= 0 || !inputs.Listings.ContainsKey(path)
             ? path
             : throw new StoreException($"{given} is a folder. Give the function a glob, such as '{path.TrimEnd('/')}/**/*.csv'.");
     }
@@ -66,17 +74,6 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
                 }
             }
         }
-    }
-
-    private static async Task<IReadOnlyList<StoredFile>> FolderAsync(FileStore store, string key, CancellationToken cancellationToken)
-    {
-        var files = await store.ListAsync(key is "" or [.., '/'] ? key : $"{key}/", cancellationToken).ConfigureAwait(false);
-        var log = files.Select(file => store.PathOf(file.Key).Split("/_delta_log/")).FirstOrDefault(parts => parts.Length > 1);
-        return log is [var table, ..]
-            ? throw new StoreException(
-                $"{table} is a Delta table, whose folder also holds the rows of earlier versions. Query the table by name. "
-                + $"To give it one: CREATE TABLE name LOCATION '{table}'.")
-            : files;
     }
 
     private static async Task<IReadOnlyList<StoredFile>> GlobAsync(

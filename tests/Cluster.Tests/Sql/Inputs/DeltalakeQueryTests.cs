@@ -56,6 +56,33 @@ public sealed class DeltalakeQueryTests(SplittingCluster cluster) : InputTests(c
         print(json.dumps([condition() for _ in range(count)]), flush=True)
         """;
 
+    [LongFact]
+    public async Task LocalFolder_IsRead_UnlessItHasFilesOfEarlierVersions()
+    {
+        using var folder = new TemporaryFolder();
+        await Python.RunAsync(
+            """
+            import sys, pyarrow as pa
+            from deltalake import write_deltalake
+            for mode in ['append', 'overwrite'] * 2:
+                write_deltalake(f'{sys.argv[1]}/{mode}', pa.table({'n': [1], 'p': ['a b']}), mode=mode, partition_by=['p'])
+            print('{}', flush=True)
+            """,
+            folder.Path);
+        string[] forms = ["'@'", "'@/*/*.parquet'", "read_parquet('@')", "parquet_scan(['@/**/*.parquet'], hive_partitioning = true)"];
+
+        foreach (var from in forms)
+        {
+            Assert.Equal(2, (await AskAsync(Query(from, "append"))).Rows.Count);
+            await FailsAsync(Query(from, "overwrite"), "CREATE TABLE name LOCATION");
+        }
+
+        Assert.Equal(2, (await AskAsync(Query("parquet_file_metadata('@/*/*.parquet')", "overwrite"))).Rows.Count);
+        Assert.Single((await AskAsync($"FROM '{Directory.GetFiles(folder.File("overwrite/p=a%20b"))[0]}'")).Rows);
+
+        string Query(string from, string table) => $"FROM {from.Replace("@", folder.File(table), StringComparison.Ordinal)}";
+    }
+
     [LongTheory]
     [InlineData("")]
     [InlineData("key day flag tiny utc price")]

@@ -15,7 +15,9 @@ public sealed class SparseParquetTests(SplittingCluster cluster) : InputTests(cl
     [InlineData("'store://main/@'", "SELECT id FROM @ NATURAL JOIN (SELECT sha256('7') AS wide)")]
     [InlineData("'store://main/@/all.parquet'", "SELECT max(COLUMNS(*)) FROM @")]
     [InlineData("read_parquet('store://main/@/*')", "FROM @ WHERE id = 129999")]
-    public async Task LargeFile_IsFetchedByColumns_UntilAQueryNeedsAll(string from, string needsAll)
+    [InlineData("@", "SELECT id::VARCHAR FROM @ UNION ALL SELECT #2 FROM @ WHERE id = 129999")]
+    [InlineData("@", "SELECT max(#2) FROM @", 10_000)]
+    public async Task LargeFile_IsFetchedByColumns_UntilAQueryNeedsAll(string from, string needsAll, int textLength = 0)
     {
         var name = await new TestTable(Fixture).CreateAsync(Rows, "p", "p");
         var (before, length) = (FetchedBytes, new FileInfo($"{Fixture.StoreFolder}/{name}/all.parquet").Length);
@@ -30,7 +32,7 @@ public sealed class SparseParquetTests(SplittingCluster cluster) : InputTests(cl
         var plan = await comparison.CompareAsync(Named("SELECT tags, sum(id) FROM @ WHERE small = 4 GROUP BY 1"));
         Assert.True(plan.IsSplit, plan.Reason);
         Assert.InRange(FetchedBytes - before, 1, length / 4);
-        await comparison.CompareAsync(Named(needsAll));
+        await comparison.CompareAsync(Named(needsAll).PadLeft(textLength));
         Assert.InRange(FetchedBytes - before, length / 2, 3 * length);
 
         string Named(string text) => text.Replace("@", name, StringComparison.Ordinal);

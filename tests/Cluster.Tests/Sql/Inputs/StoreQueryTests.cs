@@ -126,7 +126,10 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
     [InlineData("FROM '@/*.jsonl'", "@/bad.jsonl, line 3")]
     [InlineData("FROM 'store://other/a.csv'", "Cluster:Stores:other:Url")]
     [InlineData("FROM '@/../a.csv'", "is invalid")]
-    [InlineData("FROM '@/t'", "@/t is a Delta table")]
+    [InlineData("FROM '@/t'", "the Delta table @/t")]
+    [InlineData("FROM '@/t/p=1'", "the Delta table @/t")]
+    [InlineData("FROM '@/*/*/*.parquet'", "the Delta table @/t")]
+    [InlineData("FROM read_blob('@/t/p=1/*'), read_parquet('@/t/p=1/*', filename = true)", "the Delta table @/t")]
     [InlineData("FROM read_csv('@/' || 'a.csv')", "cannot be computed")]
     [InlineData("FROM '@/a.csv', read_csv('@/' || '*.csv')", "read_csv with a computed path")]
     [InlineData("FROM query('FROM ''@/a.csv''')", "cannot call query")]
@@ -139,6 +142,7 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
         Write("bad.jsonl", "{\"n\":1}\n\n{\"n\":x}\n{\"n\":1}\n");
         Write("[ab].csv", "n\n2\n");
         Write("t/_delta_log/0.json", "{}");
+        Write("t/p=1/a.parquet", "Never read.");
 
         await FailsAsync(text.Replace("@", Root, StringComparison.Ordinal), expected.Replace("@", Root, StringComparison.Ordinal));
     }

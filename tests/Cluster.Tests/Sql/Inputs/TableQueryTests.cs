@@ -43,6 +43,9 @@ public sealed class TableQueryTests(SplittingCluster cluster) : InputTests(clust
     [InlineData("FROM @ a, range(2) b(id) WHERE b.id = 1", 0)]
     [InlineData("FROM (FROM @ ORDER BY id LIMIT 12) WHERE id > 10", 0)]
     [InlineData("SELECT (SELECT count(*) FROM @) AS n FROM @ WHERE id = 1", 0)]
+    [InlineData("SELECT t.id FROM range(3) a(id) JOIN range(3) b(id) USING (id) JOIN @ t ON t.id = a.id + 30 WHERE id = 1", 0)]
+    [InlineData("SELECT t.id FROM @ t, range(3) a(id) NATURAL JOIN range(3) b(id) WHERE id = 1", 0)]
+    [InlineData("WITH RECURSIVE @ AS (SELECT id FROM @ WHERE id = 1 UNION SELECT id + 1 FROM @ WHERE id < 15) FROM @", 3)]
     public async Task Filter_SkipsOnlyFilesThatCannotMatter(string text, int skipped)
     {
         var plan = await new SplitAndWhole(Fixture, Fixture.StoreFolder).CompareAsync(await NamedAsync(text));
@@ -86,6 +89,8 @@ public sealed class TableQueryTests(SplittingCluster cluster) : InputTests(clust
     [InlineData("SUMMARIZE main.@", 7)]
     [InlineData("EXPLAIN FROM @_outer", 1)]
     [InlineData("FROM @_files a, @_files b", 4)]
+    [InlineData("FROM @ WHERE id = 1 UNION ALL FROM temp.@", 41)]
+    [InlineData("WITH pg_class AS (SELECT 'information_schema.tables') FROM pg_class", 1)]
     public async Task VersionsAndViews_GiveTheirRows(string text, int rows) =>
         Assert.Equal(rows, (await AskAsync(await NamedAsync(text))).Rows.Count);
 
@@ -107,6 +112,14 @@ public sealed class TableQueryTests(SplittingCluster cluster) : InputTests(clust
     [InlineData("WITH dropped AS (SELECT 1) FROM @_orphan", "which WITH also defines")]
     [InlineData("FROM (SELECT 1 AS gone), @_stale", "The view @_stale cannot be read")]
     [InlineData("FROM @_outer\nWHERE nope", "LINE 2: WHERE nope\n              ^")]
+    [InlineData("FROM @_lost", "The view @_lost cannot be read")]
+    [InlineData("SELECT count(*) FROM (SHOW TABLES)", "Run SHOW TABLES by itself")]
+    [InlineData("SHOW TABLES FROM main", "Run SHOW TABLES by itself")]
+    [InlineData("SHOW ALL", "Run SHOW TABLES by itself")]
+    [InlineData("FROM Information_Schema.\"columns\"", "Information_Schema.columns would omit")]
+    [InlineData("FROM pg_catalog.pg_tables", "pg_tables would omit")]
+    [InlineData("FROM duckdb_views()", "duckdb_views() would omit")]
+    [InlineData("FROM query('FROM sqlite_master')", "sqlite_master would omit")]
     public async Task Query_ThatCannotBeAnswered_SaysWhy(string text, string expected) =>
         await FailsAsync(await NamedAsync(text), await NamedAsync(expected));
 
@@ -120,6 +133,7 @@ public sealed class TableQueryTests(SplittingCluster cluster) : InputTests(clust
             ("inner", $"FROM {t} WHERE id < 20 -- a comment"), ("outer", $"SELECT id FROM {t}_inner WHERE id >= 10"),
             ("first", $"FROM {t} WHERE p = 'a'"), ("files", "FROM '0.parquet', 'store://data/airports.csv' LIMIT 2"),
             ("a", $"FROM {t}_b"), ("b", $"FROM {t}_a"), ("orphan", "FROM dropped"), ("stale", $"SELECT gone FROM {t}"),
+            ("lost", "FROM 'airports.csv'"),
         ];
         foreach (var (name, sql) in views)
         {
