@@ -52,7 +52,7 @@ void AnswerRequests()
 void AnswerNext()
 {
     var request = WorkerRequest.Read(requests.Take().Content);
-    StoreFiles.BeginQuery(request.Inputs, frame =>
+    StoreFiles.BeginQuery(request, frame =>
     {
         frame.Write(output);
         return requests.Take();

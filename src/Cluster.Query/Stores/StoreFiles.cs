@@ -15,12 +15,13 @@ internal static class StoreFiles
     private static readonly Dictionary<string, bool> IsWhole = new(StringComparer.Ordinal);
     private static readonly Queue<FileFetch> Later = [];
     private static Func<WorkerFrame, WorkerFrame>? _askSilo;
+    private static bool _mayOnlyAnalyse;
 
     public static QueryInputs Inputs { get; private set; } = new();
 
-    public static void BeginQuery(QueryInputs? inputs, Func<WorkerFrame, WorkerFrame> askSilo)
+    public static void BeginQuery(WorkerRequest request, Func<WorkerFrame, WorkerFrame> askSilo)
     {
-        (Inputs, _askSilo) = (inputs ?? new(), askSilo);
+        (Inputs, _askSilo, _mayOnlyAnalyse) = (request.Inputs ?? new(), askSilo, request.AnalyseFrom < long.MaxValue);
         IsWhole.Clear();
         Later.Clear();
     }
@@ -35,8 +36,15 @@ internal static class StoreFiles
     public static string[]? List(string path) =>
         Inputs.Listings.GetValueOrDefault(path) ?? (Inputs.Files.ContainsKey(path) ? [path] : null);
 
-    /// <summary>Notes columns to fetch if the query runs here. An analysis needs only footers.</summary>
-    public static void FetchLater(IEnumerable<string> files, string[] without) => Later.Enqueue(new FileFetch([.. files], without));
+    /// <summary>Fetches columns. An analysis needs only footers, so before one the columns wait for <see cref="FetchNoted"/>.</summary>
+    public static void FetchColumns(IReadOnlyList<string> files, string[] without)
+    {
+        Fetch(files, _mayOnlyAnalyse ? null : without);
+        if (_mayOnlyAnalyse)
+        {
+            Later.Enqueue(new FileFetch([.. files], without));
+        }
+    }
 
     public static void FetchNoted()
     {

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Cluster.Sql.Protocol;
 using static Cluster.Query.TableUses;
@@ -108,6 +109,8 @@ internal sealed class TableFilter(string alias, List<JsonNode> joins, Func<JsonN
         {
             ("BOOLEAN", "t") => true,
             ("BOOLEAN", "f") => false,
+            ("SMALLINT" or "INTEGER" or "BIGINT", string digits)
+                when long.TryParse(digits, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var integer) => integer,
             ("DATE", var value) => FilterValues.Date(value),
             ("TIMESTAMP" or "TIMESTAMP WITH TIME ZONE", var value) => FilterValues.Time(value),
             _ => null,

@@ -37,14 +37,13 @@ internal sealed class UsedColumns(TableUses uses, JsonNode query)
             return rows;
         }
 
-        StoreFiles.Fetch(files, without: null);
-        var unread = NeedsAll ? [] : Unread(database, rows);
-        StoreFiles.FetchLater(files, [.. unread.Select(column => column.Name)]);
+        var unread = NeedsAll ? [] : Unread(database, files, rows);
+        StoreFiles.FetchColumns(files, [.. unread.Select(column => column.Name)]);
         var errors = unread.Select(column => $"error('{NotFetched}')::VARCHAR::{column.Type} AS {Database.Identifier(column.Name)}");
         return unread.Count == 0 ? rows : $"SELECT * REPLACE ({string.Join(", ", errors)}) FROM ({rows})";
     }
 
-    private List<ResultColumn> Unread(DuckDBConnection database, string rows)
+    private List<ResultColumn> Unread(DuckDBConnection database, IReadOnlyList<string> files, string rows)
     {
         if (_unread.Count == MostKnown)
         {
@@ -52,8 +51,13 @@ internal sealed class UsedColumns(TableUses uses, JsonNode query)
         }
 
         var key = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(rows)));
-        return _unread.GetValueOrDefault(key)
-            ?? (_unread[key] = [.. ResultColumns.Of(database, rows, []).Where(column => !uses.Names(column.Name))]);
+        if (!_unread.TryGetValue(key, out var unread))
+        {
+            StoreFiles.Fetch(files, without: null);
+            unread = _unread[key] = [.. ResultColumns.Of(database, rows, []).Where(column => !uses.Names(column.Name))];
+        }
+
+        return unread;
     }
 
     /// <summary>Whether the result seems to have all columns of a table. This only saves a second run.</summary>

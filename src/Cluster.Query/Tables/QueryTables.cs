@@ -132,7 +132,11 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
         // Only a view can leave columns out, and a view lacks DuckDB's hidden columns.
         var isSparse = UsedColumns.AppliesTo(files.Function, files.Files) && !uses.Names("file_row_number") && !uses.Names("file_index");
         files = isSparse ? new FoundFiles(files.Function, files.Files, AreAsNamed: false) : files;
-        StoreFiles.Fetch(files.Files, without: isSparse ? null : []);
+        if (!isSparse || uses.Names(TableUses.FileName))
+        {
+            StoreFiles.Fetch(files.Files, without: isSparse ? null : []);
+        }
+
         var depth = _inspectWhole.Contains(files.Key) ? Inspection.Whole : request.IsTree ? Inspection.Sample : Inspection.Known;
         var reading = TableReadings.Of(database, files, depth, folder, request.SpillBytes);
         if (reading is null || (reading.IsDefault && files.AreAsNamed))

@@ -62,6 +62,7 @@ internal static class TableReadings
     {
         if (table.Function == "read_parquet")
         {
+            StoreFiles.Fetch(table.Files, without: null);
             var parquet = ParquetTable.Read(database, table.Files);
             return parquet.IsDefault && !table.AreAsNamed && table.Files.Any(StoreFiles.Inputs.Files.ContainsKey)
                 ? ParquetTable.ForShares(database, table.Files)

@@ -89,8 +89,8 @@ internal sealed class QueryRunner(
         var query = QueryAnalysis.Read(frame.Content);
         PresentTime.Fix(query, time.GetUtcNow());
 
-        // An operator who sets the size from which on tables are divided wants them divided.
-        var sharing = new Sharing(silos.Count, question.MaxRows, options.Value.FewRows, ExchangesAll: options.Value.SplitBytes is not null);
+        // Shuffling Parquet rows costs more than reading them again. Only an operator who divides even small tables wants that.
+        var sharing = new Sharing(silos.Count, question.MaxRows, options.Value.FewRows, ExchangesAll: from < WorthDividing);
         var split = SplitQuery.Create(query, sharing, out var obstacle)
             ?? await SplitNestedAsync(question, query, sharing, from, cancellationToken).ConfigureAwait(false);
         if (question.Output is not null && split is { SharedSteps: [.., { GivesResult: true }] })

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Cluster.Formats;
 using Cluster.Silo.Files;
 using Cluster.Silo.Stores;
 using Cluster.Sql.Protocol;
@@ -8,6 +9,8 @@ namespace Cluster.Silo.Sql.Inputs;
 /// <summary>Lists a query's store paths as DuckDB lists local ones. The worker applies the file rules afterwards.</summary>
 internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs)
 {
+    private bool _hasSeenLog;
+
     /// <summary>Adds a file to the inputs and returns its path. If the query names a file twice, the first version holds.</summary>
     public string Pin(FileStore store, StoredFile file)
     {
@@ -31,7 +34,7 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
             // Some tools mark a folder with an empty file of the same name.
             if (wildcard < 0 && named is not { Length: > 0 })
             {
-                files = await store.ListAsync(key is "" or [.., '/'] ? key : $"{key}/", cancellationToken).ConfigureAwait(false);
+                files = await ListBelowAsync(store, key is "" or [.., '/'] ? key : $"{key}/", cancellationToken).ConfigureAwait(false);
             }
 
             if (files.Count == 0)
@@ -46,6 +49,9 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
         if (function?.ToUpperInvariant() is null or "READ_PARQUET" or "PARQUET_SCAN" && inputs.Listings.TryGetValue(path, out var listed))
         {
             var keys = listed.Select(file => file[(path.Length - key.Length)..]);
+
+            // Without a log below the listed folder, one file stands for all. That saves a request for each partition.
+            keys = _hasSeenLog ? keys : keys.Where(file => DeltaFolders.Candidates([file]).Any()).Take(1);
             await StoredDeltaFolders.RefuseAsync(store, key, keys, cancellationToken).ConfigureAwait(false);
         }
 
@@ -76,13 +82,20 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
         }
     }
 
-    private static async Task<IReadOnlyList<StoredFile>> GlobAsync(
+    private async Task<IReadOnlyList<StoredFile>> ListBelowAsync(FileStore store, string folder, CancellationToken cancellationToken)
+    {
+        var files = await store.ListAsync(folder, cancellationToken).ConfigureAwait(false);
+        _hasSeenLog |= files.Any(file => file.Key.Contains(DeltaFolders.Log, StringComparison.Ordinal));
+        return files;
+    }
+
+    private async Task<IReadOnlyList<StoredFile>> GlobAsync(
         FileStore store, string glob, int wildcard, CancellationToken cancellationToken)
     {
         var folder = glob[..(glob.LastIndexOf('/', wildcard) + 1)];
         var pattern = glob[folder.Length..];
         var files = pattern == "**" || pattern.Contains('/', StringComparison.Ordinal)
-            ? await store.ListAsync(folder, cancellationToken).ConfigureAwait(false)
+            ? await ListBelowAsync(store, folder, cancellationToken).ConfigureAwait(false)
             : await store.ListFolderAsync(folder, cancellationToken).ConfigureAwait(false);
         return Matching(store.PathOf(glob), files.Where(file => !file.IsFolder), file => store.PathOf(file.Key));
     }

@@ -96,6 +96,9 @@ internal sealed class PartitionedTable
     /// <summary>The length of the largest table that a query reads anywhere.</summary>
     public static long LargestOf(JsonNode query) => query.Nodes().Max(node => FilesOf(node)?.Bytes ?? 0);
 
+    /// <summary>The total length of the tables that a query reads, each as often as the query names it.</summary>
+    public static long TotalOf(JsonNode query) => query.Nodes().Sum(node => FilesOf(node)?.Bytes ?? 0);
+
     /// <summary>A step over some of the table's rows.</summary>
     /// <param name="step">A query whose FROM is that of the whole query.</param>
     /// <param name="part">Which rows.</param>

@@ -62,6 +62,13 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
             return null;
         }
 
+        // However many silos there are, each would still read more than half of the input.
+        if (join is null && !sharing.ExchangesAll && PartitionedTable.TotalOf(root) >= 2 * table!.Files.Bytes)
+        {
+            obstacle = "each part would read other tables whole that are together as large as the divided one";
+            return null;
+        }
+
         var isParquet = join is null && !table!.Files.IsText;
         if (isParquet && steps.GivesValues)
         {
@@ -119,7 +126,7 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
 /// <param name="MaxRows">How many rows the caller takes.</param>
 /// <param name="FewRows">How many groups one silo merges quickly.</param>
 /// <param name="ExchangesAll">
-/// Whether rows of Parquet files may be exchanged for a join, too. One silo reads them faster than they travel.
+/// Whether to split even where it rarely pays. For example, one silo reads the rows of a Parquet join faster than they travel.
 /// </param>
 internal sealed record Sharing(int Silos, int MaxRows, long FewRows, bool ExchangesAll)
 {

@@ -23,6 +23,7 @@ public sealed class TableQueryTests(SplittingCluster cluster) : InputTests(clust
     [InlineData("FROM @ t WHERE 10 >= T.ID AND random() < 2", 2)]
     [InlineData("FROM @ WHERE id < 10 OR id > 29", 2)]
     [InlineData("FROM @ WHERE id IN (9, 30)", 2)]
+    [InlineData("FROM @ WHERE id = CAST('15' AS SMALLINT)", 3)]
     [InlineData("FROM @ WHERE id > 99", 4)]
     [InlineData("FROM @ WHERE price > 8.5", 3)]
     [InlineData("FROM @ WHERE day BETWEEN '2026-01-10' AND '2026-01-11'", 2)]
