@@ -9,7 +9,9 @@ internal static class SplitPlanner
     public const int MaxSplits = 8192;
 
     private const long SmallestAdaptedSplit = 1 << 20;
-    private const int SplitsAWorker = 4;
+
+    /// <summary>More splits balance the load better, but each one sends its own copy of the common keys through the shuffle.</summary>
+    private const int SplitsAWorker = 2;
 
     /// <summary>
     /// The size of split that a job runs with: what was asked for, but smaller for a small input, so that every worker gets some of it, and
@@ -17,7 +19,7 @@ internal static class SplitPlanner
     /// </summary>
     public static long EffectiveSize(long asked, long totalBytes, int workers)
     {
-        var spread = Math.Max(SmallestAdaptedSplit, totalBytes / Math.Max(1, (long)workers * SplitsAWorker));
+        var spread = Math.Max(SmallestAdaptedSplit, ((totalBytes - 1) / Math.Max(1, (long)workers * SplitsAWorker)) + 1);
         var size = Math.Min(asked, spread);
         var fewest = (totalBytes / MaxSplits * 2) + 1;
         return Math.Max(size, fewest);

@@ -98,6 +98,7 @@ public sealed class InputTests : IDisposable
     [InlineData(16 << 20, 4 << 20, 6, 1 << 20)]
     [InlineData(16 << 20, 1L << 40, 6, 268_435_457)]
     [InlineData(16 << 20, 10L << 30, 6, 16 << 20)]
+    [InlineData(64 << 20, 100_000_001, 2, 25_000_001)]
     [InlineData(64 << 10, 4 << 20, 6, 64 << 10)]
     public void EffectiveSize_FollowsTheInput(long asked, long total, int workers, long expected) =>
         Assert.Equal(expected, SplitPlanner.EffectiveSize(asked, total, workers));

@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
 using Cluster.Silo.Data.Blocks;
 
 namespace Cluster.Silo.Data.Pairs;
@@ -10,11 +12,14 @@ internal static class MapWriter
     /// <param name="first">The segment of the first partition.</param>
     /// <param name="partitions">How many partitions there are.</param>
     /// <param name="place">Says which partition a pair goes to; null when its whole key does.</param>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static void Write(KeyTable table, SegmentSet output, int first, int partitions, PlacePair? place)
     {
         // Slots ordered by partition (a counting sort), so that one buffer serves all partitions, however many there are.
-        var used = new int[table.Count];
-        var partitionOf = new int[table.Count];
+        var scratch = ArrayPool<int>.Shared.Rent(3 * table.Count);
+        var used = scratch.AsSpan(0, table.Count);
+        var partitionOf = scratch.AsSpan(table.Count, table.Count);
+        var slots = scratch.AsSpan(2 * table.Count, table.Count);
         var starts = new int[partitions + 1];
         var count = 0;
         for (var i = 0; i < table.Capacity; i++)
@@ -33,7 +38,6 @@ internal static class MapWriter
             starts[i + 1] += starts[i];
         }
 
-        var slots = new int[count];
         var next = starts.AsSpan(0, partitions).ToArray();
         for (var i = 0; i < count; i++)
         {
@@ -44,13 +48,16 @@ internal static class MapWriter
         var writer = new PairWriter(block => output.Append(first + partition, block));
         for (; partition < partitions; partition++)
         {
-            foreach (var slot in slots.AsSpan(starts[partition]..starts[partition + 1]))
+            for (var i = starts[partition]; i < starts[partition + 1]; i++)
             {
-                table.At(slot, out var entry);
+                table.PrefetchAhead(slots, i);
+                table.At(slots[i], out var entry);
                 writer.Write(entry.Key, entry.Value);
             }
 
             writer.Flush();
         }
+
+        ArrayPool<int>.Shared.Return(scratch);
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Cluster.Data;
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Words;
@@ -43,6 +44,7 @@ internal sealed class ReduceMerge : IDisposable
         _runs = new SortedRuns(PairOrdering.ByKey, store);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void Add(ReadOnlySpan<byte> block)
     {
         // Pairs are folded some at a time, so that the processor fetches their slots at once.
@@ -125,6 +127,7 @@ internal sealed class ReduceMerge : IDisposable
         _tables.Return(_table, _entries);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private void Fold(ReadOnlySpan<byte> block, ReadOnlySpan<Arrived> batch)
     {
         foreach (ref readonly var pair in batch)

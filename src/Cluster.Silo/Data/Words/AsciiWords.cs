@@ -8,6 +8,7 @@ namespace Cluster.Silo.Data.Words;
 /// <summary>Words as maximal runs of bytes that are not ASCII white space (09-0D and 20).</summary>
 internal static class AsciiWords
 {
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static void Scan<TSink>(ReadOnlySpan<byte> text, ref TSink sink)
         where TSink : struct, IWordSink, allows ref struct
     {

@@ -28,6 +28,7 @@ internal ref struct TableSink(KeyTable table, KeyTable? stopWords, Span<TableSin
     }
 
     /// <summary>Counts what is gathered; to be called after the last word of a text.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void Flush(ReadOnlySpan<byte> text)
     {
         foreach (ref readonly var found in _batch[.._count])
