@@ -41,7 +41,9 @@ internal static partial class SparkCommand
                     _ => Queries(folder.Path, arguments.GetValue(scale)),
                 };
                 var bytes = new DirectoryInfo(folder.Path).GetFiles().Sum(file => file.Length);
-                await using var spark = arguments.GetValue(alone) ? null : new SparkProcess(folder.Path);
+
+                // TPC-H exhausts Spark's default heap of 1 GB.
+                await using var spark = arguments.GetValue(alone) ? null : new SparkProcess(folder.Path, name == "tpch" ? 2 : 1);
                 var measurements = await RunAsync(job, spark, arguments.GetValue(silos)!, arguments.GetValue(runs), cancellationToken);
                 Report.Print($"{name}, {bytes / 1e6:F0} MB, {arguments.GetValue(runs)} alternating runs", measurements, bytes);
             }
@@ -64,7 +66,7 @@ internal static partial class SparkCommand
                 {
                     ["Cluster__Sql__SplitBytes"] = $"{64 << 20}",
                     ["Cluster__Sql__CopyBytes"] = "0",
-                    ["Cluster__Sql__KeepWorker"] = "true",
+                    ["Cluster__Sql__KeepWorker"] = $"{job.UsesSql}",
                     ["Cluster__Data__Workers"] = cores,
                 };
                 clusters.Add(await SiloProcesses.StartAsync(NodeAssembly.Path, size, cancellationToken, settings));
@@ -90,7 +92,8 @@ internal static partial class SparkCommand
             """;
         return new Job(
             (cluster, token) => TopWordsContender.Job(cluster.Data, file).RunAsync(token),
-            async (spark, token) => string.Join('\n', (await spark.QueryAsync(query, token)).Select(row => $"{row[0]} {row[1]}")));
+            async (spark, token) => string.Join('\n', (await spark.QueryAsync(query, token)).Select(row => $"{row[0]} {row[1]}")),
+            UsesSql: false);
     }
 
     /// <summary>Spark is given the column types, and writes plain Parquet files, because pyspark includes no Delta Lake.</summary>
@@ -138,5 +141,7 @@ internal static partial class SparkCommand
     private static partial Regex TableFile();
 
     private sealed record Job(
-        Func<ClusterClient, CancellationToken, Task<string>> OnCluster, Func<SparkProcess, CancellationToken, Task<string>> OnSpark);
+        Func<ClusterClient, CancellationToken, Task<string>> OnCluster,
+        Func<SparkProcess, CancellationToken, Task<string>> OnSpark,
+        bool UsesSql = true);
 }

@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace Cluster.Benchmarks.Lake;
 
 /// <summary>Spark in local mode, run by the Python that <c>CLUSTER_PYTHON</c> names.</summary>
-internal sealed class SparkProcess(string folder) : IAsyncDisposable
+internal sealed class SparkProcess(string folder, int heapGigabytes) : IAsyncDisposable
 {
     private readonly Process _python = Process.Start(new ProcessStartInfo(
         Environment.GetEnvironmentVariable("CLUSTER_PYTHON") ?? "python3", [Path.Combine(Repository.Root, "benchmarks/Lake/spark.py")])
@@ -12,7 +12,7 @@ internal sealed class SparkProcess(string folder) : IAsyncDisposable
         WorkingDirectory = folder,
         RedirectStandardInput = true,
         RedirectStandardOutput = true,
-        Environment = { ["SPARK_LOCAL_IP"] = "127.0.0.1" },
+        Environment = { ["SPARK_LOCAL_IP"] = "127.0.0.1", ["PYSPARK_SUBMIT_ARGS"] = $"--driver-memory {heapGigabytes}g pyspark-shell" },
     })!;
 
     public int Id => _python.Id;
