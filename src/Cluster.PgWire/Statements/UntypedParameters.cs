@@ -28,7 +28,7 @@ internal static partial class UntypedParameters
         foreach (var parameter in uses)
         {
             var (index, text) = (parameter.Key, values[parameter.Key].Text!);
-            if (BeforeChrist().IsMatch(text))
+            if (MisreadTime().IsMatch(text))
             {
                 throw Unclear(index, text);
             }
@@ -60,7 +60,7 @@ internal static partial class UntypedParameters
     }
 
     private static bool IsDoubtful(Parameter value) => value is { Type: null, Text: { } text }
-        && (Fraction().IsMatch(text) || TimeWithOffset().IsMatch(text) || BeforeChrist().IsMatch(text));
+        && (Fraction().IsMatch(text) || TimeWithOffset().IsMatch(text) || MisreadTime().IsMatch(text));
 
     /// <summary>
     /// JDBC adds its offset to each date and time, and expects types without a zone to ignore it. But DuckDB applies it to TIMESTAMP_NS,
@@ -178,7 +178,7 @@ internal static partial class UntypedParameters
     private static PgException Unclear(int index, string text) => new(
         SqlState.UnclearType,
         $"Parameter {index + 1} has no type, and its meaning depends on one. "
-        + $"Add {(Fraction().IsMatch(text) ? "::numeric" : "::date, ::timestamp, ::timestamptz")} or ::text after it.");
+        + $"Add {(Fraction().IsMatch(text) ? "::numeric" : "::date, ::time, ::timestamp, ::timestamptz")} or ::text after it.");
 
     [GeneratedRegex(@"^ *[-+]?([0-9]*\.[0-9]+([eE][-+]?[0-9]{1,3})?|[0-9]+\.?[eE]-[0-9]{1,3}) *\z")]
     private static partial Regex Fraction();
@@ -186,9 +186,10 @@ internal static partial class UntypedParameters
     [GeneratedRegex(@"^(?<date>[0-9]{4}-[0-9-]{5})( |(?<time>[ T][0-9:.]+)(?![-+][0:]+\z))(?<offset>[-+][0-9:]{2,8})\z")]
     private static partial Regex TimeWithOffset();
 
-    /// <summary>DuckDB would ignore the era.</summary>
-    [GeneratedRegex(@"^[0-9]{4}-[0-9 :.+-]{5,40} BC[0-9 :+-]*\z")]
-    private static partial Regex BeforeChrist();
+    /// <summary>DuckDB would ignore the era or PM, and read 01/02/03 as a day of the year 1.</summary>
+    [GeneratedRegex(@"^([0-9]{4}-[0-9 :.+-]{5,40} BC[0-9 :+-]*|[0-9]{1,2}:[0-9]{2}:[0-9.]+ ?[AaPp][Mm]"
+        + @"|[0-9]{1,2}[/-][0-9]{1,2}[/-][0-9]{2}( [0-9:.]+)?)\z")]
+    private static partial Regex MisreadTime();
 
     /// <summary>The columns of a query with a trial value, or its error.</summary>
     private sealed record Probe(IReadOnlyList<PgColumn>? Columns, string Error)

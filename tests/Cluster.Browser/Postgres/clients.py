@@ -185,7 +185,10 @@ def check_untyped_parameters():
     same(("1.50", 4), connection.execute("SELECT %s, count(*) FROM big_sales AT (VERSION => %s)", ["1.50", 0]).fetchone())
     fails("42P18", connection.execute, "CREATE TABLE unclear AS FROM big_sales WHERE id > %s", ["1.6"])
     fails("42P18", connection.execute, f"FROM {rows} WHERE name = (SELECT %s)", ["1.10"])
-    fails("42P18", connection.execute, "FROM big_sales WHERE sold > %s", ["3000-01-01 BC"])
+    for kind, misread in [("date", "3000-01-01 BC"), ("date", "01/02/03"), ("timestamp", "1-2-03 10:00:00"), ("time", "10:00:00 PM")]:
+        fails("42P18", connection.execute, f"SELECT NULL::{kind} > %s", [misread])
+        same((misread,), connection.execute("SELECT %s::text", [misread]).fetchone())
+    fails("22007", connection.execute, "SELECT %s::time", ["10:00:00 PM"])
 
 
 def check_split(url):
