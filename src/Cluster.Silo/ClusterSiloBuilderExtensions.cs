@@ -141,6 +141,9 @@ public static class ClusterSiloBuilderExtensions
             BoundProbes(membership, provider.GetRequiredService<IOptions<ClusterSiloOptions>>().Value.ProbeTimeout));
         builder.Services.AddDefaults<SiloMessagingOptions, IOptions<ClusterSiloOptions>>((messaging, own) =>
         {
+            // After a broken connection, Orleans holds all responses to that client for up to twice this time, also those to calls that
+            // came through another silo. That must end well within the deadline of a call.
+            messaging.ClientDropTimeout = TimeSpan.FromSeconds(2);
             if (own.Value.HasCallTimeout)
             {
                 messaging.ResponseTimeout = own.Value.CallTimeout;
