@@ -14,7 +14,7 @@ namespace Cluster.Streams;
 /// arrays, lists, sets and dictionaries of those. The values are captured when the stream starts.
 /// </para>
 /// </summary>
-public sealed class EventStream<T>
+public sealed partial class EventStream<T>
 {
     internal EventStream(Node<T> node) => Node = node;
 
@@ -182,6 +182,11 @@ public sealed class EventStream<T>
     private EventStream<T> Timed<TTime>(Func<T, TTime> selector, TimeSettings settings)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(settings.Lateness, "lateness");
+        if (EventTime.UntimedOperatorOf(Node) is { } untimed)
+        {
+            throw new InvalidOperationException($"Event time advances as the sources are read. Call WithTime before the {untimed.Title}.");
+        }
+
         return new(new TimeNode<T, TTime>(Parts(selector) with { Settings = settings.Write() }));
     }
 
@@ -197,7 +202,7 @@ public sealed class EventStream<T>
 }
 
 /// <summary>A stream that is grouped by key, without windows.</summary>
-public sealed class GroupedStream<TKey, T>
+public sealed partial class GroupedStream<TKey, T>
 {
     private readonly Node<T> _events;
     private readonly Func<T, TKey> _keySelector;

@@ -29,7 +29,10 @@ internal sealed class HostedStream : IAsyncDisposable
         _services = services;
         _member = new StreamMember(
             code, services.Connections(plan), services.Documents(plan.Name, _stopping.Token),
-            () => services.Time.GetUtcNow().UtcTicks, StreamRules.Standard);
+            () => services.Time.GetUtcNow().UtcTicks, StreamRules.Standard)
+        {
+            Woken = Changed,
+        };
 
         // Not on the host's scheduler: others call it while this silo reads.
         _reading = Task.Run(ReadAsync);

@@ -97,6 +97,8 @@ internal sealed class StreamServices(
 
     private sealed class StreamConnections(StreamPlan plan, IServiceProvider services) : IConnections
     {
+        public IServiceProvider Services => services;
+
         public IStreamSource<T> Open<T>(StreamSource<T> source)
         {
             if (source is PushedEvents<T> pushed)

@@ -22,6 +22,9 @@ internal sealed class StreamMember(
     private readonly IReadOnlyList<EventInput> _inputs = [.. code.Sources.Select(source => source.Open(connections))];
     private Attempt? _attempt;
 
+    /// <summary>Called when asynchronous work of an operator may have made messages or room.</summary>
+    public Action? Woken { get; init; }
+
     /// <summary>What the silo is to do in the run that it takes part in; null when there is none.</summary>
     public StreamShare? Share
     {
@@ -80,7 +83,7 @@ internal sealed class StreamMember(
                 return null;
             }
 
-            pairs.AddRange(code.TasksOfView(view).Select(task => (task, ((WindowState)worker.States[task - 1]).Snapshot(at))));
+            pairs.AddRange(code.TasksOfView(view).Select(task => (task, worker.States[task - 1].Snapshot(at))));
         }
 
         return code.Views[view].Read(code, pairs);
@@ -251,10 +254,12 @@ internal sealed class StreamMember(
         {
             await CloseAsync(before).ConfigureAwait(false);
             var states = await RestoreAsync(attempt.Share, before).ConfigureAwait(false);
+            var run = new StreamRun(
+                attempt.Share, rules, connections, () => connections.TimerClock ?? clock(), () => Wake(attempt), attempt.Stopping.Token);
             using (Enter())
             {
                 isOpen = _attempt == attempt;
-                attempt.Worker = isOpen ? new StreamWorker(code, attempt.Share, states, rules, clock) : null;
+                attempt.Worker = isOpen ? new StreamWorker(code, run, states, clock) : null;
             }
 
             return isOpen;
@@ -277,7 +282,7 @@ internal sealed class StreamMember(
 
         // After a run without this silo, an epoch of the same number may be another one.
         var kept = before is { Worker: { } worker, Error: null } && before.Share.Run == share.Run - 1
-            && worker.States.All(state => state.CanGoBackTo(share.Epoch))
+            && worker.States.All(state => state is not OperatorState && state.CanGoBackTo(share.Epoch))
             ? worker.States
             : null;
         foreach (var state in kept ?? [])
@@ -324,7 +329,8 @@ internal sealed class StreamMember(
             Clock = all,
             Clocks = slots,
             Reading = attempt.Meter.Last,
-            Problem = troubled?.ProblemAt(now),
+            Problem = troubled?.ProblemAt(now)
+                ?? attempt.Worker!.States.OfType<OperatorState>().Select(state => state.Problem).FirstOrDefault(text => text is not null),
             Held = troubled?.Held,
             Silence = silent?.Clocks.HoldingSilence() is { } ticks
                 ? $"{silent.Title} has been silent for {ticks / TimeSpan.TicksPerSecond:N0} s"
@@ -382,6 +388,12 @@ internal sealed class StreamMember(
             Counts = ended.Counts with { LastSetAside = ended.Counts.LastSetAside is { } last ? BadEvents.Shorten(last) : null },
             Stages = ended.Stages,
         };
+    }
+
+    private void Wake(Attempt attempt)
+    {
+        Work(attempt, worker => worker.Work());
+        Woken?.Invoke();
     }
 
     private void Work(Attempt? attempt, Action<StreamWorker> act)
@@ -445,6 +457,9 @@ internal sealed class StreamMember(
         }
 
         attempt.IsClosed = true;
+
+        // Not awaited: the callbacks belong to users' calls, and a new run must not wait for them.
+        _ = attempt.Stopping.CancelAsync();
         Signal(attempt);
         if (!attempt.IsReading)
         {
@@ -463,6 +478,8 @@ internal sealed class StreamMember(
         public List<PartInput> Parts { get; } = parts;
 
         public ReadingMeter Meter { get; } = meter;
+
+        public CancellationTokenSource Stopping { get; } = new();
 
         public StreamWorker? Worker { get; set; }
 

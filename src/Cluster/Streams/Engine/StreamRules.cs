@@ -1,7 +1,7 @@
 namespace Cluster.Streams.Protocol;
 
 /// <summary>The rules that make streams exactly once. Tests break them one by one, to see that the simulation finds it.</summary>
-internal class StreamRules
+internal partial class StreamRules
 {
     public static StreamRules Standard { get; } = new();
 

@@ -36,6 +36,8 @@ internal sealed class StreamWorker
     private readonly long[,] _sent;
     private readonly SortedDictionary<long, SealedEpoch> _sealed = [];
     private readonly Func<long> _clock;
+    private bool _isWorking;
+    private bool _isWoken;
     private long _events;
     private long _sentBytes;
 
@@ -46,16 +48,15 @@ internal sealed class StreamWorker
     private int _changes;
 
     /// <param name="code">The pipeline.</param>
-    /// <param name="share">What the silo is to do.</param>
+    /// <param name="run">What the silo is to do.</param>
     /// <param name="states">The state of each task but the first, as of the share's epoch.</param>
-    /// <param name="rules">The rules.</param>
     /// <param name="clock">The silo's clock, in ticks.</param>
-    public StreamWorker(StreamCode code, StreamShare share, IReadOnlyList<KeyedState> states, StreamRules rules, Func<long> clock)
+    public StreamWorker(StreamCode code, StreamRun run, IReadOnlyList<KeyedState> states, Func<long> clock)
     {
         _clock = clock;
         _code = code;
-        _share = share;
-        _rules = rules;
+        var share = _share = run.Share;
+        _rules = run.Rules;
         States = states;
 
         // A silo whose groups are others than before begins with all that it has.
@@ -73,7 +74,7 @@ internal sealed class StreamWorker
         }
 
         Policy = new BadEvents(code.HasDeadLetters, share.Skipped);
-        _flows = [.. Enumerable.Range(0, code.Tasks).Select(task => new StreamFlow(code, task, Policy))];
+        _flows = [.. Enumerable.Range(0, code.Tasks).Select(task => new StreamFlow(code, task, Policy, run))];
         Array.ForEach(_flows, flow => flow.SetWatermarks(share.Watermarks));
         _epochs = [.. Enumerable.Repeat(share.Epoch + 1, code.Tasks)];
         _inbound = new Inbound[share.Silos.Length, code.Edges.Count];
@@ -86,6 +87,11 @@ internal sealed class StreamWorker
                 _inbound[silo, edge] = new Inbound();
                 _outbound[silo, edge] = [];
             }
+        }
+
+        for (var task = 1; task < code.Tasks; task++)
+        {
+            (states[task - 1] as OperatorState)?.Start(_flows[task]);
         }
     }
 
@@ -109,7 +115,7 @@ internal sealed class StreamWorker
                 }
             }
 
-            return _sentBytes + _flows[0].ResultBytes < EpochBytes;
+            return _sentBytes + _flows.Sum(flow => flow.ResultBytes) < EpochBytes;
         }
     }
 
@@ -126,8 +132,29 @@ internal sealed class StreamWorker
     /// <summary>Sends the pairs that are waiting, however few.</summary>
     public void Flush()
     {
-        SendPairs(0, 1);
-        Work();
+        for (var task = 0; task < _code.Tasks; task++)
+        {
+            SendPairs(task, 1);
+            Work();
+        }
+    }
+
+    /// <summary>Lets the tasks do what they can. An operator whose asynchronous work ends at once calls this from within.</summary>
+    public void Work()
+    {
+        _isWoken = true;
+        if (_isWorking)
+        {
+            return;
+        }
+
+        for (_isWorking = true; _isWoken;)
+        {
+            _isWoken = false;
+            _isWoken = WorkOnce() || _isWoken;
+        }
+
+        _isWorking = false;
     }
 
     /// <summary>Ends the epoch that is being read. A second time it does nothing.</summary>
@@ -198,18 +225,13 @@ internal sealed class StreamWorker
         return inbound.Next;
     }
 
-    private void Work()
-    {
-        while (WorkOnce())
-        {
-        }
-    }
-
     private bool WorkOnce()
     {
         var hasWorked = DeliverToSelf();
         for (var task = 1; task < _code.Tasks; task++)
         {
+            var own = States[task - 1] as OperatorState;
+            own?.Poll();
             var hasAllMarks = true;
             foreach (var edge in _code.Edges.Where(edge => edge.To == task))
             {
@@ -221,7 +243,8 @@ internal sealed class StreamWorker
                 }
             }
 
-            if (hasAllMarks)
+            hasWorked |= own is not null && SendPairs(task, FoldedBytes);
+            if (hasAllMarks && own?.TryClose(CloseOf(task)) != false)
             {
                 Close(task);
                 hasWorked = true;
@@ -237,7 +260,7 @@ internal sealed class StreamWorker
         var hasWorked = false;
         while ((inbound.Marked is null || !_rules.Aligns) && inbound.Waiting.TryPeek(out var message))
         {
-            if (message.Pairs is null && inbound.Marked is not null)
+            if (message.Pairs is null ? inbound.Marked is not null : States[task - 1] is OperatorState { HasRoom: false })
             {
                 break;
             }
@@ -256,6 +279,12 @@ internal sealed class StreamWorker
         return hasWorked;
     }
 
+    private EpochClose CloseOf(int task)
+    {
+        var ended = SealedOf(_epochs[task]);
+        return new(_epochs[task], ended.Watermarks.Of(_code.StateSlots[task - 1]), ended.IsWhole);
+    }
+
     private void Close(int task)
     {
         foreach (var edge in _code.Edges.Where(edge => edge.To == task))
@@ -267,14 +296,20 @@ internal sealed class StreamWorker
         }
 
         var (flow, state) = (_flows[task], States[task - 1]);
+        if (state is OperatorState)
+        {
+            Pass(task);
+            return;
+        }
+
         var (results, earlier) = (flow.IsDrained ? new PairBlockWriter() : null, flow.TakesBack ? new PairBlockWriter() : null);
-        state.Close(SealedOf(_epochs[task]).Watermarks.Of(_code.StateSlots[task - 1]), results, earlier);
+        state.Close(CloseOf(task).Watermark, results, earlier);
 
         // Groups that are made anew get all running groups, in place of the changes.
         var rebuilds = _share.Rebuilds && _epochs[task] == _share.Epoch + 1 && flow.Edges.Any(edge => edge.TakesBack);
         flow.Drain(earlier?.Take() ?? [], sign: -1, regroupSign: rebuilds ? 0 : -1);
         flow.Drain(results?.Take() ?? [], sign: 1, regroupSign: rebuilds ? 0 : 1);
-        flow.Drain(rebuilds ? ((WindowState)state).Snapshot(null) : [], sign: 0, regroupSign: 1);
+        flow.Drain(rebuilds ? state.Snapshot(null) : [], sign: 0, regroupSign: 1);
         Pass(task);
     }
 
@@ -314,13 +349,18 @@ internal sealed class StreamWorker
         }
     }
 
-    private void SendPairs(int task, long least)
+    private bool SendPairs(int task, long least)
     {
-        foreach (var edge in _flows[task].Edges.Where(edge => edge.Bytes >= least))
+        // Events are not folded, so waiting for more than a block gains nothing.
+        var (hasSent, leastEvents) = (false, Math.Min(least, EventOutput.BlockBytes));
+        foreach (var edge in _flows[task].Edges.Where(edge => edge.Bytes >= (edge.Events is null ? least : leastEvents)))
         {
+            hasSent = true;
             _sentBytes += task == 0 ? edge.Bytes : 0;
             edge.Take(_share, (silo, pairs) => Send(silo, edge.Edge.Number, _epochs[task], pairs, 0));
         }
+
+        return hasSent;
     }
 
     private void Send(int silo, int edge, long epoch, byte[]? pairs, long watermark) =>

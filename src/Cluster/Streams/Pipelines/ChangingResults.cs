@@ -5,10 +5,29 @@ namespace Cluster.Streams.Pipelines;
 /// <summary>Refuses pipelines in which an operator or a sink could not follow the changes of running groups.</summary>
 internal static class ChangingResults
 {
+    /// <summary>Whether some items of a node may be retracted.</summary>
+    public static bool Changes(Node node) => node switch
+    {
+        IOperatorNode own => own.Changes,
+        IGatheringNode => node is not IKeptRowsNode && !EventTime.HasWindows(node),
+        _ => node.Parts.Inputs.Any(Changes),
+    };
+
     /// <exception cref="ArgumentException">A change would be lost or counted again.</exception>
     public static void Check(StreamCode code)
     {
-        if (code.Edges.FirstOrDefault(edge => code.IsRunning(edge.From) && !code.IsRegrouped(edge.To)) is { } edge)
+        foreach (var own in Enumerable.Range(1, code.Tasks - 1).Select(code.NodeOf).OfType<IOperatorNode>())
+        {
+            if (((Node)own).Parts.Inputs.Where((input, index) => Changes(input) && !own.TakesChanges(index)).Any())
+            {
+                throw new ArgumentException(
+                    $"The results of running groups change, and the {own.Title} would take each change for an event. "
+                    + "Apply it to the events themselves, or to the results of windows.");
+            }
+        }
+
+        var folded = code.Edges.Where(edge => code.NodeOf(edge.To) is not IOperatorNode);
+        if (folded.FirstOrDefault(edge => code.IsRunning(edge.From) && !code.IsRegrouped(edge.To)) is { } edge)
         {
             throw new ArgumentException(
                 $"The results of the running {code.TitleOf(edge.From)} change, and the {code.TitleOf(edge.To)} would count each change. "

@@ -24,13 +24,16 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
 
     public StreamEdge Edge { get; } = edge;
 
+    /// <summary>Takes the place of the pairs when the edge leads to an <see cref="IOperatorNode"/>.</summary>
+    public EventOutput? Events { get; set; }
+
     /// <summary>Multiplies the values: -1 takes pairs back, and 0 drops them.</summary>
     public int Sign { get; set; } = 1;
 
-    internal override bool TakesBack { get; } = flow.Code.IsRegrouped(edge.To);
+    internal override bool TakesBack { get; } = flow.Code.IsRegrouped(edge.To) || (node is IOperatorNode && flow.Code.IsRunning(edge.From));
 
     /// <summary>About how many bytes are waiting.</summary>
-    public long Bytes => _running.Bytes + _windowed.Bytes + _rows.Bytes;
+    public long Bytes => Events?.Bytes ?? _running.Bytes + _windowed.Bytes + _rows.Bytes;
 
     /// <summary>How many pairs were emitted since the last epoch.</summary>
     public long Emitted { get; set; }
@@ -57,6 +60,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
     /// <summary>Lets the pairs of the item at work count.</summary>
     public void Accept()
     {
+        Events?.Accept();
         var start = 0;
         foreach (var (end, value, table) in _pending)
         {
@@ -70,6 +74,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
     /// <summary>Drops the pairs of the item at work.</summary>
     public void Discard()
     {
+        Events?.Discard();
         _pending.Clear();
         _pendingKeys!.Length = 0;
     }
@@ -79,6 +84,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
     /// <param name="send">Takes a silo's number and a block.</param>
     public void Take(StreamShare share, Action<int, byte[]> send)
     {
+        Events?.Take(send);
         var blocks = Array.ConvertAll(share.Silos, _ => new PairBlockWriter());
         var running = _running.Complete();
         for (var i = 0; i < running.Count; i++)

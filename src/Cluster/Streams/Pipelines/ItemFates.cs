@@ -52,12 +52,15 @@ internal sealed class ItemFates
         return null;
     }
 
+    /// <summary>Counts an event that an operator has dropped.</summary>
+    public void Filter() => _filtered++;
+
     public void Add(EventCounts counts) => _counts += counts;
 
     /// <summary>Returns the counts since the last call.</summary>
     public EventCounts Take()
     {
-        (var counts, _counts, _filtered) = (_counts with { Filtered = _filtered }, default, 0);
+        (var counts, _counts, _filtered) = (_counts with { Filtered = _counts.Filtered + _filtered }, default, 0);
         return counts;
     }
 }

@@ -16,6 +16,9 @@ internal abstract class Publisher : IAsyncDisposable
     /// <summary>Begins the place of a result that is taken back.</summary>
     public const byte Removed = 0xFF;
 
+    /// <summary>Begins a place that several results may share. None replaces another.</summary>
+    public const byte Appended = 0xFE;
+
     /// <summary>The epoch that the sink has from an earlier stream of the name, or 0.</summary>
     public abstract ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken);
 

@@ -105,10 +105,11 @@ internal sealed class StreamCode
     public string TitleOf(int task) => _titles.GetOrAdd(task, known => StreamPieces.TitleOf((Node)NodeOf(known)));
 
     /// <summary>Whether a task has groups that never end, so that its results change.</summary>
-    public bool IsRunning(int task) => task > 0 && NodeOf(task) is Node node and not IKeptRowsNode && !EventTime.HasWindows(node);
+    public bool IsRunning(int task) => task > 0 && ChangingResults.Changes((Node)NodeOf(task));
 
     /// <summary>Whether a task groups running groups. Its state follows from theirs.</summary>
-    public bool IsRegrouped(int task) => IsRunning(task) && _edges.TrueForAll(edge => edge.To != task || IsRunning(edge.From));
+    public bool IsRegrouped(int task) =>
+        IsRunning(task) && NodeOf(task) is not IOperatorNode && _edges.TrueForAll(edge => edge.To != task || IsRunning(edge.From));
 
     /// <summary>The task that decides which events are late for some sessions: the first that gathers them. Null for other nodes.</summary>
     public int? JudgeOf(Node windows) => windows is IWindowNode { Settings: { IsSession: true } settings }

@@ -31,12 +31,14 @@ internal sealed class StreamFlow : Flow
         connect?.Invoke(this);
     }
 
-    public StreamFlow(StreamCode code, int task, BadEvents policy)
+    public StreamFlow(StreamCode code, int task, BadEvents policy, StreamRun? run = null)
         : this(code, task, null, policy)
     {
+        Run = run!;
         foreach (var edge in code.Edges.Where(edge => edge.From == task))
         {
             var output = new EdgeOutput(this, edge, code.NodeOf(edge.To));
+            output.Events = code.NodeOf(edge.To) is IOperatorNode ? new EventOutput(this, output) : null;
             _edges.Add(output);
             code.NodeOf(edge.To).Feed(this, output);
         }
@@ -50,6 +52,9 @@ internal sealed class StreamFlow : Flow
     }
 
     public StreamCode Code { get; }
+
+    /// <summary>The run. A flow that only checks a pipeline or serves a view has none.</summary>
+    public StreamRun Run { get; } = null!;
 
     public BadEvents Policy { get; }
 
@@ -93,6 +98,8 @@ internal sealed class StreamFlow : Flow
     public int Sign { get; private set; } = 1;
 
     public override bool IsOrdered => false;
+
+    private bool IsOperator => _task > 0 && Code.NodeOf(_task) is IOperatorNode;
 
     public override void Connect<T>(Node<T> node, Receiver<T> next)
     {
@@ -138,8 +145,7 @@ internal sealed class StreamFlow : Flow
     /// <param name="regroupSign">Their sign for the operators that follow changes.</param>
     public void Drain(byte[] pairs, int sign = 1, int regroupSign = 1)
     {
-        Sign = sign;
-        _edges.ForEach(edge => edge.Sign = edge.TakesBack ? regroupSign : Math.Max(0, sign));
+        SetSign(sign, regroupSign);
         Draining? draining = null;
         for (var pair = new PairBlockReader(pairs); pair.MoveNext();)
         {
@@ -162,6 +168,20 @@ internal sealed class StreamFlow : Flow
 
         draining?.Complete();
         Windows = WithoutWindow;
+    }
+
+    /// <summary>Says whether the next items are added or retracted; see <see cref="Drain"/>.</summary>
+    public void SetSign(int sign, int? regroupSign = null)
+    {
+        Sign = sign;
+        _edges.ForEach(edge => edge.Sign = edge.TakesBack ? regroupSign ?? sign : Math.Max(0, sign));
+    }
+
+    /// <summary>Gives the next results of an <see cref="OperatorState"/> their key and event time.</summary>
+    public void BeginResults(ReadOnlySpan<byte> key, long time, DateTimeKind kind)
+    {
+        Begin(key);
+        Time = new ItemTime(time, kind, 0, _watermark);
     }
 
     /// <summary>Remembers how things are before an item.</summary>
@@ -206,7 +226,7 @@ internal sealed class StreamFlow : Flow
     public DeadLetter LetterOf<T>(T item, string error)
     {
         var window = Windows[0].IsForever ? "" : $", from {Windows[0].StartTime:O}";
-        var place = Part?.Place ?? $"a result of {Code.TitleOf(_task)}{window}";
+        var place = Part?.Place ?? $"{(IsOperator ? "an item" : "a result")} of {Code.TitleOf(_task)}{window}";
         return new DeadLetter(BadEvents.TextOf(item, Code.Json), place, error);
     }
 
@@ -219,7 +239,14 @@ internal sealed class StreamFlow : Flow
     /// <summary>Writes what tells a result from others. A newer value has the same place; results straight from events have none.</summary>
     public void WritePlace(RowWriter to)
     {
-        if (_task > 0)
+        if (IsOperator)
+        {
+            to.Write(Publisher.Appended);
+            to.WriteWord((ulong)Time.Ticks, sizeof(long));
+            Positions = 0;
+            WritePosition(to);
+        }
+        else if (_task > 0)
         {
             Windows[0].Write(to);
             WritePosition(to);

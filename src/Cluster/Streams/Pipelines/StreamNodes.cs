@@ -6,6 +6,12 @@ namespace Cluster.Streams.Pipelines;
 /// <summary>Makes sources and sinks of their descriptions.</summary>
 internal interface IConnections
 {
+    /// <summary>The silo's services.</summary>
+    IServiceProvider? Services => null;
+
+    /// <summary>Replaces the silo's clock for timers and expiry, so that a simulation's pauses do not change its results.</summary>
+    long? TimerClock => null;
+
     IStreamSource<T> Open<T>(StreamSource<T> source);
 
     IStreamSink<T> Open<T>(StreamSink<T> sink, int output);

@@ -52,6 +52,11 @@ internal static class StreamPieces
 
     private static StreamPiece State(Node node, int slot)
     {
+        if (node is IOperatorNode own)
+        {
+            return new(PieceKind.State, own.Title, Hash([OperatorOf(node), .. own.Form]), LineageOf(node), slot);
+        }
+
         var (types, functions) = (TypesOf(node), node.Parts.Functions);
         var (title, stored, keys) = OperatorOf(node) switch
         {
@@ -90,7 +95,7 @@ internal static class StreamPieces
     private static string LineageOf(Node node) =>
         Hash([OperatorOf(node), node.Parts.Settings, .. node.Parts.Functions.Select(TextOf), .. node.Parts.Inputs.Select(LineageOf)]);
 
-    private static string TextOf(Delegate function) =>
+    public static string TextOf(Delegate function) =>
         MethodListing.Of(function.Method) + ValuesOf(new PlanWriter(StreamNames.All).WriteFunction(function).Closure);
 
     private static string ValuesOf(PlanClosure? closure) =>
@@ -99,7 +104,7 @@ internal static class StreamPieces
                 ?? []);
 
     /// <summary>What decides how the codecs write a type. The name of a record does not.</summary>
-    private static string ShapeOf(Type type, Type[] within) => type switch
+    public static string ShapeOf(Type type, params Type[] within) => type switch
     {
         { IsEnum: true } => type.GetEnumUnderlyingType().Name,
         { IsArray: true } => $"{ShapeOf(type.GetElementType()!, within)}[]",

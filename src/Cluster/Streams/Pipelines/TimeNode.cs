@@ -93,15 +93,31 @@ internal readonly record struct ItemTime(long Ticks, DateTimeKind Kind, long Own
 internal static class EventTime
 {
     /// <summary>Whether a node's items have a time: that of events, or that of the window that they were gathered in.</summary>
-    public static bool IsKnown(Node node) => node is ITimeNode
-        || (node is IGatheringNode ? node.Parts.Inputs.All(IsWindowed) : node.Parts.Inputs.Count > 0 && node.Parts.Inputs.All(IsKnown));
+    public static bool IsKnown(Node node) => node switch
+    {
+        ITimeNode => true,
+        IOperatorNode own => own.HasTime,
+        IGatheringNode => node.Parts.Inputs.All(IsWindowed),
+        _ => node.Parts.Inputs.Count > 0 && node.Parts.Inputs.All(IsKnown),
+    };
+
+    /// <summary>The inputs that hold back a node's watermark.</summary>
+    public static IEnumerable<Node> InputsOf(Node node) =>
+        node.Parts.Inputs.Where((_, input) => (node as IOperatorNode)?.TakesTime(input) != false);
+
+    /// <summary>An operator without event time that some of a node's items come from, or null.</summary>
+    public static IOperatorNode? UntimedOperatorOf(Node node) => node is IOperatorNode own
+        ? (own.HasTime ? null : own)
+        : node.Parts.Inputs.Select(UntimedOperatorOf).FirstOrDefault(found => found is not null);
 
     /// <summary>Whether a node's items have passed through windows.</summary>
-    public static bool HasWindows(Node node) => node is IWindowNode { Settings.IsLate: false } || node.Parts.Inputs.Any(HasWindows);
+    public static bool HasWindows(Node node) =>
+        node is IWindowNode { Settings.IsLate: false } || (node is not IOperatorNode && node.Parts.Inputs.Any(HasWindows));
 
     /// <summary>The windows that an operator gathers its items in, if they stand right before it.</summary>
     public static WindowSettings? WindowsOf(IGatheringNode node) =>
         ((Node)node).Parts.Inputs[0] is IWindowNode { Settings: { IsLate: false } settings } ? settings : null;
 
-    private static bool IsWindowed(Node node) => node is IWindowNode || (node.Parts.Inputs.Count > 0 && node.Parts.Inputs.All(IsWindowed));
+    private static bool IsWindowed(Node node) =>
+        node is IWindowNode || (node is not IOperatorNode && node.Parts.Inputs.Count > 0 && node.Parts.Inputs.All(IsWindowed));
 }

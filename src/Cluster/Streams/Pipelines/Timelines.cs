@@ -22,7 +22,7 @@ internal sealed class Timelines
         _clocks = [.. nodes.Where(node => node is ITimeNode && code.IsIn(node, 0))];
         _lineOfClock = [.. Enumerable.Range(0, _clocks.Count)];
         List<int>[] ofTasks = [[], .. Enumerable.Range(1, code.Tasks - 1).Select(task => (Node)code.NodeOf(task))
-            .Select(node => EventTime.HasWindows(node) || node is IKeptRowsNode { Expires: true } ? ClocksBefore(node).ToList() : [])];
+            .Select(node => NeedsTime(node) ? ClocksBefore(node).ToList() : [])];
         foreach (var clocks in ofTasks)
         {
             clocks.ForEach(clock => _lineOfClock.AsSpan().Replace(_lineOfClock[clock], _lineOfClock[clocks[0]]));
@@ -44,8 +44,8 @@ internal sealed class Timelines
 
     /// <summary>Whether an operator's results keep the times of their events. Sessions have no bound on how far back these lie.</summary>
     public bool KeepsTime(IGatheringNode node) => node is IDistinctNode && EventTime.WindowsOf(node) is { IsSession: false }
-        && _code.Edges.Any(
-            edge => edge.From > 0 && _code.NodeOf(edge.From) == node && EventTime.WindowsOf(_code.NodeOf(edge.To)) is not null);
+        && _code.Edges.Any(edge => edge.From > 0 && _code.NodeOf(edge.From) == node
+            && (_code.NodeOf(edge.To) is IOperatorNode { HasTime: true } || EventTime.WindowsOf(_code.NodeOf(edge.To)) is not null));
 
     /// <summary>No window that a clock's events go to has closed after this.</summary>
     public long WatermarkOf(int clock, Watermarks watermarks) => SlotsOf(_lineOfClock[clock]).Max(slot => watermarks.Of(slot.Slot));
@@ -71,11 +71,14 @@ internal sealed class Timelines
             .Aggregate(all, (found, clock) => part.Clocks.AddTo(found, clock)));
     }
 
+    private static bool NeedsTime(Node node) =>
+        EventTime.HasWindows(node) || node is IKeptRowsNode { Expires: true } or IOperatorNode { HasTime: true };
+
     private static bool Reads(Node node, Node source) =>
         node == source || (node is not IGatheringNode && node.Parts.Inputs.Any(input => Reads(input, source)));
 
     /// <summary>A later <c>WithTime</c> replaces the time of events, but results still come when their windows close.</summary>
-    private IEnumerable<int> ClocksBefore(Node node, bool isReplaced = false) => node.Parts.Inputs
+    private IEnumerable<int> ClocksBefore(Node node, bool isReplaced = false) => EventTime.InputsOf(node)
         .SelectMany(input => ClocksBefore(input, node is ITimeNode || (isReplaced && node is not IGatheringNode)))
         .Concat(!isReplaced && ClockOf(node) is >= 0 and var clock ? [clock] : []);
 
@@ -87,6 +90,7 @@ internal sealed class Timelines
     /// A task's watermark when that of its timeline is at a time. An open window may still yield events from its start on.
     /// </summary>
     private long Reaches(int task, long time) => _code.Edges.Where(edge => edge.To == task && edge.From > 0)
+        .Where(edge => EventTime.InputsOf((Node)_code.NodeOf(task)).Any(input => _code.IsIn(input, edge.From)))
         .Select(edge => _code.NodeOf(edge.From) is var node && KeepsTime(node)
             ? new FixedWindows(EventTime.WindowsOf(node)!).FirstOpen(Reaches(edge.From, time))
             : Reaches(edge.From, time))

@@ -29,7 +29,7 @@ internal sealed class ViewNode<T>(NodeParts parts) : Node<T>(parts), IViewNode
     /// <summary>A view of running groups shows their state. Other items get an operator that keeps them.</summary>
     public static ViewNode<T> Of(Node<T> items, ViewSettings settings, TimeSpan? keep)
     {
-        var running = Origins(items).Select(origin => origin is IGatheringNode && !EventTime.HasWindows(origin)).Distinct().ToList();
+        var running = Origins(items).Select(ChangingResults.Changes).Distinct().ToList();
         if (running.Count > 1)
         {
             throw new InvalidOperationException(

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Data.Pipelines;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
 
@@ -21,6 +22,10 @@ internal sealed class SimulatedEvents : IConnections
     /// How often time has passed while the parts waited. A part that was not read meanwhile says at its next read that it waits.
     /// </summary>
     public int Waits { get; set; }
+
+    public long? TimerClock { get; set; }
+
+    public IServiceProvider? Services { get; init; }
 
     /// <summary>Says which results the sinks refuse.</summary>
     public Func<object?, bool> Refuses { get; init; } = _ => false;
@@ -103,6 +108,7 @@ internal sealed class SimulatedEvents : IConnections
         private readonly SortedDictionary<byte[], T> _byPlace = new(Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y)));
         private readonly List<T> _others = [];
         private long _last;
+        private ulong _appended;
 
         public IReadOnlyList<T> Results => [.. _byPlace.Values, .. _others];
 
@@ -133,7 +139,7 @@ internal sealed class SimulatedEvents : IConnections
                 }
                 else
                 {
-                    _byPlace[place] = item;
+                    _byPlace[place[0] == Publisher.Appended ? Numbered(place) : place] = item;
                 }
             }
 
@@ -142,6 +148,14 @@ internal sealed class SimulatedEvents : IConnections
         }
 
         public ValueTask DisposeAsync() => default;
+
+        private byte[] Numbered(byte[] place)
+        {
+            var numbered = new RowWriter();
+            numbered.Write(place);
+            numbered.WriteNumber(_appended++);
+            return numbered.Written.ToArray();
+        }
     }
 }
 

@@ -49,6 +49,7 @@ internal sealed class StreamSimulation(
     /// <exception cref="InvalidOperationException">The stream has failed, or does not get on.</exception>
     public void Run(int troubles, Action? observe = null)
     {
+        events.TimerClock ??= DateTime.UnixEpoch.Ticks;
         var context = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(null);
         try

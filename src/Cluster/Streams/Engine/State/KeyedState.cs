@@ -19,9 +19,9 @@ internal abstract class KeyedState(long epoch)
     protected long Sealed { get; private set; } = epoch;
 
     public static KeyedState Of(IGatheringNode node, long epoch) =>
-        EventTime.WindowsOf(node) is { IsSession: true } sessions
-            ? new SessionState(node, sessions.Size, epoch)
-            : new WindowState(node, epoch);
+        node is IOperatorNode own ? own.Open(epoch)
+        : EventTime.WindowsOf(node) is { IsSession: true } sessions ? new SessionState(node, sessions.Size, epoch)
+        : new WindowState(node, epoch);
 
     public bool CanGoBackTo(long epoch) => epoch == Sealed || epoch == _oldest;
 
@@ -36,6 +36,9 @@ internal abstract class KeyedState(long epoch)
     /// </param>
     /// <param name="earlier">Receives the pairs that those running groups had before the epoch. Null when nothing follows changes.</param>
     public abstract void Close(long watermark, PairBlockWriter? results, PairBlockWriter? earlier);
+
+    /// <summary>Returns what a view shows, as of an epoch that the state can go back to, or as it is now.</summary>
+    public virtual byte[] Snapshot(long? epoch) => throw new NotSupportedException("No view shows this kind of state.");
 
     /// <summary>Ends an epoch. Returns what it has changed, or the whole state.</summary>
     public byte[] Seal(long epoch, bool isWhole)

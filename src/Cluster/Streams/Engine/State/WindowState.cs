@@ -45,7 +45,7 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
         InBatches(stored, isOwn, watermark, (window, batch) => window.Load(batch));
 
     /// <summary>Returns all pairs as of an epoch that the state can go back to, or as they are now.</summary>
-    public byte[] Snapshot(long? epoch)
+    public override byte[] Snapshot(long? epoch)
     {
         var block = new PairBlockWriter();
         if (_replaced is var (replacedAt, replaced) && epoch == replacedAt)

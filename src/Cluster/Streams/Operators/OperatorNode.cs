@@ -1,0 +1,55 @@
+using Cluster.Data;
+using Cluster.Data.Pipelines;
+using Cluster.Streams.Protocol;
+
+namespace Cluster.Streams.Pipelines;
+
+/// <summary>An operator that receives its events one by one, not as folded pairs, and has its own kind of state.</summary>
+internal interface IOperatorNode : IGatheringNode
+{
+    string Title { get; }
+
+    /// <summary>A new build keeps the state if these strings are equal.</summary>
+    IEnumerable<string?> Form { get; }
+
+    /// <summary>Whether the operator gets the watermark of its inputs, and its results have event time.</summary>
+    bool HasTime { get; }
+
+    /// <summary>Whether the operator may retract its results.</summary>
+    bool Changes { get; }
+
+    /// <summary>Whether an input may retract its items.</summary>
+    bool TakesChanges(int input);
+
+    /// <summary>Whether an input holds back the operator's watermark.</summary>
+    bool TakesTime(int input);
+
+    /// <summary>Creates an empty state at a committed epoch.</summary>
+    OperatorState Open(long epoch);
+}
+
+/// <inheritdoc cref="IOperatorNode"/>
+internal abstract class OperatorNode<T>(NodeParts parts) : GatheringNode<T>(parts), IOperatorNode
+{
+    public abstract string Title { get; }
+
+    public abstract IEnumerable<string?> Form { get; }
+
+    public virtual bool HasTime => EventTime.InputsOf(this).All(EventTime.IsKnown);
+
+    public virtual bool Changes => false;
+
+    public virtual bool TakesChanges(int input) => false;
+
+    public virtual bool TakesTime(int input) => true;
+
+    public abstract OperatorState Open(long epoch);
+
+    /// <summary>Connects the inputs, in the task that sends their items.</summary>
+    public abstract void Feed(StreamFlow flow, EventOutput output);
+
+    public sealed override void Feed(Flow flow, MapOutput output) => Feed((StreamFlow)flow, ((EdgeOutput)output).Events!);
+
+    public sealed override Draining Drain(Flow flow, Receiver<T> next) =>
+        throw new NotSupportedException("An operator's state emits its results itself.");
+}

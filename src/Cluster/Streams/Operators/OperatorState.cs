@@ -1,0 +1,48 @@
+using Cluster.Streams.Pipelines;
+
+namespace Cluster.Streams.Protocol;
+
+/// <summary>The state of an <see cref="IOperatorNode"/>. Each run loads it from storage. For one thread at a time.</summary>
+internal abstract class OperatorState(long epoch) : KeyedState(epoch)
+{
+    /// <summary>False holds further blocks back, and so their senders.</summary>
+    public virtual bool HasRoom => true;
+
+    /// <summary>What the operator waits for, for the stream's status.</summary>
+    public virtual string? Problem => null;
+
+    /// <summary>Connects the loaded state to the flow that takes its results.</summary>
+    public abstract void Start(StreamFlow flow);
+
+    /// <summary>Emits the results of asynchronous work. Called at least after each <see cref="StreamRun.Wake"/>.</summary>
+    public virtual void Poll()
+    {
+    }
+
+    /// <summary>Finishes an epoch whose blocks have all arrived. After false, it is called again.</summary>
+    public abstract bool TryClose(EpochClose close);
+
+    public sealed override void Close(long watermark, PairBlockWriter? results, PairBlockWriter? earlier) =>
+        throw new NotSupportedException("An operator closes an epoch with TryClose.");
+
+    protected sealed override void Undo(long epoch, Func<int, bool> isOwn) =>
+        throw new NotSupportedException("An operator's state is loaded again instead.");
+}
+
+/// <summary>The end of an epoch for one operator. <paramref name="IsWhole"/> says that all of its state will be stored.</summary>
+internal readonly record struct EpochClose(long Epoch, long Watermark, bool IsWhole);
+
+/// <summary>What operators know of the run on their silo.</summary>
+/// <param name="Share">The silo's share.</param>
+/// <param name="Rules">The rules.</param>
+/// <param name="Connections">The silo, or a simulation.</param>
+/// <param name="Clock">The clock of timers and expiry, in ticks.</param>
+/// <param name="Wake">Lets the tasks continue after asynchronous work. Any thread may call it.</param>
+/// <param name="Stopping">Cancelled when the run ends.</param>
+internal sealed record StreamRun(
+    StreamShare Share, StreamRules Rules, IConnections Connections, Func<long> Clock, Action Wake, CancellationToken Stopping)
+{
+    public IServiceProvider? Services => Connections.Services;
+
+    public bool IsSimulated => Connections is Testing.SimulatedEvents;
+}
