@@ -1,5 +1,6 @@
 using Cluster.Silo.Stores;
 using Cluster.Silo.Streams.Inputs;
+using Cluster.Silo.Streams.Inputs.Changes;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Streams;
 using Microsoft.Extensions.DependencyInjection;
@@ -27,6 +28,8 @@ internal static class StreamConnectors
         [typeof(CsvFiles<>)] = typeof(CsvFileSource<>),
         [typeof(JsonFiles<>)] = typeof(JsonFileSource<>),
         [typeof(PostgresRows<>)] = typeof(PostgresRowSource<>),
+        [typeof(PostgresChanges<>)] = typeof(PostgresChangeSource<>),
+        [typeof(ViewChanges<>)] = typeof(ViewChangeSource<>),
         [typeof(RegisterChanges<>)] = typeof(RegisterSource<>),
         [typeof(NumberSequence)] = typeof(NumberSource),
         [typeof(PushedEvents<>)] = typeof(PushedEventSource<>),

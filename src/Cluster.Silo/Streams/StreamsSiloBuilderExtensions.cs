@@ -3,6 +3,7 @@ using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Streams.Driving;
 using Cluster.Silo.Streams.Hosting;
+using Cluster.Silo.Streams.Inputs.Changes;
 using Cluster.Silo.Streams.Outputs;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -16,6 +17,7 @@ internal static class StreamsSiloBuilderExtensions
         builder.Services.AddSingleton<SiloCalls<IStreamHost>>();
         builder.Services.AddSingleton<StreamServices>();
         builder.Services.AddSingleton<StreamFinder>();
+        builder.Services.AddSingleton<SourceCleanup>();
         builder.Services.AddSingleton<TableOutputCheck>();
         builder.Services.AddSingleton<ViewReader>();
         builder.Services.AddSingleton<INamedTables>(provider => provider.GetRequiredService<ViewReader>());

@@ -39,6 +39,12 @@ internal interface IStreamReader<T> : IAsyncDisposable
     /// </summary>
     DeadLetter? Bad => null;
 
+    /// <summary>Whether only <c>cluster streams skip</c> may pass <see cref="Bad"/>, even if the stream has a dead-letter sink.</summary>
+    bool NeedsSkip => false;
+
+    /// <summary>Whether the part has yet to give its first content, although a read finds nothing. A table join waits for it.</summary>
+    bool IsLoading => false;
+
     /// <summary>Whether the part's producer is known to write elsewhere now, as after a log was rotated.</summary>
     bool HasEnded => false;
 
@@ -48,12 +54,17 @@ internal interface IStreamReader<T> : IAsyncDisposable
     /// <summary>Moves <see cref="Position"/> past <see cref="Bad"/>.</summary>
     void PassBad() => throw new InvalidOperationException("This reader has no bad events.");
 
+    /// <summary>Reports that an epoch with this position has been committed. Called on any thread, even during a read.</summary>
+    void Commit(string position)
+    {
+    }
+
     /// <summary>Names the place of an event of the last read, by its index among those that the read added. Null if unknown.</summary>
     string? PlaceOf(int index) => null;
 
     /// <summary>
     /// Adds the events that are there now, at most <paramref name="limit"/>, and does not wait for more. False when the part has been read
-    /// to its present end.
+    /// to its present end. A source of changes exceeds the limit to keep changes in one epoch.
     /// </summary>
     ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken);
 }

@@ -6,21 +6,21 @@ namespace Cluster.Tests.Streams;
 /// <summary>A PostgreSQL server for all tests of a class.</summary>
 public sealed class PostgresForStreams : IAsyncLifetime
 {
-    private PostgresServer? _server;
+    internal PostgresServer? Server { get; private set; }
 
     /// <summary>Null when PostgreSQL is not installed.</summary>
     internal IConfiguration? Configuration { get; private set; }
 
     public async ValueTask InitializeAsync()
     {
-        _server = await PostgresServer.TryStartAsync("max_prepared_transactions=2");
-        Configuration = _server is null
+        Server = await PostgresServer.TryStartAsync("max_prepared_transactions=2", "wal_level=logical", "max_replication_slots=64");
+        Configuration = Server is null
             ? null
             : new ConfigurationBuilder()
-                .AddInMemoryCollection([new("ConnectionStrings:shop", _server.ConnectionString.Replace("=grains", "=postgres"))]).Build();
+                .AddInMemoryCollection([new("ConnectionStrings:shop", Server.ConnectionString.Replace("=grains", "=postgres"))]).Build();
     }
 
-    public ValueTask DisposeAsync() => _server?.DisposeAsync() ?? default;
+    public ValueTask DisposeAsync() => Server?.DisposeAsync() ?? default;
 }
 
 /// <summary>Tests that run statements in the database <c>shop</c>.</summary>
@@ -29,10 +29,12 @@ public abstract class PostgresTestBase : IClassFixture<PostgresForStreams>
     protected PostgresTestBase(PostgresForStreams server)
     {
         Assert.SkipWhen(server.Configuration is null, PostgresServer.WhyNot);
-        Configuration = server.Configuration;
+        (Configuration, Server) = (server.Configuration, server.Server!);
     }
 
     protected IConfiguration Configuration { get; }
+
+    private protected PostgresServer Server { get; }
 
     protected string As(string user) => $"{Configuration.GetConnectionString("shop")};Username={user}";
 

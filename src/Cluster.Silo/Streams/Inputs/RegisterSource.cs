@@ -24,6 +24,9 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
 
         public Task? Arrival => _next;
 
+        /// <summary>Also after a restart, since the register may have changed meanwhile.</summary>
+        public bool IsLoading { get; private set; } = true;
+
         public DeadLetter? Bad { get; private set; }
 
         public string PlaceOf(int index) => Place(_given[index]);
@@ -35,9 +38,7 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
             _given.Clear();
             for (; limit > 0; limit--)
             {
-                _values ??= registers.Get<T>(name)
-                    .WatchRepliesAsync(Position.Length == 0 ? null : RegisterVersion.Parse(Position), _closed.Token)
-                    .GetAsyncEnumerator(CancellationToken.None);
+                _values ??= registers.Get<T>(name).WatchRepliesAsync(null, _closed.Token).GetAsyncEnumerator(CancellationToken.None);
                 _next ??= _values.MoveNextAsync().AsTask();
                 if (!_next.IsCompleted)
                 {
@@ -51,11 +52,19 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
                 catch
                 {
                     // What failed does not go on; the next call begins anew.
-                    (_values, _next) = (null, null);
+                    (_values, _next, IsLoading) = (null, null, true);
                     throw;
                 }
 
                 var reply = _values.Current;
+                var isNew = !IsLoading || Position.Length == 0 || reply.Version > RegisterVersion.Parse(Position);
+                IsLoading = false;
+                if (!isNew)
+                {
+                    _next = null;
+                    continue;
+                }
+
                 try
                 {
                     var value = registers.Value<T>(reply, null);

@@ -36,7 +36,9 @@ internal sealed class BadEvents(bool hasSink, IReadOnlyCollection<string>? skipp
     public static string Describe(DeadLetter letter) =>
         $"{Shorten(letter.Place)}: {Shorten(letter.Error).TrimEnd('.')}. The event: {Shorten(letter.Event)}";
 
-    public bool Allows(DeadLetter letter) => hasSink || (MayUndo && skipped!.Contains(IdOf(letter)));
+    public bool Allows(DeadLetter letter) => hasSink || IsSkipped(letter);
+
+    public bool IsSkipped(DeadLetter letter) => skipped is { Count: > 0 } && skipped.Contains(IdOf(letter));
 
     private static string Shorten(string text)
     {
@@ -49,8 +51,9 @@ internal sealed class BadEvents(bool hasSink, IReadOnlyCollection<string>? skipp
 }
 
 /// <summary>A bad event holds the stream up.</summary>
-internal sealed class HeldException(DeadLetter letter) : Exception(
-    $"{BadEvents.Describe(letter)} (Correct the cause, pass the event with 'cluster streams skip', or give the stream WithDeadLetters.)")
+internal sealed class HeldException(DeadLetter letter, bool needsSkip = false) : Exception(BadEvents.Describe(letter) + (needsSkip
+    ? " (Pass the event with 'cluster streams skip'.)"
+    : " (Correct the cause, pass the event with 'cluster streams skip', or give the stream WithDeadLetters.)"))
 {
     public HeldEvent Held { get; } = new(BadEvents.IdOf(letter), letter with { Event = BadEvents.Shorten(letter).Event });
 }

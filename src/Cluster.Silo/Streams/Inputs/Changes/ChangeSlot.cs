@@ -1,0 +1,172 @@
+using Cluster.Silo.Streams.Inputs.Postgres;
+using Cluster.Streams.Protocol;
+using Npgsql;
+using Npgsql.Replication;
+using NpgsqlTypes;
+
+namespace Cluster.Silo.Streams.Inputs.Changes;
+
+/// <summary>The replication slot and the publication of one source. Both have the same name.</summary>
+internal sealed class ChangeSlot(string connectionString, string name, TimeProvider time)
+{
+    /// <summary>Values travel as text, which must be exact whatever the server's defaults. A snapshot may take hours.</summary>
+    private const string Settings = "-c DateStyle=ISO -c IntervalStyle=postgres -c extra_float_digits=3 -c jit=off -c row_security=off "
+        + "-c statement_timeout=0 -c idle_in_transaction_session_timeout=0";
+
+    private const string FindState = """
+        SELECT pg_current_wal_flush_lsn(),
+          (SELECT confirmed_flush_lsn FROM pg_replication_slots
+           WHERE slot_name = $1 AND database = current_database() AND wal_status <> 'lost'),
+          (SELECT concat_ws('.', p.oid, p.xmin, r.oid) FROM pg_publication p JOIN pg_publication_rel r ON prpubid = p.oid
+           WHERE pubname = $1 AND prrelid = $2::regclass AND pubinsert AND pubupdate AND pubdelete AND pubtruncate AND NOT pubviaroot
+             AND to_jsonb(r) ->> 'prqual' IS NULL AND to_jsonb(r) ->> 'prattrs' IS NULL)
+        """;
+
+    private const string Evict =
+        "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE slot_name = $1 AND active_pid IS NOT NULL";
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+
+    public string Name => name;
+
+    private string Temporary => $"{name}_s";
+
+    /// <summary>At most 61 lowercase letters, digits and underscores, so it needs no quotes.</summary>
+    public static string NameOf(StreamPlan plan, StreamPiece source) => "cluster_"
+        + string.Concat(plan.Name.Take(24).Select(letter => char.IsAsciiLetterOrDigit(letter) ? char.ToLowerInvariant(letter) : '_'))
+        + $"_{plan.Life.ToString("N")[16..]}_{source.Slot}";
+
+    public NpgsqlConnection NewConnection() => new(Adjusted(preparedStatements: 16));
+
+    public LogicalReplicationConnection NewReplication() =>
+        new(Adjusted(preparedStatements: 0)) { WalReceiverStatusInterval = TimeSpan.FromMilliseconds(500) };
+
+    /// <exception cref="ClusterException">The server or the user cannot replicate.</exception>
+    public async Task CheckServerAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        if (connection.PostgreSqlVersion.Major < 13
+            || await connection.FindAsync("SELECT pg_is_in_recovery()", [], cancellationToken) is true)
+        {
+            throw new ClusterException("Reading changes needs PostgreSQL 13 or later, and the primary server rather than a standby.");
+        }
+
+        if (await connection.FindAsync("SHOW wal_level", [], cancellationToken) is not "logical")
+        {
+            throw new ClusterException("PostgreSQL does not log changed rows. Run ALTER SYSTEM SET wal_level = logical, and restart it.");
+        }
+
+        try
+        {
+            // Hosted servers grant the right through roles of their own, so pg_roles does not tell.
+            await using var replication = NewReplication();
+            await replication.Open(cancellationToken);
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            throw new ClusterException($"The database user may not read changes. Run ALTER ROLE \"{connection.UserName}\" REPLICATION.");
+        }
+    }
+
+    public async Task<SlotState> FindAsync(NpgsqlConnection connection, PostgresTable table, CancellationToken cancellationToken)
+    {
+        var row = (await connection.QueryAsync(FindState, [name, table.Quoted], cancellationToken))[0];
+        return new((ulong)(NpgsqlLogSequenceNumber)row[0]!, row[1] is NpgsqlLogSequenceNumber lsn ? (ulong)lsn : null, row[2] as string);
+    }
+
+    /// <summary>Creates the publication and the slot, unless they are in order. Waits for the transactions that are writing.</summary>
+    public async Task CreateAsync(NpgsqlConnection connection, PostgresTable table, CancellationToken cancellationToken)
+    {
+        var state = await FindAsync(connection, table, cancellationToken);
+        var publish = $"DROP PUBLICATION IF EXISTS {name}; CREATE PUBLICATION {name} FOR TABLE {table.Quoted}";
+        try
+        {
+            await (state.Publication is null ? connection.ExecuteAsync(publish, [], cancellationToken) : Task.CompletedTask);
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            throw new ClusterException($"The database user may not publish {table.Quoted}: {e.MessageText}. As a superuser, run: "
+                + $"{publish}; ALTER PUBLICATION {name} OWNER TO \"{connection.UserName}\"");
+        }
+
+        if (state.Confirmed is null)
+        {
+            await DropSlotAsync(connection, cancellationToken);
+            await using var replication = NewReplication();
+            await CreateSlotAsync(replication, isTemporary: false, cancellationToken);
+        }
+    }
+
+    /// <summary>Begins a transaction that sees exactly the commits before the address that it returns.</summary>
+    public async Task<ulong> BeginSnapshotAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        await EvictAsync(connection, Temporary, cancellationToken);
+        await using var replication = NewReplication();
+        var made = await CreateSlotAsync(replication, isTemporary: true, cancellationToken);
+        await connection.ExecuteAsync("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", [], cancellationToken);
+        await connection.ExecuteAsync($"SET TRANSACTION SNAPSHOT '{made.SnapshotName}'", [], cancellationToken);
+        return (ulong)made.ConsistentPoint;
+    }
+
+    /// <summary>Ends the session that holds the slot. The server would keep that of a dead silo for a minute or more.</summary>
+    public Task EvictAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        EvictAsync(connection, name, cancellationToken);
+
+    public async Task DropAsync(CancellationToken cancellationToken)
+    {
+        await using var connection = NewConnection();
+        await connection.OpenAsync(cancellationToken);
+        await DropSlotAsync(connection, cancellationToken);
+        await connection.ExecuteAsync($"DROP PUBLICATION IF EXISTS {name}", [], cancellationToken);
+    }
+
+    private async Task<Npgsql.Replication.PgOutput.PgOutputReplicationSlot> CreateSlotAsync(
+        LogicalReplicationConnection replication, bool isTemporary, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await replication.Open(cancellationToken);
+            replication.CommandTimeout = Timeout.InfiniteTimeSpan;
+            return await replication.CreatePgOutputReplicationSlot(
+                isTemporary ? Temporary : name, isTemporary,
+                isTemporary ? LogicalSlotSnapshotInitMode.Export : LogicalSlotSnapshotInitMode.NoExport, false, cancellationToken);
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.ConfigurationLimitExceeded)
+        {
+            throw new ClusterException("PostgreSQL has no free replication slot. A source needs one, and a second to begin a snapshot. "
+                + "Drop unused slots, or raise max_replication_slots.");
+        }
+    }
+
+    private async Task DropSlotAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        await EvictAsync(connection, cancellationToken);
+        await connection.ExecuteAsync(
+            "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1", [name], cancellationToken);
+    }
+
+    private async Task EvictAsync(NpgsqlConnection connection, string slot, CancellationToken cancellationToken)
+    {
+        while (await connection.FindAsync(Evict, [slot], cancellationToken) is not null)
+        {
+            await Task.Delay(Pause, time, cancellationToken);
+        }
+    }
+
+    private string Adjusted(int preparedStatements)
+    {
+        var builder = new NpgsqlConnectionStringBuilder(connectionString)
+        {
+            Pooling = false,
+            Multiplexing = false,
+            MaxAutoPrepare = preparedStatements,
+        };
+        builder.Options = $"{builder.Options} {Settings}";
+        return builder.ConnectionString;
+    }
+}
+
+/// <summary>A slot and its server at one moment.</summary>
+/// <param name="End">The end of the server's log.</param>
+/// <param name="Confirmed">The earliest address that the slot can start at; null if it is missing, unfinished or invalidated.</param>
+/// <param name="Publication">See <see cref="CatalogMark.Publication"/>.</param>
+internal sealed record SlotState(ulong End, ulong? Confirmed, string? Publication);

@@ -1,0 +1,48 @@
+using System.Text.Json;
+
+namespace Cluster.Silo.Streams.Inputs.Changes;
+
+/// <summary>
+/// How far a table's changes have been read. Applying them gives the table as of <see cref="Lsn"/> and <see cref="Steps"/>; during the
+/// snapshot, only its rows up to <see cref="Key"/>.
+/// </summary>
+internal sealed record LogPosition
+{
+    /// <summary>The transactions whose commit records begin before this address have been read.</summary>
+    public ulong Lsn { get; init; }
+
+    /// <summary>
+    /// The progress in the transaction that commits at <see cref="Lsn"/>. Each change has two steps: its bad event, if any, and its event.
+    /// </summary>
+    public long Steps { get; init; }
+
+    /// <summary>Whether the snapshot is complete.</summary>
+    public bool IsCopied { get; init; }
+
+    /// <summary>The primary key of the last row of an incomplete snapshot.</summary>
+    public string[]? Key { get; init; }
+
+    /// <summary>Whether the rows of an earlier snapshot have yet to be cleared.</summary>
+    public bool MustClear { get; init; }
+
+    /// <summary>Whether the server's log was once shorter than <see cref="Lsn"/>. That no longer shows when the log has grown.</summary>
+    public bool IsRestored { get; init; }
+
+    public DateTime Time { get; init; } = new(0, DateTimeKind.Utc);
+
+    /// <summary>Null until the snapshot begins.</summary>
+    public CatalogMark? Mark { get; init; }
+
+    public static LogPosition Parse(string? text) => string.IsNullOrEmpty(text) ? new() : JsonSerializer.Deserialize<LogPosition>(text)!;
+
+    public string Write() => JsonSerializer.Serialize(this);
+}
+
+/// <summary>Shows the statements that change a table's rows without logging them.</summary>
+/// <param name="Shape">A hash of the table's number, and the numbers, names and types of the columns that are read.</param>
+/// <param name="Publication">Changes whenever the publication does; null if it is missing or incomplete.</param>
+/// <param name="Columns">A hash of the transactions that last altered those columns.</param>
+/// <param name="Files">A hash of the file numbers, which change when the table is rewritten.</param>
+/// <param name="Partitions">Each partition, with the transaction that attached it.</param>
+/// <param name="Labels">A hash of each label of the columns' enums.</param>
+internal sealed record CatalogMark(string Shape, string? Publication, string Columns, string Files, string[] Partitions, int[] Labels);

@@ -1,0 +1,228 @@
+using System.Runtime.CompilerServices;
+using Cluster.Data.Pipelines;
+using Cluster.Streams;
+using Npgsql;
+using NpgsqlTypes;
+
+namespace Cluster.Silo.Streams.Inputs.Changes;
+
+/// <summary>
+/// Copies a table in the order of its key, and then follows its log. An interrupted copy continues in a newer snapshot, after the log has
+/// brought the rows that were already copied up to that snapshot.
+/// </summary>
+internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape shape, LogPosition start, TimeProvider time)
+    : IChangeFeed<T>
+{
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+    private LogPosition _at = start;
+    private volatile string? _committed;
+    private ReplicatedTable _table = null!;
+    private TextRows<T> _rows = null!;
+    private SlotState _slot = null!;
+
+    /// <summary>Why the log cannot continue the rows that were given, or null.</summary>
+    private string? _gap;
+
+    private string Behind => _at.IsCopied ? $"PostgreSQL is decoding its log for {name}." : $"Reading the snapshot of {name}.";
+
+    public void Commit(string position) => _committed = position;
+
+    public async IAsyncEnumerable<ChangeBatch<T>> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await using var connection = slot.NewConnection();
+        await connection.OpenAsync(cancellationToken);
+        await slot.CheckServerAsync(connection, cancellationToken);
+        while (true)
+        {
+            await CheckAsync(connection, cancellationToken);
+            _rows = new TextRows<T>(shape, _table);
+            var batches = _gap is not null ? AsyncEnumerable.Empty<ChangeBatch<T>>()
+                : _at.IsCopied ? FollowAsync(connection, ulong.MaxValue, cancellationToken)
+                : CopyAsync(connection, cancellationToken);
+            await foreach (var batch in batches)
+            {
+                yield return batch;
+            }
+
+            if (_gap is not null)
+            {
+                yield return new([], _at.Write(), _gap);
+                var letter = new DeadLetter(
+                    "a gap in the changes", $"{name}, after LSN {new NpgsqlLogSequenceNumber(_at.Lsn)}",
+                    $"{_gap} Changes may be missing. Skipping this event clears the rows and takes a new snapshot.");
+                (_at, _gap) = (new LogPosition { MustClear = true, Time = Latest(time.GetUtcNow().UtcDateTime) }, null);
+                yield return new([], _at.Write(), Behind, letter, NeedsSkip: true);
+            }
+        }
+    }
+
+    private async IAsyncEnumerable<ChangeBatch<T>> CopyAsync(
+        NpgsqlConnection connection, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        yield return new(
+            [], _at.Write(), $"The snapshot of {name} waits for writing transactions. See pg_stat_activity and pg_prepared_xacts.");
+        if (_at.Mark is null)
+        {
+            await slot.CreateAsync(connection, _table.Table, cancellationToken);
+            _slot = await slot.FindAsync(connection, _table.Table, cancellationToken);
+        }
+
+        await using var snapshot = slot.NewConnection();
+        await snapshot.OpenAsync(cancellationToken);
+        var point = await slot.BeginSnapshotAsync(snapshot, cancellationToken);
+        if (_at.Key is null)
+        {
+            RowChange<T>[] clear = _at.MustClear ? [new(ChangeKind.Clear, default, default, _at.Time)] : [];
+            _at = _at with { Lsn = point, MustClear = false, Mark = _table.MarkWith(_slot) };
+            yield return new(clear, _at.Write(), Behind);
+        }
+        else
+        {
+            await foreach (var batch in FollowAsync(connection, point, cancellationToken))
+            {
+                yield return batch;
+            }
+        }
+
+        if (!await CheckAsync(connection, cancellationToken))
+        {
+            yield break;
+        }
+
+        await foreach (var rows in new TextRows<T>(shape, _table).CopyAsync(snapshot, _at.Key, cancellationToken))
+        {
+            if (!await CheckAsync(connection, cancellationToken))
+            {
+                yield break;
+            }
+
+            foreach (var batch in await ApplyAsync(connection, rows, null, cancellationToken))
+            {
+                yield return batch;
+            }
+        }
+
+        _at = _at with { IsCopied = true, Key = null };
+    }
+
+    /// <summary>Gives the transactions that commit before an address. Ends early at a gap.</summary>
+    private async IAsyncEnumerable<ChangeBatch<T>> FollowAsync(
+        NpgsqlConnection connection, ulong until, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await slot.EvictAsync(connection, cancellationToken);
+        await using var log = new ChangeLog(slot, _table, _at, time);
+
+        // The source has caught up when it has read what the log held at the start, and later what it held a second or two ago.
+        var (goal, nextGoal, goalSet, isBehind) = (_slot.End, _slot.End, time.GetTimestamp(), true);
+        while (_at.Lsn < until && _gap is null)
+        {
+            var changes = (await log.ReadAsync(cancellationToken)).FindAll(change => change.Lsn < until);
+            var isDue = time.GetElapsedTime(goalSet) >= CheckInterval;
+            if (changes.Count == 0 && !isDue && !isBehind)
+            {
+                continue;
+            }
+
+            // After the read, since the server silently starts later if the slot has moved on, and may have altered the table.
+            if (!await CheckAsync(connection, cancellationToken))
+            {
+                yield break;
+            }
+
+            if (LogPosition.Parse(_committed).Lsn is var committed && committed > _slot.Confirmed && committed <= _at.Lsn)
+            {
+                log.Confirm(committed);
+            }
+
+            var batches = await ApplyAsync(connection, changes, _at.Key, cancellationToken);
+            var reached = Math.Min(log.Reached, until);
+            _at = _gap is null && reached > _at.Lsn ? _at with { Lsn = reached, Steps = 0 } : _at;
+            isBehind = !_at.IsCopied || _at.Lsn < goal || _gap is not null;
+            if (isDue && !isBehind)
+            {
+                (goal, nextGoal, goalSet) = (nextGoal, _slot.End, time.GetTimestamp());
+            }
+
+            batches[^1] = batches[^1] with { Position = _at.Write(), Waiting = isBehind ? Behind : null };
+            foreach (var batch in batches)
+            {
+                yield return batch;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Moves the position past changes, up to a gap. A row counts as absent if it does not fit, or has a key above
+    /// <paramref name="lastKey"/>, so an update may become an insert or a delete.
+    /// </summary>
+    private async Task<List<ChangeBatch<T>>> ApplyAsync(
+        NpgsqlConnection connection, List<LoggedChange> changes, string[]? lastKey, CancellationToken cancellationToken)
+    {
+        changes = [.. changes.TakeWhile(change => (_gap = GapAt(change)) is null)];
+        var rows = await _rows.ParseAsync(
+            connection, [.. changes.SelectMany(change => new[] { change.Before, change.After }).OfType<string?[]>()],
+            lastKey, cancellationToken);
+        var (batches, events) = (new List<ChangeBatch<T>>(), new List<RowChange<T>>());
+        foreach (var change in changes)
+        {
+            var isCopy = change.Relations is null;
+            var next = isCopy
+                ? _at with { Key = _rows.KeyOf(change.After!) }
+                : _at with { Lsn = change.Lsn, Steps = change.Steps, Time = _at.IsCopied ? Latest(change.Time) : _at.Time };
+            var (before, after) = (Find(change.Before), Find(change.After));
+            if (after.Error is { } error && (isCopy || (_at.Lsn, _at.Steps) != (next.Lsn, next.Steps - 1)))
+            {
+                var past = isCopy ? next : next with { Steps = next.Steps - 1 };
+                batches.AddRange([new(events, _at.Write(), Behind), new([], past.Write(), Behind, _rows.LetterOf(change.After!, error))]);
+                events = [];
+            }
+
+            if (before.Exists || after.Exists || change.IsTruncation)
+            {
+                var kind = change.IsTruncation ? ChangeKind.Clear
+                    : !before.Exists ? ChangeKind.Insert
+                    : after.Exists ? ChangeKind.Update
+                    : ChangeKind.Delete;
+                events.Add(new(kind, before.Row, after.Row, next.Time));
+            }
+
+            _at = next;
+        }
+
+        return [.. batches, new(events, _at.Write(), Behind)];
+
+        (bool Exists, T? Row, string? Error) Find(string?[]? text) =>
+            text is not null && rows.TryGetValue(text, out var found) ? (found.Error is null, found.Row, found.Error) : default;
+    }
+
+    private string? GapAt(LoggedChange change) => change switch
+    {
+        { Relations: null } => null,
+        { IsPartial: true } => "A change was logged without REPLICA IDENTITY FULL, or without a column that the stream reads.",
+        _ when !_table.Leaves.IsSupersetOf(change.Relations) => "The log has changes of a table that is not a partition of this one.",
+        { IsTruncation: true } when !_table.Leaves.SetEquals(change.Relations) => "A partition was truncated.",
+        _ => null,
+    };
+
+    /// <summary>Looks the table and the slot up again. False at a gap.</summary>
+    private async Task<bool> CheckAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        _table = await ReplicatedTable.FindAsync(connection, name, shape, cancellationToken);
+        _slot = await slot.FindAsync(connection, _table.Table, cancellationToken);
+        if (_gap is null && _at.Mark is { } before)
+        {
+            var now = _table.MarkWith(_slot);
+            var isRestored = _at.IsRestored || (_slot.Confirmed is not null && _slot.End < _at.Lsn);
+            _gap = _slot.Confirmed is null ? $"The replication slot {slot.Name} was dropped, invalidated or lost in a failover."
+                : _slot.Confirmed > _at.Lsn ? $"The replication slot {slot.Name} is ahead of the stream, as after a restore of the cluster."
+                : isRestored ? "The server's log ended before the stream's position, as after a restore of the database."
+                : await _table.FindGapAsync(connection, before, now, cancellationToken);
+            _at = _at with { IsRestored = isRestored, Mark = _gap is null ? now : before };
+        }
+
+        return _gap is null;
+    }
+
+    /// <summary>Commit times are not quite in commit order, and clocks can be set back.</summary>
+    private DateTime Latest(DateTime other) => other > _at.Time ? other : _at.Time;
+}

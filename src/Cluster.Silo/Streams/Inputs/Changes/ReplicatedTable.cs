@@ -1,0 +1,112 @@
+using System.Security.Cryptography;
+using System.Text;
+using Cluster.Data.Pipelines;
+using Cluster.Silo.Streams.Inputs.Postgres;
+using Npgsql;
+
+namespace Cluster.Silo.Streams.Inputs.Changes;
+
+/// <summary>What the catalog says of a table whose changes are read. Finding it takes no lock on the table.</summary>
+/// <param name="Table">The table.</param>
+/// <param name="Columns">The primary key's columns in its order, and then the other columns of the row type.</param>
+/// <param name="Relations">The table itself, and then its partitions.</param>
+internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] Columns, ReplicatedRelation[] Relations)
+{
+    private const string FindColumns = """
+        SELECT attname, concat_ws('.', attnum, atttypid), a.xmin, attgenerated <> '',
+          (SELECT array_position(conkey, attnum) FROM pg_constraint WHERE conrelid = attrelid AND contype = 'p') AS key,
+          coalesce(' COLLATE ' || nullif(attcollation, 0)::regcollation, ''),
+          ARRAY(SELECT hashtext(oid || ' ' || enumlabel) FROM pg_enum WHERE enumtypid IN (atttypid, typbasetype, typelem) ORDER BY oid),
+          EXISTS (SELECT FROM pg_enum WHERE enumtypid IN (atttypid, typbasetype)), has_column_privilege(attrelid, attnum, 'SELECT')
+        FROM pg_attribute a JOIN pg_type t ON t.oid = atttypid WHERE attrelid = $1::regclass AND attnum > 0 ORDER BY key, attnum
+        """;
+
+    /// <summary>
+    /// ATTACH PARTITION updates the catalog rows of all user columns. If one is as old as that of a system column, the relation was
+    /// created as a partition.
+    /// </summary>
+    private const string FindRelations = """
+        WITH RECURSIVE tree (id, link, depth) AS (
+          SELECT $1::regclass::oid, '', 0
+          UNION ALL SELECT inhrelid, inhrelid || '.' || i.xmin, depth + 1 FROM tree JOIN pg_inherits i ON inhparent = id)
+        SELECT id, link, relfilenode, relkind = 'r',
+          NOT EXISTS (SELECT FROM pg_attribute s JOIN pg_attribute u USING (attrelid)
+            WHERE attrelid = id AND s.attnum = -1 AND u.attnum > 0 AND u.attinhcount > 0 AND u.xmin = s.xmin AND u.cmin = s.cmin),
+          format(CASE
+            WHEN relkind NOT IN ('r', 'p') THEN '%s is a view or a foreign table. Read the table that stores the rows.'
+            WHEN relpersistence <> 'p' THEN '%1$s is unlogged. Run ALTER TABLE %1$s SET LOGGED.'
+            WHEN depth > 0 AND NOT relispartition THEN '%s inherits from it. Use partitions, or read the child tables.'
+            WHEN depth = 0 AND row_security_active(id) THEN 'Replication ignores the row security of %s. Use a role with BYPASSRLS.'
+            WHEN relkind = 'r' AND relreplident <> 'f' THEN 'Old rows are not logged. Run ALTER TABLE %s REPLICA IDENTITY FULL.'
+          END, id::regclass)
+        FROM tree JOIN pg_class ON oid = id ORDER BY depth, id
+        """;
+
+    public HashSet<uint> Leaves { get; } = [.. Relations.Where(relation => relation.IsLeaf).Select(relation => relation.Id)];
+
+    /// <exception cref="ClusterException">The table is missing, or its changes cannot be read.</exception>
+    public static async Task<ReplicatedTable> FindAsync(
+        NpgsqlConnection connection, string name, RecordShape shape, CancellationToken cancellationToken)
+    {
+        var table = await PostgresTable.FindAsync(connection, name, cancellationToken)
+            ?? throw new ClusterException(
+                $"The database {connection.Database} has no table {name}. Create it, or name it with its schema.");
+        var wanted = shape.Members.Select(member => table.Column(member.Name).Name).ToHashSet();
+        var relations = await connection.QueryAsync(FindRelations, [table.Quoted], cancellationToken);
+        var columns = (await connection.QueryAsync(FindColumns, [table.Quoted], cancellationToken))
+            .FindAll(row => row[4] is not null || wanted.Contains($"{row[0]}"));
+        var problem = relations.Select(row => row[5]).OfType<string>().FirstOrDefault()
+            ?? (columns.TrueForAll(row => row[4] is null) ? "It has no primary key. Add one."
+            : columns.Find(row => row[3] is true) is { } made ? $"The generated column {made[0]} is not logged. Compute it in the stream."
+            : columns.Exists(row => row[8] is false) ? $"Run GRANT SELECT ON {table.Quoted} TO \"{connection.UserName}\"."
+            : null);
+        return problem is not null
+            ? throw new ClusterException($"The changes of {table.Quoted} cannot be read. {problem}")
+            : new(
+                table,
+                [
+                    .. columns.Select(row => new ReplicatedColumn(
+                        table.Column($"{row[0]}"), $"{row[1]}", (uint)row[2]!, row[4] is not null, $"{row[5]}",
+                        (int[])row[6]!, row[7] is true)),
+                ],
+                [
+                    .. relations.Select(row =>
+                        new ReplicatedRelation((uint)row[0]!, $"{row[1]}", (uint)row[2]!, row[3] is true, row[4] is true)),
+                ]);
+    }
+
+    public CatalogMark MarkWith(SlotState slot) => new(
+        Hash(Columns.Select(read => $"{Relations[0].Id} {read.Id} {read.Column.Quoted} {read.Column.Type} {read.IsKey} {read.Collation}")),
+        slot.Publication,
+        Hash(Columns.Select(read => read.Writer)),
+        Hash(Relations.Select(relation => relation.File)),
+        [.. Relations.Skip(1).Select(relation => relation.Link)],
+        [.. Columns.SelectMany(read => read.Labels)]);
+
+    /// <summary>Returns why rows may have changed between two marks without being logged, or null.</summary>
+    public async Task<string?> FindGapAsync(
+        NpgsqlConnection connection, CatalogMark before, CatalogMark now, CancellationToken cancellationToken)
+    {
+        var added = Relations.Skip(1).ExceptBy(before.Partitions, relation => relation.Link).ToList();
+        var hasGainedRows = added.Exists(relation => relation.WasAttached) && await connection.FindAsync(
+            "SELECT bool_or(pg_relation_size(id::oid) > 0) FROM unnest($1) id",
+            [added.ConvertAll(relation => (long)relation.Id)], cancellationToken) is true;
+        return before.Shape != now.Shape ? "The table was replaced, or its key or the columns that the stream reads have changed."
+            : before.Publication != now.Publication ? "The stream's publication was altered or dropped."
+            : before.Columns != now.Columns && before.Files != now.Files ? "A column was altered, and the table was rewritten."
+            : before.Labels.Except(now.Labels).Any() ? "A value of an enum was renamed."
+            : before.Partitions.Except(now.Partitions).Any() ? "A partition was detached or dropped."
+            : hasGainedRows ? "A partition was attached, and has rows."
+            : null;
+    }
+
+    private static string Hash<T>(IEnumerable<T> parts) =>
+        Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', parts))), 0, 8);
+}
+
+/// <summary>A column that is read. <c>Writer</c> is the transaction that last altered it, and <c>Collation</c> a clause of SQL.</summary>
+internal sealed record ReplicatedColumn(
+    PostgresColumn Column, string Id, uint Writer, bool IsKey, string Collation, int[] Labels, bool IsEnum);
+
+/// <summary>A table or a partition. A leaf stores rows. <c>Link</c> changes when a partition is attached again.</summary>
+internal sealed record ReplicatedRelation(uint Id, string Link, uint File, bool IsLeaf, bool WasAttached);
