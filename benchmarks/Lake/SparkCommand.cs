@@ -7,14 +7,14 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Lake;
 
-/// <summary>Three everyday jobs on clusters of several sizes, beside Spark in local mode. Each job gets new processes.</summary>
+/// <summary>Everyday jobs on clusters of several sizes, beside Spark in local mode. Each job gets new processes.</summary>
 internal static partial class SparkCommand
 {
-    private static readonly string[] Jobs = ["words", "tpch", "table"];
+    private static readonly string[] Jobs = ["words", "tpch", "table", "stream"];
 
     public static Command Create()
     {
-        var megabytes = new Option<int>("--mb") { Description = "Size of the text and of the CSV file.", DefaultValueFactory = _ => 200 };
+        var megabytes = new Option<int>("--mb") { Description = "Size of the input, except for TPC-H.", DefaultValueFactory = _ => 200 };
         var scale = new Option<double>("--scale") { Description = "TPC-H's scale factor.", DefaultValueFactory = _ => 1 };
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
         var alone = new Option<bool>("--alone") { Description = "Measure Cluster without Spark." };
@@ -25,7 +25,7 @@ internal static partial class SparkCommand
             DefaultValueFactory = _ => [1],
             AllowMultipleArgumentsPerToken = true,
         };
-        var command = new Command("spark", "Word count, TPC-H, and CSV to a partitioned table, beside Spark.")
+        var command = new Command("spark", "Word count, TPC-H, CSV to a partitioned table, and continuous SQL, beside Spark.")
         {
             megabytes, scale, runs, alone, only, silos,
         };
@@ -38,6 +38,7 @@ internal static partial class SparkCommand
                 {
                     "words" => Words(folder.File("input.txt"), arguments.GetValue(megabytes) * 1_000_000L),
                     "table" => Table(folder.File("sales.csv"), arguments.GetValue(megabytes) * 1_000_000L),
+                    "stream" => Continuous(folder.Path, arguments.GetValue(megabytes) * 1_000_000L),
                     _ => Queries(folder.Path, arguments.GetValue(scale)),
                 };
                 var bytes = new DirectoryInfo(folder.Path).GetFiles().Sum(file => file.Length);
@@ -108,6 +109,37 @@ internal static partial class SparkCommand
             await spark.QueryAsync("CREATE TABLE sales USING parquet PARTITIONED BY (month) AS SELECT * FROM raw", token);
             return LakeWork.Digest(await spark.QueryAsync(LakeWork.CountByMonth, token));
         });
+    }
+
+    /// <summary>A new stream counts a backlog of JSON files by 10,000 keys. Both engines are given the column types.</summary>
+    private static Job Continuous(string folder, long bytes)
+    {
+        const int Files = 8;
+        const string Result = "SELECT page, n, n * n FROM counts ORDER BY n DESC, page LIMIT 100";
+        var (lines, files) = (bytes / 70 / Files, $"{folder}/*.jsonl");
+        for (var file = 0; file < Files; file++)
+        {
+            LakeWork.Execute($"""
+                COPY (SELECT '/page/' || hash(range, {file}) % 10000 AS page, range AS visitor,
+                    TIMESTAMP '2026-01-01' + to_seconds(range) AS seen FROM range({lines})) TO '{folder}/{file}.jsonl' (FORMAT json)
+                """);
+        }
+
+        return new Job(
+            async (cluster, token) =>
+            {
+                var source = $"follow('{files}', columns = {{page: 'VARCHAR', visitor: 'BIGINT', seen: 'TIMESTAMP'}})";
+                await cluster.Sql.ExecuteAsync(
+                    SqlQuery.FromText($"CREATE STREAM counts AS SELECT page, count(*) AS n FROM {source} GROUP BY page"), token);
+                await using var stream = new Streams.MeasuredStream(cluster.Streams.Get("counts"), token);
+                await stream.WaitAsync(status => status.Events == lines * Files);
+                return await LakeWork.QueryAsync(cluster, Result, token);
+            },
+            async (spark, token) =>
+            {
+                await spark.QueryAsync($"FOLLOW {files}", token);
+                return LakeWork.Digest(await spark.QueryAsync(Result, token));
+            });
     }
 
     private static Job Queries(string folder, double scale)

@@ -16,7 +16,17 @@ spark = (
     .config("spark.sql.shuffle.partitions", os.cpu_count())
     .getOrCreate()
 )
-for line in sys.stdin:
-    rows = spark.sql(json.loads(line)).collect()
+
+
+def follow(files):
+    """Counts clicks by page with Structured Streaming, into the table "counts"."""
+    clicks = spark.readStream.schema("page STRING, visitor BIGINT, seen TIMESTAMP").json(files)
+    counts = clicks.groupBy("page").count().withColumnRenamed("count", "n")
+    counts.writeStream.format("memory").queryName("counts").outputMode("complete").trigger(availableNow=True).start().awaitTermination()
+    return []
+
+
+for statement in map(json.loads, sys.stdin):
+    rows = follow(statement.removeprefix("FOLLOW ")) if statement.startswith("FOLLOW ") else spark.sql(statement).collect()
     print(json.dumps(rows, default=lambda value: float(value) if isinstance(value, decimal.Decimal) else str(value)), flush=True)
 spark.stop()

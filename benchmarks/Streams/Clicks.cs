@@ -13,6 +13,9 @@ public static class Clicks
     /// <summary>The counts of the keys below this are compared.</summary>
     public const int ComparedKeys = 100;
 
+    /// <summary>How many keys <see cref="Expiring"/> makes of each pushed number.</summary>
+    public const int NewKeys = 20_000;
+
     /// <summary>An event whose key is as good as random.</summary>
     public static Click Of(long number, int keys)
     {
@@ -23,6 +26,23 @@ public static class Clicks
 
     public static StreamOutputs Counted(ClusterStreams streams, long events, int keys) => streams.From(new NumberSequence(events))
         .Select(number => Of(number, keys)).Select(click => click.Key).CountByKey().Where(count => count.Key < ComparedKeys).ToView(View);
+
+    /// <summary>The same counts, from a function with keyed state.</summary>
+    public static StreamOutputs Processed(ClusterStreams streams, long events, int keys) => streams.From(new NumberSequence(events))
+        .Select(number => Of(number, keys)).KeyBy(click => click.Key)
+        .Process<long, KeyValuePair<long, long>>((click, key) =>
+        {
+            key.State++;
+            if (click.Key < ComparedKeys)
+            {
+                key.Emit(new(click.Key, key.State));
+            }
+        })
+        .GroupBy(count => count.Key).Select(g => KeyValuePair.Create(g.Key, g.Max(count => count.Value))).ToView(View);
+
+    public static StreamOutputs Expiring(ClusterStreams streams) => streams.From(new PushedEvents<long>())
+        .SelectMany(number => Enumerable.Sequence(number * NewKeys, ((number + 1) * NewKeys) - 1, 1))
+        .DistinctBy(key => key, TimeSpan.FromSeconds(10)).Select(key => key % ComparedKeys).CountByKey().ToView(View);
 
     public static StreamOutputs Pushed(ClusterStreams streams) =>
         streams.From(new PushedEvents<Click>()).Select(click => click.Key).CountByKey().ToView(View, latest: true);

@@ -19,7 +19,8 @@ internal static class StreamThroughput
         using var actors = ActorSystem.Create("benchmark", "akka.loglevel = WARNING");
         (string Name, long Events, Func<Task<Counts>> Count, List<double> Rates)[] contenders =
         [
-            ("Cluster", events, () => CountAsync(streams, events, keys, cancellationToken), []),
+            ("CountByKey", events, () => CountAsync(streams, Clicks.Counted(streams, events, keys), events, cancellationToken), []),
+            ("Process", events, () => CountAsync(streams, Clicks.Processed(streams, events, keys), events, cancellationToken), []),
             (
                 "Akka.Streams",
                 PeerEvents,
@@ -51,13 +52,13 @@ internal static class StreamThroughput
             var (median, own) = (Statistics.Median(rates.Skip(1)), Statistics.Median(contenders[0].Rates.Skip(1)));
             Console.WriteLine(
                 $"  {name,-14}{median,6:F1} ({rates.Skip(1).Min():F1} to {rates.Skip(1).Max():F1}); "
-                + $"Cluster is {own / median:F1} times as fast");
+                + $"CountByKey is {own / median:F1} times as fast");
         }
     }
 
-    private static async Task<Counts> CountAsync(ClusterStreams streams, long events, int keys, CancellationToken cancellationToken)
+    private static async Task<Counts> CountAsync(ClusterStreams streams, StreamOutputs counts, long events, CancellationToken cancellationToken)
     {
-        await using var stream = await MeasuredStream.StartAsync(Clicks.Counted(streams, events, keys), cancellationToken);
+        await using var stream = await MeasuredStream.StartAsync(counts, cancellationToken);
         await stream.WaitAsync(status => status.Events == events);
         return new Counts(await streams.ReadViewAsync<KeyValuePair<long, long>>(Clicks.View, cancellationToken));
     }

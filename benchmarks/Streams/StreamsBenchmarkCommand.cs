@@ -23,8 +23,8 @@ internal static class StreamsBenchmarkCommand
         };
         var events = new Option<int>("--events") { Description = "Events of a run, in millions.", DefaultValueFactory = _ => 100 };
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
-        var only = new Option<string?>("--only") { Description = "One measurement." }
-            .AcceptOnlyFromAmong("throughput", "latency", "recovery");
+        var only = new Option<string?>("--only") { Description = "One measurement. Expiry takes ten minutes, and runs only if named." }
+            .AcceptOnlyFromAmong("throughput", "latency", "recovery", "expiry");
         var command = new Command(
             "streams", "Streams: throughput beside Akka.Streams and Dataflow, latency of a view, recovery from a kill.")
         {
@@ -36,6 +36,11 @@ internal static class StreamsBenchmarkCommand
             var own = typeof(Clicks).Assembly.Location;
             File.Copy(own, Path.Combine(silos.JobAssemblies, Path.GetFileName(own)));
             var cluster = await silos.ConnectAsync(cancellationToken);
+            if (arguments.GetValue(only) is "expiry")
+            {
+                await StreamExpiry.RunAsync(cluster.Streams, cancellationToken);
+            }
+
             if (arguments.GetValue(only) is null or "latency")
             {
                 await MeasureLatencyAsync(cluster.Streams, arguments.GetValue(runs), cancellationToken);
