@@ -182,7 +182,7 @@ public sealed partial class EventStream<T>
     private EventStream<T> Timed<TTime>(Func<T, TTime> selector, TimeSettings settings)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(settings.Lateness, "lateness");
-        if (EventTime.UntimedOperatorOf(Node) is { } untimed)
+        if ((EventTime.UntimedOperatorOf(Node) ?? EventTime.CallForEventsOf(Node)) is { } untimed)
         {
             throw new InvalidOperationException($"Event time advances as the sources are read. Call WithTime before the {untimed.Title}.");
         }

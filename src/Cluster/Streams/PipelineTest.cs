@@ -2,6 +2,7 @@ using Cluster.Data.Pipelines;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
 using Cluster.Streams.Testing;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Streams;
 
@@ -42,7 +43,26 @@ public static class PipelineTest
     /// A function threw an exception, or the results differed between runs because a function depends on more than its arguments.
     /// </exception>
     public static IReadOnlyList<TResult> Run<T, TResult>(
-        Func<EventStream<T>, EventStream<TResult>> pipeline, IEnumerable<T> events, int seeds = 100)
+        Func<EventStream<T>, EventStream<TResult>> pipeline, IEnumerable<T> events, int seeds = 100) =>
+        Simulate(pipeline, events, seeds, services: null);
+
+    /// <summary>
+    /// Runs a pipeline in the same simulation, while its <c>SelectAsync</c> and <c>Predict</c> use the grains and models of a real cluster.
+    /// </summary>
+    /// <param name="pipeline">Builds the pipeline.</param>
+    /// <param name="events">The events of one input, in order.</param>
+    /// <param name="client">The client that the calls use.</param>
+    /// <param name="seeds">The number of schedules to try. Each makes all calls at least once.</param>
+    public static IReadOnlyList<TResult> Run<T, TResult>(
+        Func<EventStream<T>, EventStream<TResult>> pipeline, IEnumerable<T> events, ClusterClient client, int seeds = 100)
+    {
+        ArgumentNullException.ThrowIfNull(client);
+        using var services = new ServiceCollection().AddSingleton(client).BuildServiceProvider();
+        return Simulate(pipeline, events, seeds, services);
+    }
+
+    private static IReadOnlyList<TResult> Simulate<T, TResult>(
+        Func<EventStream<T>, EventStream<TResult>> pipeline, IEnumerable<T> events, int seeds, IServiceProvider? services)
     {
         ArgumentNullException.ThrowIfNull(pipeline);
         ArgumentNullException.ThrowIfNull(events);
@@ -54,7 +74,7 @@ public static class PipelineTest
         EventCounts? firstCounts = null;
         for (var seed = 1; seed <= seeds; seed++)
         {
-            var simulated = new SimulatedEvents();
+            var simulated = new SimulatedEvents { Services = services };
             simulated.Add(all);
 #pragma warning disable CA5394 // The numbers are to be the same each time.
             var simulation = new StreamSimulation(

@@ -4,7 +4,7 @@ using Cluster.Streams.Pipelines;
 namespace Cluster.Streams;
 
 /// <summary>A stream that is divided into time windows. A window emits its results once, when the watermark passes its end.</summary>
-public sealed class WindowedStream<T>
+public sealed partial class WindowedStream<T>
 {
     private readonly Node<T> _events;
     private readonly WindowSettings _settings;

@@ -131,7 +131,7 @@ internal static class StreamScenario
 
     private static Node Output<T>(EventStream<T> results) => results.OutputOf(new SimulatedSink<T>());
 
-    private static Sale[] Input(SeededRandom random)
+    public static Sale[] Input(SeededRandom random)
     {
         var time = new DateTime(2024, 5, 1, 12, 0, 0, DateTimeKind.Utc);
         var sales = new Sale[random.Next(60)];
@@ -204,7 +204,7 @@ internal static class StreamScenario
 
     private static DateTime Later(DateTime one, DateTime other) => one > other ? one : other;
 
-    private static void Compare<T>(string what, IEnumerable<T> expected, IReadOnlyList<T> results)
+    public static void Compare<T>(string what, IEnumerable<T> expected, IReadOnlyList<T> results)
     {
         var missing = expected.Select(item => $"{item}").Order().ToList();
         var found = results.Select(item => $"{item}").Order().ToList();

@@ -21,6 +21,7 @@ public sealed class SliceTests
         ("Transactions", "Sagas"),
         ("Streams", "Data"), // A stream's operators are those of pipelines over files.
         ("Streams", "Registers"), ("Streams", "Transactions"), ("Streams", "Sql"), // Its sources and sinks.
+        ("Streams", "Learning"), // Predict asks published models.
         ("Data", "Sql"), ("Learning", "Sql"), // The client runs the queries that a pipeline or a training reads.
         ("Files", "Data"), // The options and exceptions of file readers are public types of Cluster.Data.
         ("Files", "Registers"), ("Files", "Sql"), // ProtectedPaths keeps users' work out of their folders.

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Cluster.Streams;
 using Cluster.Tests.Data;
@@ -22,24 +23,27 @@ public sealed class NexmarkTests(DataCluster cluster)
 
         Assert.NotEmpty(expected);
         Assert.Equal(expected, Sorted(PipelineTest.Run(all => query.Stream(Nexmark.Timed(all)), events, seeds: 6)));
-        Assert.Equal(
-            expected,
-            Sorted(await query.Batch(cluster.Data.ReadJson<Nexmark.Event>(file)).ToListAsync(TestContext.Current.CancellationToken)));
+        if (query.Batch?.Invoke(cluster.Data.ReadJson<Nexmark.Event>(file)) is { } batch)
+        {
+            Assert.Equal(expected, Sorted(await batch.ToListAsync(TestContext.Current.CancellationToken)));
+        }
     }
 
-    private static List<Nexmark.Row> Sorted(IEnumerable<Nexmark.Row> rows) => [.. rows.OrderBy(row => (row.A, row.B, row.C))];
+    private static List<Nexmark.Row> Sorted(IEnumerable<Nexmark.Row> rows) => [.. rows.OrderBy(row => (row.A, row.B, row.C, row.Rest))];
 
     private static IEnumerable<Nexmark.Row> AskDuckDb(string query, string file)
     {
         using var database = new DuckDBConnection("DataSource=:memory:");
         database.Open();
         using var command = database.CreateCommand();
-        var tables = new[] { "person", "auction", "bid" }.Select(kind => $"{kind} AS (FROM '{file}' WHERE Kind = '{kind}')");
-        command.CommandText = $"WITH {string.Join(", ", tables)} SELECT COLUMNS(*)::BIGINT FROM ({query})";
+        var tables = new[] { "person", "auction", "bid", "side" }.Select(kind => $"{kind} AS (FROM '{file}' WHERE Kind = '{kind}')");
+        command.CommandText = $"WITH {string.Join(", ", tables)} SELECT COLUMNS(*)::TEXT FROM ({query})";
         using var reader = command.ExecuteReader();
         while (reader.Read())
         {
-            yield return new Nexmark.Row(reader.GetInt64(0), reader.GetInt64(1), reader.GetInt64(2));
+            var columns = Enumerable.Range(0, reader.FieldCount).Select(reader.GetString).ToArray();
+            var numbers = Array.ConvertAll(columns[..3], column => long.Parse(column, CultureInfo.InvariantCulture));
+            yield return new Nexmark.Row(numbers[0], numbers[1], numbers[2], string.Join(' ', columns[3..]));
         }
     }
 }

@@ -10,6 +10,30 @@ namespace Cluster.Silo.Data.Uploads;
 /// <param name="contents">Its assemblies by name; null if the silo's program consists of this very build.</param>
 internal sealed class UploadedBuild(string main, IReadOnlyDictionary<string, byte[]>? contents)
 {
+    /// <summary>
+    /// This build with some of the silo's assemblies in place of its own copies, and likewise for the loaded assemblies that those
+    /// reference. Their types are then the same on both sides, as a grain's interface and arguments must be.
+    /// </summary>
+    public UploadedBuild Sharing(IEnumerable<Assembly> assemblies)
+    {
+        if (contents is null)
+        {
+            return this;
+        }
+
+        var own = new Dictionary<string, byte[]>(contents, StringComparer.OrdinalIgnoreCase);
+        var loaded = AssemblyLoadContext.Default.Assemblies.ToLookup(assembly => assembly.GetName().Name);
+        for (var next = new Stack<Assembly>(assemblies); next.TryPop(out var shared);)
+        {
+            if (own.Remove(shared.GetName().Name!))
+            {
+                shared.GetReferencedAssemblies().SelectMany(name => loaded[name.Name]).ToList().ForEach(next.Push);
+            }
+        }
+
+        return new UploadedBuild(main, own);
+    }
+
     /// <summary>Loads the first assembly, in a context to unload after use. The context is null for the silo's own assemblies.</summary>
     /// <exception cref="JobCodeException">The runtime refuses the assembly.</exception>
     public (AssemblyLoadContext? Context, Assembly Assembly) Load()

@@ -1,6 +1,7 @@
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Messaging;
 using Cluster.Silo.Streams.Hosting;
+using Cluster.Silo.Streams.Inputs.Changes;
 using Cluster.Silo.Streams.Inputs.Files;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Streams;
@@ -16,7 +17,8 @@ namespace Cluster.Silo.Streams.Driving;
 /// </summary>
 [Reentrant]
 [GrainType("stream")]
-internal sealed class StreamGrain(StreamServices services, BuildStore builds, TableOutputCheck tables, IClusterMembershipService membership)
+internal sealed class StreamGrain(
+    StreamServices services, BuildStore builds, SourceCleanup cleanup, TableOutputCheck tables, IClusterMembershipService membership)
     : Grain, IStreamGrain, IDisposable
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
@@ -70,11 +72,13 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, Ta
             await CheckAsync(plan);
             plan = plan with { Life = Guid.NewGuid(), Revision = Guid.NewGuid(), Format = 1 };
             var stream = Current ?? new StoredStream(plan, services.Time.GetUtcNow(), new StreamRecord());
+            var before = stream.Plan;
             stream = stream.Plan.IsSameBuild(plan) ? stream : await UpgradeAsync(plan, mayDrop);
             await _driving;
             await SaveAsync(
                 stream with { Record = stream.Record with { Phase = StreamPhase.Running, Failures = 0, Error = null, Held = null } });
             Drive(_stream!);
+            await cleanup.RunAsync(before, stream.Plan, _stopping.Token);
         },
         cancellationToken);
 
@@ -128,11 +132,17 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, Ta
         {
             if (Current?.Record is { } record && !IsRunning)
             {
-                // The record goes first: its ETag shows that no other activation needs the documents.
+                // The record's ETag shows that no other activation runs the stream. Slots go before it, so that a crash leaves none.
                 await _driving;
+                await SaveAsync(Current);
+                var left = await cleanup.RunAsync(_stream!.Plan, null, _stopping.Token);
                 await _storage.ClearAsync();
                 (_stream, _cluster) = (null, null);
                 await services.Documents(Name, _stopping.Token).DeleteAsync(record.Documents.Concat(record.Abandoned));
+                if (left is not null && record.Parts.Values.Any(part => part.Position.Length > 0))
+                {
+                    throw new ClusterException($"The stream {Name} is forgotten. {left}");
+                }
             }
         },
         cancellationToken);
@@ -240,6 +250,7 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, Ta
         {
             var (code, connections) = (await Task.Run(() => services.LoadAsync(plan)), services.Connections(plan));
             FileLoops.ThrowIfOutputIsRead(code.Sources.Select(source => source.Source), code.Outputs.Select(output => output.Sink));
+            await services.CheckCallsAsync(code, _stopping.Token);
             foreach (var source in code.Sources)
             {
                 source.Open(connections);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Streams.Pipelines;
@@ -19,6 +20,7 @@ internal sealed class StreamSilos(
     private readonly StreamDocuments _documents = services.Documents(stream.Plan.Name, stopping);
     private readonly TaskCompletionSource _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly LossLog _losses = new(stream, services);
+    private readonly ConcurrentDictionary<string, OperatorTrouble?> _troubles = [];
     private StreamSinks? _sinks;
     private StreamDriver? _driver;
     private List<EventInput> _inputs = [];
@@ -31,13 +33,15 @@ internal sealed class StreamSilos(
     public StreamRecord Record => _driver?.Record ?? stream.Record;
 
     /// <summary>What keeps the stream from going on, or null.</summary>
-    public string? Problem => _problem?.Message ?? Troubled?.Problem;
+    public string? Problem => _problem?.Message ?? Trouble?.Problem ?? Troubled?.Problem;
 
     /// <summary>The event behind <see cref="Problem"/>, if there is one.</summary>
-    public HeldEvent? Held => _problem is null ? Troubled?.Held : (_problem as HeldException)?.Held;
+    public HeldEvent? Held => _problem is not null ? (_problem as HeldException)?.Held
+        : Trouble is { } trouble ? trouble.Held
+        : Troubled?.Held;
 
-    /// <summary>Whether the driver waits for its assembly, a source or a sink, and ends no epoch meanwhile.</summary>
-    public bool IsStuck => _problem is not null;
+    /// <summary>Whether the driver waits for its assembly, a source, a sink or an operator, and ends no epoch meanwhile.</summary>
+    public bool IsStuck => _problem is not null || Trouble is not null;
 
     /// <inheritdoc cref="StreamDriver.Reports"/>
     public IReadOnlyList<EpochReport> Reports => _driver?.Reports ?? [];
@@ -48,6 +52,8 @@ internal sealed class StreamSilos(
     public bool IsStopping => _stop.Task.IsCompleted;
 
     public IReadOnlyList<string> Active => [.. services.Hosts.Active.Select(silo => silo.ToParsableString()).Order(StringComparer.Ordinal)];
+
+    private OperatorTrouble? Trouble => _troubles.Values.OfType<OperatorTrouble>().MaxBy(trouble => trouble.Held is not null);
 
     private EpochReport? Troubled => Reports.Where(report => report.Problem is not null).MaxBy(report => report.Held is not null);
 
@@ -168,12 +174,14 @@ internal sealed class StreamSilos(
         var retries = new CallRetries { OnFailure = e => services.Logger.SiloDoesNotAnswer(e, stream.Plan.Name, silo) };
         while (services.Hosts.IsActive(address) && await services.Hosts.AskAsync(address, call, retries, stopping) is { Value: var answer })
         {
+            _troubles[silo] = answer.Trouble;
             if (answer.IsOver)
             {
                 return answer;
             }
         }
 
+        _troubles.TryRemove(silo, out _);
         return null;
     }
 

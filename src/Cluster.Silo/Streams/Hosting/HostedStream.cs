@@ -75,6 +75,8 @@ internal sealed class HostedStream : IAsyncDisposable
         return await report;
     });
 
+    public Task<OperatorTrouble?> FindTroubleAsync() => Task.Run(_member.FindTrouble);
+
     public Dictionary<int, long> Receive(IReadOnlyList<StreamMessage> messages)
     {
         var next = _member.Receive(messages);
@@ -100,7 +102,7 @@ internal sealed class HostedStream : IAsyncDisposable
 
     private async Task ReadAsync()
     {
-        var pause = ShortestPause;
+        var (pause, next) = (ShortestPause, 0);
         var failures = new Dictionary<int, (string Message, long At)>();
         while (!_stopping.IsCancellationRequested)
         {
@@ -112,8 +114,11 @@ internal sealed class HostedStream : IAsyncDisposable
             }
 
             var most = 0;
-            for (var part = 0; part < _member.PartCount; part++)
+            for (var (turn, parts) = (0, _member.PartCount); turn < parts && _member.HasRoom; turn++)
             {
+                // The parts take turns even if each read uses up all room.
+                var part = next % parts;
+                next = (part + 1) % parts;
                 if (failures.TryGetValue(part, out var failure) && _services.Time.GetElapsedTime(failure.At) < PauseAfterFailure)
                 {
                     continue;

@@ -36,6 +36,8 @@ internal interface IStreamHost : IGrainService
 /// <param name="IsOver">False when the silo is still at it, and is to be asked again.</param>
 /// <param name="Opened">Whether the run has begun.</param>
 /// <param name="Report">The epoch's report, or null when the silo is not in the run.</param>
+/// <param name="Trouble">What keeps the epoch from ending, if the silo knows.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.HostAnswer")]
 internal sealed record HostAnswer(
-    [property: Id(0)] bool IsOver, [property: Id(1)] ShareAnswer? Opened = null, [property: Id(2)] EpochReport? Report = null);
+    [property: Id(0)] bool IsOver, [property: Id(1)] ShareAnswer? Opened = null, [property: Id(2)] EpochReport? Report = null,
+    [property: Id(3)] OperatorTrouble? Trouble = null);

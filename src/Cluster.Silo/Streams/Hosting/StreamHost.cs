@@ -58,9 +58,16 @@ internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerF
         return await WaitAsync(stream.OpenAsync(share), opened => new HostAnswer(true, opened));
     }
 
-    public Task<HostAnswer> EndAsync(string stream, EpochEnd end) => _streams.TryGetValue(stream, out var hosted)
-        ? WaitAsync(hosted.EndAsync(end), report => new HostAnswer(true, Report: report))
-        : Task.FromResult(new HostAnswer(true));
+    public async Task<HostAnswer> EndAsync(string stream, EpochEnd end)
+    {
+        if (!_streams.TryGetValue(stream, out var hosted))
+        {
+            return new HostAnswer(true);
+        }
+
+        var answer = await WaitAsync(hosted.EndAsync(end), report => new HostAnswer(true, Report: report));
+        return answer.IsOver ? answer : answer with { Trouble = await hosted.FindTroubleAsync() };
+    }
 
     public Task<Dictionary<int, long>> DeliverAsync(string stream, IReadOnlyList<StreamMessage> messages) =>
         _streams.TryGetValue(stream, out var hosted)

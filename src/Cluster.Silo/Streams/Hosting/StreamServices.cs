@@ -12,6 +12,7 @@ using Cluster.Streams.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Storage;
 
 namespace Cluster.Silo.Streams.Hosting;
@@ -55,6 +56,10 @@ internal sealed class StreamServices(
         return _loaded.AddOrUpdate(plan.Name, loaded, (_, other) => other.Revision == plan.Revision ? other : loaded).Code;
     }
 
+    /// <summary>Checks that the cluster has what a pipeline calls.</summary>
+    public Task CheckCallsAsync(StreamCode code, CancellationToken cancellationToken) => Task.WhenAll(
+        code.Calls.Select(call => call.CheckAsync(new StreamCall(provider.GetRequiredService<ClusterClient>(), cancellationToken))));
+
     /// <summary>Releases the pipelines of all other streams.</summary>
     public void KeepOnly(IEnumerable<string> streams)
     {
@@ -74,10 +79,17 @@ internal sealed class StreamServices(
         {
             var pipeline = PipelinePlan.Read(plan.Pipeline);
             var build = await uploads.FetchAsync(plan.Assembly);
+            var grains = provider.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Interfaces;
+            build = pipeline.Root.Uses(ICallNode.SelectAsync) ? build?.Sharing(grains.Select(grain => grain.Assembly)) : build;
             var (context, assemblies) = PipelineAssemblies.Load(pipeline, plan.Assembly, build, options.Value);
             var code = StreamCode.Read(pipeline, assemblies, plan);
             _contexts.Add(code, context);
-            return code;
+            return code.Calls.SelectMany(call => call.Grains)
+                .FirstOrDefault(grain => !grains.Contains(grain.IsGenericType ? grain.GetGenericTypeDefinition() : grain)) is { } unknown
+                ? throw new ClusterException(
+                    $"SelectAsync calls the grain {TypeNames.Of(unknown)}, which this silo has not loaded. Put the grain into a library, "
+                    + "and reference that from the silos' project or list it in Cluster:Sagas:Assemblies.")
+                : code;
         }
         catch (JobCodeException e)
         {
@@ -108,6 +120,7 @@ internal sealed class StreamServices(
 
             var opened = StreamConnectors.Create(source, services);
             (opened as Inputs.IFileSource)?.StreamStartedAt = plan.StartedAt ?? DateTimeOffset.MaxValue;
+            (opened as IOwningSource)?.Plan = plan;
             return opened;
         }
 

@@ -165,9 +165,9 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         var epoch = Record.Epoch + 1;
         var watermarks = _watermarks;
         var parts = await NewPartsAsync().ConfigureAwait(false);
-        var answers = Record.Silos.Select((silo, i) =>
-            silos.EndAsync(silo, new EpochEnd(Record.Run, epoch, watermarks.All, parts[i], _saved.DocumentOf(i), watermarks.Slots)))
-                .ToList();
+        var loading = _epochs == 0 ? null : Reports.SelectMany(report => report.Loading ?? []).Distinct().ToArray();
+        var answers = Record.Silos.Select((silo, i) => silos.EndAsync(
+            silo, new(Record.Run, epoch, watermarks.All, parts[i], _saved.DocumentOf(i), watermarks.Slots) { Loading = loading })).ToList();
 
         for (var waiting = answers.ToList(); waiting.Count > 0;)
         {

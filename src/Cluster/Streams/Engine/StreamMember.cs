@@ -61,6 +61,26 @@ internal sealed class StreamMember(
         }
     }
 
+    /// <summary>What an operator waits for. Null if none does, or if the tasks are too busy to be asked.</summary>
+    public OperatorTrouble? FindTrouble()
+    {
+        if (!_gate.TryEnter(TimeSpan.FromSeconds(1)))
+        {
+            return null;
+        }
+
+        try
+        {
+            return _attempt?.Worker?.States.OfType<OperatorState>()
+                .Select(state => state.Problem is { } problem ? new OperatorTrouble(problem, state.Held) : null)
+                .OfType<OperatorTrouble>().MaxBy(trouble => trouble.Held is not null);
+        }
+        finally
+        {
+            _gate.Exit();
+        }
+    }
+
     /// <summary>Tasks that complete when a part has new events, of the parts that can tell.</summary>
     public IReadOnlyList<Task> Arrivals()
     {
@@ -106,7 +126,10 @@ internal sealed class StreamMember(
             }
 
             before = _attempt;
-            _attempt = attempt = new Attempt(share, [.. share.Parts.Select(PartOf)], new ReadingMeter(clock));
+            _attempt = attempt = new Attempt(share, [.. share.Parts.Select(PartOf)], new ReadingMeter(clock))
+            {
+                Tables = new TableGate(TableSources.Awaited(code), clock()),
+            };
         }
 
         return OpenAsync(attempt, before);
@@ -134,6 +157,7 @@ internal sealed class StreamMember(
             attempt.Ending = end.Epoch;
             attempt.Report = report = new TaskCompletionSource<EpochReport?>();
             attempt.Ended = new TaskCompletionSource<SealedEpoch?>();
+            attempt.Tables.Update(end.Loading);
             reading = ReportReading(attempt, end);
             Try(attempt, () =>
             {
@@ -159,13 +183,15 @@ internal sealed class StreamMember(
         Attempt attempt;
         using (Enter())
         {
-            if (_attempt is not { Worker.HasRoom: true, Error: null } current || index >= current.Parts.Count)
+            if (_attempt is not { Worker.HasRoom: true, Error: null } current || index >= current.Parts.Count
+                || (rules.LoadsTablesFirst && current.Tables.Holds(current.Parts[index])))
             {
                 return 0;
             }
 
             attempt = current;
             part = current.Parts[index];
+            limit = (int)Math.Min(limit, current.Worker.ReadLimit);
             attempt.IsReading = true;
         }
 
@@ -329,7 +355,8 @@ internal sealed class StreamMember(
             Clock = all,
             Clocks = slots,
             Reading = attempt.Meter.Last,
-            Problem = troubled?.ProblemAt(now)
+            Loading = attempt.Tables.Loading(attempt.Parts),
+            Problem = troubled?.ProblemAt(now) ?? attempt.Tables.ProblemAt(now, attempt.Parts)
                 ?? attempt.Worker!.States.OfType<OperatorState>().Select(state => state.Problem).FirstOrDefault(text => text is not null),
             Held = troubled?.Held,
             Silence = silent?.Clocks.HoldingSilence() is { } ticks
@@ -477,6 +504,8 @@ internal sealed class StreamMember(
 
         public List<PartInput> Parts { get; } = parts;
 
+        public required TableGate Tables { get; init; }
+
         public ReadingMeter Meter { get; } = meter;
 
         public CancellationTokenSource Stopping { get; } = new();
@@ -503,6 +532,12 @@ internal sealed class StreamMember(
         /// <summary>How far the parts have been read that were read since the last epoch.</summary>
         public Dictionary<string, PartPosition> TakePositions()
         {
+            // The driver ends an epoch only after it has committed the one before.
+            foreach (var part in Parts.Where(part => _reported.ContainsKey(part.Key)))
+            {
+                part.Commit(_reported[part.Key].Position);
+            }
+
             var changed = Parts.Where(part => part.Position is { } position && _reported.GetValueOrDefault(part.Key) != position)
                 .ToDictionary(part => part.Key, part => part.Position!);
             foreach (var (key, position) in changed)

@@ -62,14 +62,18 @@ internal sealed class StreamWorker
         // A silo whose groups are others than before begins with all that it has.
         var own = share.Owners.Index().Where(group => group.Item == share.Index).Select(group => group.Index);
         _isWholeNext = !share.State.Any(stored => stored.Silo == share.Silos[share.Index] && stored.Groups.SequenceEqual(own));
-        _isWholeNext |= share.Rewound is not null;
+        _isWholeNext |= share.Rewound is not null || share.Rebuilds;
+        foreach (var state in states.OfType<WindowState>())
+        {
+            state.Run = run;
+        }
+
         foreach (var regrouped in Enumerable.Range(1, code.Tasks - 1).Where(code.IsRegrouped).Select(task => (WindowState)states[task - 1]))
         {
             regrouped.TakesBack = true;
             if (share.Rebuilds)
             {
                 regrouped.Rebuild();
-                _isWholeNext = true;
             }
         }
 
@@ -115,7 +119,22 @@ internal sealed class StreamWorker
                 }
             }
 
-            return _sentBytes + _flows.Sum(flow => flow.ResultBytes) < EpochBytes;
+            return _sentBytes + _flows.Sum(flow => flow.ResultBytes) < EpochBytes && ReadLimit > 0;
+        }
+    }
+
+    /// <summary>How many more events the operators let the silo read now.</summary>
+    public long ReadLimit
+    {
+        get
+        {
+            var limit = long.MaxValue;
+            for (var task = 1; task < _code.Tasks; task++)
+            {
+                limit = Math.Min(limit, (States[task - 1] as OperatorState)?.ReadLimit(_events, _epochs[task] < Epoch) ?? limit);
+            }
+
+            return limit;
         }
     }
 
@@ -351,9 +370,10 @@ internal sealed class StreamWorker
 
     private bool SendPairs(int task, long least)
     {
-        // Events are not folded, so waiting for more than a block gains nothing.
+        // Events are not folded, so waiting for more than a block gains nothing. Calls limit reading by the events that they have.
         var (hasSent, leastEvents) = (false, Math.Min(least, EventOutput.BlockBytes));
-        foreach (var edge in _flows[task].Edges.Where(edge => edge.Bytes >= (edge.Events is null ? least : leastEvents)))
+        long LeastOf(EdgeOutput edge) => edge.Events is null ? least : _code.NodeOf(edge.Edge.To) is ICallNode ? 1 : leastEvents;
+        foreach (var edge in _flows[task].Edges.Where(edge => edge.Bytes >= LeastOf(edge)))
         {
             hasSent = true;
             _sentBytes += task == 0 ? edge.Bytes : 0;

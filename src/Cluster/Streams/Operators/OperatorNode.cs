@@ -18,6 +18,9 @@ internal interface IOperatorNode : IGatheringNode
     /// <summary>Whether the operator may retract its results.</summary>
     bool Changes { get; }
 
+    /// <summary>Whether a result stays in the window of the item that it was made of.</summary>
+    bool KeepsWindows { get; }
+
     /// <summary>Whether an input may retract its items.</summary>
     bool TakesChanges(int input);
 
@@ -38,6 +41,8 @@ internal abstract class OperatorNode<T>(NodeParts parts) : GatheringNode<T>(part
     public virtual bool HasTime => EventTime.InputsOf(this).All(EventTime.IsKnown);
 
     public virtual bool Changes => false;
+
+    public virtual bool KeepsWindows => false;
 
     public virtual bool TakesChanges(int input) => false;
 

@@ -11,6 +11,14 @@ internal abstract class OperatorState(long epoch) : KeyedState(epoch)
     /// <summary>What the operator waits for, for the stream's status.</summary>
     public virtual string? Problem => null;
 
+    /// <summary>The event behind <see cref="Problem"/>, if it can be skipped.</summary>
+    public virtual HeldEvent? Held => null;
+
+    /// <summary>How many more events the silo may read now.</summary>
+    /// <param name="readInEpoch">How many it has read in this epoch.</param>
+    /// <param name="isBehind">Whether the operator has yet to finish the epoch before.</param>
+    public virtual long ReadLimit(long readInEpoch, bool isBehind) => long.MaxValue;
+
     /// <summary>Connects the loaded state to the flow that takes its results.</summary>
     public abstract void Start(StreamFlow flow);
 

@@ -2,6 +2,21 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Streams.Pipelines;
 
+/// <summary>What the items of a node are. The numbers are stored.</summary>
+internal enum RowKind
+{
+    Events = 0,
+
+    /// <summary>The results of windows with fixed bounds.</summary>
+    Windows = 1,
+
+    /// <summary>The results of sessions.</summary>
+    Sessions = 2,
+
+    /// <summary>Rows that may be retracted.</summary>
+    Changes = 3,
+}
+
 /// <summary>Refuses pipelines in which an operator or a sink could not follow the changes of running groups.</summary>
 internal static class ChangingResults
 {
@@ -11,6 +26,15 @@ internal static class ChangingResults
         IOperatorNode own => own.Changes,
         IGatheringNode => node is not IKeptRowsNode && !EventTime.HasWindows(node),
         _ => node.Parts.Inputs.Any(Changes),
+    };
+
+    /// <summary>The distinct kinds of a node's items.</summary>
+    public static RowKind[] KindsOf(Node node) => node switch
+    {
+        IGatheringNode when Changes(node) => [RowKind.Changes],
+        IEventNode or IGatheringNode when !EventTime.HasWindows(node) => [RowKind.Events],
+        IWindowNode { Settings: { IsLate: false } windows } => [windows.IsSession ? RowKind.Sessions : RowKind.Windows],
+        _ => [.. node.Parts.Inputs.SelectMany(KindsOf).Distinct()],
     };
 
     /// <exception cref="ArgumentException">A change would be lost or counted again.</exception>
@@ -36,6 +60,13 @@ internal static class ChangingResults
 
         foreach (var output in code.Outputs.Where(output => !output.HasKeys).Cast<Node>())
         {
+            if (FollowsRunningTop(output))
+            {
+                throw new ArgumentException(
+                    $"Rows can leave a running Top, and {StreamPieces.TitleOf(output)} can only append. "
+                    + "Use ToView, a PostgresOutput with keys, or a RegisterOutput, or put a window before Top.");
+            }
+
             // The values of running groups, and their extremes, make a log whose last row of a key is right.
             var regrouped = Enumerable.Range(1, code.Tasks - 1).Where(task => code.IsIn(output, task) && code.IsRegrouped(task))
                 .FirstOrDefault(task => !StreamPieces.HasOnlyExtremes((Node)code.NodeOf(task)));
@@ -47,4 +78,6 @@ internal static class ChangingResults
             }
         }
     }
+
+    private static bool FollowsRunningTop(Node node) => Changes(node) && (node is ITopNode || node.Parts.Inputs.Any(FollowsRunningTop));
 }

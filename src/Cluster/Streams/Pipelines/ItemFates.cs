@@ -102,7 +102,7 @@ internal sealed class Branches<T>(StreamFlow flow) : Receiver<T>
                 flow.Accept();
             }
 
-            if (_fates.End(isEvent: flow.Part is not null) is { } error)
+            if (_fates.End(isEvent: flow.IsEvent) is { } error)
             {
                 flow.SetAside(flow.LetterOf(items[Index], error));
             }

@@ -18,6 +18,12 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
     /// <summary>How far the events have been taken; null before the first.</summary>
     public PartPosition? Position { get; private set; } = part.Position;
 
+    /// <summary>The source's number in the pipeline.</summary>
+    public int Source { get; } = part.Source;
+
+    /// <summary>Whether the part has been read to its end at least once in this run.</summary>
+    public bool HasCaughtUp { get; protected set; }
+
     public PartClocks Clocks { get; } = clocks;
 
     /// <summary>Since when the part has had unread events, by the silo's clock.</summary>
@@ -41,7 +47,7 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
     /// <summary>Notes that a read has failed. That shows until the part gets on again.</summary>
     public void Fail(Exception failure, long now)
     {
-        (_failure, BehindSince) = (failure, BehindSince ?? now);
+        (_failure, _waiting, BehindSince) = (failure, null, BehindSince ?? now);
         Clocks.NoteRead(now, isAtEnd: false);
     }
 
@@ -55,6 +61,11 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
     /// <param name="flow">The task.</param>
     /// <param name="now">The silo's clock.</param>
     public abstract int Take(StreamFlow flow, long now);
+
+    /// <inheritdoc cref="IStreamReader{T}.Commit"/>
+    public virtual void Commit(string position)
+    {
+    }
 
     public abstract ValueTask DisposeAsync();
 
@@ -89,6 +100,8 @@ internal sealed class PartInput<T>(AssignedPart part, PartClocks clocks, EventNo
 
     public override Task? Arrival => _reader?.Arrival;
 
+    public override void Commit(string position) => _reader?.Commit(position);
+
     public override async ValueTask FillAsync(int limit, BadEvents policy, CancellationToken cancellationToken)
     {
         if (_end is not null)
@@ -103,13 +116,14 @@ internal sealed class PartInput<T>(AssignedPart part, PartClocks clocks, EventNo
                 await DisposeAsync().ConfigureAwait(false);
             }
 
+            (source as IOwningSource)?.Number = Source;
             _reader ??= await source.OpenAsync(_name, Position?.Position, cancellationToken).ConfigureAwait(false);
             var hasMore = await _reader.ReadAsync(_read, limit, cancellationToken).ConfigureAwait(false);
             var bad = _reader.Bad;
-            _isAtBad = bad is not null && !policy.Allows(bad);
+            _isAtBad = bad is not null && !(_reader.NeedsSkip ? policy.IsSkipped(bad) : policy.Allows(bad));
             if (_isAtBad && _read.Count == 0)
             {
-                throw new HeldException(bad!);
+                throw new HeldException(bad!, _reader.NeedsSkip);
             }
 
             if (bad is not null && !_isAtBad)
@@ -145,6 +159,7 @@ internal sealed class PartInput<T>(AssignedPart part, PartClocks clocks, EventNo
 
         var count = _read.Count + (end.Bad is null ? 0 : 1);
         NoteRead(end, count, now);
+        HasCaughtUp |= end is { HasMore: false, Waiting: null } && _reader is { IsLoading: false };
         _read.Clear();
         _end = null;
         return count;

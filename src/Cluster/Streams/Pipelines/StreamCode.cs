@@ -41,6 +41,8 @@ internal sealed class StreamCode
 
     public IReadOnlyList<IEventNode> Sources { get; }
 
+    public IEnumerable<ICallNode> Calls => _gatherings.OfType<ICallNode>();
+
     public Timelines Timelines { get; }
 
     /// <summary>For events as text. The options keep the user's types loaded, so each pipeline has its own.</summary>

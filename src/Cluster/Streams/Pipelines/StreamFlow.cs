@@ -21,6 +21,7 @@ internal sealed class StreamFlow : Flow
     private long _watermark;
     private List<TimeWindow> _markedWindows = WithoutWindow;
     private ItemTime _markedTime;
+    private ItemOrigin _resumed;
 
     /// <summary>A flow that serves a view and nothing else: the view connects itself.</summary>
     public StreamFlow(StreamCode code, int task, Action<StreamFlow>? connect, BadEvents? policy = null)
@@ -78,6 +79,9 @@ internal sealed class StreamFlow : Flow
 
     /// <summary>The part of a source that is being read, in task 0.</summary>
     public PartInput? Part { get; set; }
+
+    /// <summary>Whether the item at work comes from a source, with no state in between.</summary>
+    public bool IsEvent => Part is not null || _resumed.IsEvent;
 
     /// <summary>The silo's clock when the part was read, in ticks.</summary>
     public long Now { get; set; }
@@ -184,6 +188,24 @@ internal sealed class StreamFlow : Flow
         Time = new ItemTime(time, kind, 0, _watermark);
     }
 
+    /// <summary>Describes the item at work, for another task to <see cref="Resume"/> it.</summary>
+    public ItemOrigin Suspend()
+    {
+        byte[] order = [];
+        if (Run.IsSimulated)
+        {
+            var place = new RowWriter();
+            WritePlace(place);
+            order = place.Written.ToArray();
+        }
+
+        return new(Time, HasWindows ? Windows[0] : null, PlaceOfItem(), order, IsEvent);
+    }
+
+    /// <summary>Treats the next item as the one that was suspended.</summary>
+    public void Resume(ItemOrigin origin) =>
+        (_resumed, Time, Windows) = (origin, origin.Time, origin.Window is { } window ? [window] : WithoutWindow);
+
     /// <summary>Remembers how things are before an item.</summary>
     public void Mark()
     {
@@ -223,12 +245,7 @@ internal sealed class StreamFlow : Flow
         }
     }
 
-    public DeadLetter LetterOf<T>(T item, string error)
-    {
-        var window = Windows[0].IsForever ? "" : $", from {Windows[0].StartTime:O}";
-        var place = Part?.Place ?? $"{(IsOperator ? "an item" : "a result")} of {Code.TitleOf(_task)}{window}";
-        return new DeadLetter(BadEvents.TextOf(item, Code.Json), place, error);
-    }
+    public DeadLetter LetterOf<T>(T item, string error) => new(BadEvents.TextOf(item, Code.Json), PlaceOfItem(), error);
 
     public void SetAside(DeadLetter letter)
     {
@@ -239,7 +256,17 @@ internal sealed class StreamFlow : Flow
     /// <summary>Writes what tells a result from others. A newer value has the same place; results straight from events have none.</summary>
     public void WritePlace(RowWriter to)
     {
-        if (IsOperator)
+        if (_resumed.Order is { } order)
+        {
+            // One item may have several results.
+            if (order is [not Publisher.Appended, ..])
+            {
+                to.Write(Publisher.Appended);
+            }
+
+            to.Write(order);
+        }
+        else if (IsOperator)
         {
             to.Write(Publisher.Appended);
             to.WriteWord((ulong)Time.Ticks, sizeof(long));
@@ -266,6 +293,12 @@ internal sealed class StreamFlow : Flow
             parts.Add(output.Rows.Written.ToArray());
             output.Rows.Length = 0;
         }
+    }
+
+    private string PlaceOfItem()
+    {
+        var window = Windows[0].IsForever ? "" : $", from {Windows[0].StartTime:O}";
+        return Part?.Place ?? _resumed.Place ?? $"{(IsOperator ? "an item" : "a result")} of {Code.TitleOf(_task)}{window}";
     }
 
     private void TakeLate(in TimeWindow window, ReadOnlySpan<byte> key, long count)

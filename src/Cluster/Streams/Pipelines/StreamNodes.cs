@@ -69,13 +69,25 @@ internal static class StreamNames
             ["window"] = typeof(WindowNode<>),
             ["distinct"] = typeof(WindowDistinctNode<>),
             ["windowGroup"] = typeof(WindowGroupNode<,,>),
+            ["intervalJoin"] = typeof(IntervalJoinNode<,,,>),
+            ["tableJoin"] = typeof(TableJoinNode<,,,>),
+            ["top"] = typeof(TopNode<,,,>),
+            ["expiry"] = typeof(ExpiryNode<>),
+            [ICallNode.SelectAsync] = typeof(SelectAsyncNode<,>),
+            ["predict"] = typeof(PredictNode<,>),
+            ["process"] = typeof(ProcessNode<,,,>),
+            ["firstByKey"] = typeof(FirstByKeyNode<,>),
+            ["late"] = typeof(LateNode<>),
             ["words"] = typeof(WordsNode),
             ["keptRows"] = typeof(KeptRowsNode<>),
             ["view"] = typeof(ViewNode<>),
             ["output"] = typeof(OutputNode<,>),
             ["outputs"] = typeof(OutputsNode),
         },
-        new[] { typeof(WindowGroup<,>), typeof(ChangedRegister<>), typeof(DeadLetter) }.Concat(Descriptions)
+        new[] { typeof(WindowGroup<,>), typeof(Func<,,,>), typeof(ChangedRegister<>), typeof(DeadLetter) }.Concat(Descriptions)
+            .Concat([typeof(RowChange<>), typeof(ChangeKind)])
+            .Concat([typeof(Task<>), typeof(StreamCall), typeof(Predicted<>)])
+            .Concat([typeof(KeyContext<,,>), typeof(Action<>), typeof(Action<,>)])
             .Concat(PlanNames.Datasets.Types.Values)
             .ToDictionary(type => type.FullName!, StringComparer.Ordinal));
 

@@ -20,8 +20,9 @@ internal static class StreamPieces
 
     public static StreamPiece[] Of(StreamCode code) =>
     [
-        .. code.Sources.Cast<Node>().Select(Source),
-        .. Enumerable.Range(1, code.Tasks - 1).Select(task => State((Node)code.NodeOf(task), task - 1)),
+        .. code.Sources.Cast<Node>().Select((node, i) => TableSources.DescribeSource(code, i, Source(node, i))),
+        .. Enumerable.Range(1, code.Tasks - 1)
+            .Select(task => TableSources.DescribeState(code, task, State((Node)code.NodeOf(task), task - 1))),
         .. code.Outputs.Cast<Node>().Select(Sink),
         .. code.Views.Select(view => view.Settings.Name)
             .Select((name, i) => new StreamPiece(PieceKind.View, $"view {name}", Hash("view", name), "", i, name)),
@@ -62,6 +63,7 @@ internal static class StreamPieces
         {
             "group" or "windowGroup" => ("GroupBy", types[..1], functions.Take(1)),
             "join" => ("Join", types[..3], functions.Take(2)),
+            "top" => ("Top", types[2..3], []),
             "countByKey" => ("CountByKey", types, []),
             "distinct" => ("Distinct", types, []),
             _ => ("Rows", types, Enumerable.Empty<Delegate>()),
@@ -70,7 +72,7 @@ internal static class StreamPieces
         var form = Hash(
         [
             title, window?.Write(), .. stored.Select(type => ShapeOf(type, [])), .. keys.Select(TextOf),
-            .. title == "GroupBy" ? AggregatesOf(functions[1].Method) : [],
+            .. title == "GroupBy" ? AggregatesOf(functions[1].Method) : [], .. (node as ITopNode)?.Form ?? [],
         ]);
         var within = window is null ? "" : $" in {(window.IsSession ? "sessions with gaps" : "windows")} of {new TimeSpan(window.Size)}";
         return new(PieceKind.State, $"{title} of {TypeNames.Of(stored[^1])}{within}", form, LineageOf(node), slot);

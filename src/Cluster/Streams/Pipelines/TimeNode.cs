@@ -110,14 +110,24 @@ internal static class EventTime
         ? (own.HasTime ? null : own)
         : node.Parts.Inputs.Select(UntimedOperatorOf).FirstOrDefault(found => found is not null);
 
+    /// <summary>A call whose results are some of a node's items, and still follow the clocks of the sources; or null.</summary>
+    public static IOperatorNode? CallForEventsOf(Node node) => node is IGatheringNode
+        ? (HasEvents(node) ? (IOperatorNode)node : null)
+        : node.Parts.Inputs.Select(CallForEventsOf).FirstOrDefault(found => found is not null);
+
     /// <summary>Whether a node's items have passed through windows.</summary>
     public static bool HasWindows(Node node) =>
-        node is IWindowNode { Settings.IsLate: false } || (node is not IOperatorNode && node.Parts.Inputs.Any(HasWindows));
+        node is IWindowNode { Settings.IsLate: false } || (PassesWindows(node) && node.Parts.Inputs.Any(HasWindows));
 
     /// <summary>The windows that an operator gathers its items in, if they stand right before it.</summary>
     public static WindowSettings? WindowsOf(IGatheringNode node) =>
         ((Node)node).Parts.Inputs[0] is IWindowNode { Settings: { IsLate: false } settings } ? settings : null;
 
+    private static bool PassesWindows(Node node) => node is not IOperatorNode { KeepsWindows: false };
+
+    private static bool HasEvents(Node node) =>
+        node is IEventNode || (node is ICallNode or not IGatheringNode && node.Parts.Inputs.Any(HasEvents));
+
     private static bool IsWindowed(Node node) =>
-        node is IWindowNode || (node is not IOperatorNode && node.Parts.Inputs.Count > 0 && node.Parts.Inputs.All(IsWindowed));
+        node is IWindowNode || (PassesWindows(node) && node.Parts.Inputs.Count > 0 && node.Parts.Inputs.All(IsWindowed));
 }

@@ -72,7 +72,8 @@ internal sealed class Timelines
     }
 
     private static bool NeedsTime(Node node) =>
-        EventTime.HasWindows(node) || node is IKeptRowsNode { Expires: true } or IOperatorNode { HasTime: true };
+        EventTime.HasWindows(node) || node is IKeptRowsNode { Expires: true } or IOperatorNode { HasTime: true }
+        || ExpirySettings.Of(node) is { ByEventTime: true };
 
     private static bool Reads(Node node, Node source) =>
         node == source || (node is not IGatheringNode && node.Parts.Inputs.Any(input => Reads(input, source)));

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Security.Cryptography;
 
 namespace Cluster.Streams.Protocol;
@@ -25,6 +26,8 @@ internal sealed class PlanChange
         {
             Continue(alike.Single(), _dropped.FindAll(old => old.Form == alike.Key) is [var only] ? only : null);
         }
+
+        ResetTables();
     }
 
     public IEnumerable<StreamPiece> Kept => _next.Pieces.Where(piece => _continued.GetValueOrDefault(piece)?.Detail == piece.Detail);
@@ -53,6 +56,28 @@ internal sealed class PlanChange
         var plan = _next with { Life = _before.Life, Format = _before.Format, Pieces = [.. pieces] };
         return (plan, record with { Parts = parts.ToDictionary(), IsRebuilt = false });
     }
+
+    private static IEnumerable<StreamPiece> SourcesOf(StreamPiece join, StreamPlan plan) => (join.TableSources?.Split(' ') ?? [])
+        .Select(number => plan.Of(PieceKind.Source).ElementAt(int.Parse(number, CultureInfo.InvariantCulture)));
+
+    /// <summary>A join and the sources of its table start over together. Otherwise the table would lack rows, or keep stale ones.</summary>
+    private void ResetTables()
+    {
+        var joins = _next.Pieces.Where(piece => piece.TableSources is not null).ToList();
+        while (joins.Find(join => !KeepsTable(join)) is { } reset)
+        {
+            joins.Remove(reset);
+            foreach (var piece in SourcesOf(reset, _next).Prepend(reset).Where(_continued.ContainsKey))
+            {
+                _dropped.Add((piece == reset || piece.MayReload) && _continued.Remove(piece, out var old)
+                    ? old
+                    : reset with { Title = $"the rows already read from {piece.Title}, for the {reset.Title}" });
+            }
+        }
+    }
+
+    private bool KeepsTable(StreamPiece join) => _continued.TryGetValue(join, out var old)
+        && SourcesOf(join, _next).Select(source => _continued.GetValueOrDefault(source)).ToHashSet().SetEquals(SourcesOf(old, _before));
 
     private void Continue(StreamPiece piece, StreamPiece? old)
     {

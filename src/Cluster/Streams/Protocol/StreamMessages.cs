@@ -107,7 +107,12 @@ internal sealed record EpochEnd(
     [property: Id(2)] long Watermark,
     [property: Id(3)] AssignedPart[] NewParts,
     [property: Id(4)] string Document,
-    [property: Id(5)] Dictionary<int, long>? SlotWatermarks);
+    [property: Id(5)] Dictionary<int, long>? SlotWatermarks)
+{
+    /// <summary>The sources of tables that any silo was still loading in the epoch before; null in the first epoch of a run.</summary>
+    [Id(6)]
+    public int[]? Loading { get; init; }
+}
 
 /// <summary>A silo's answer to the beginning of a run.</summary>
 /// <param name="IsOpen">Whether it takes part.</param>
@@ -183,6 +188,10 @@ internal sealed record EpochReport
     [Id(16)]
     public string? Silence { get; init; }
 
+    /// <summary>The sources of tables that the silo has not yet read to their ends.</summary>
+    [Id(20)]
+    public int[]? Loading { get; init; }
+
     /// <summary>Whether nothing has happened that must be stored.</summary>
     public bool IsEmpty => State is null && Results is null && !IsWhole && Parts.Count == 0;
 }
@@ -241,3 +250,7 @@ internal sealed record ViewRows([property: Id(0)] string Columns, [property: Id(
         }
     }
 }
+
+/// <summary>Why an operator cannot finish an epoch, and the event behind it if that can be skipped.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Streams.OperatorTrouble")]
+internal sealed record OperatorTrouble([property: Id(0)] string Problem, [property: Id(1)] HeldEvent? Held);

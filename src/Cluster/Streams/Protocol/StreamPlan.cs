@@ -58,4 +58,13 @@ internal sealed record StreamPiece(
     [property: Id(2)] string Form,
     [property: Id(3)] string Detail,
     [property: Id(4)] int Slot,
-    [property: Id(5)] string? Name = null);
+    [property: Id(5)] string? Name = null)
+{
+    /// <summary>Whether an upgrade may read this source again from its beginning, because it feeds only tables.</summary>
+    [Id(6)]
+    public bool MayReload { get; init; }
+
+    /// <summary>For a join with a table, the numbers of the table's sources, separated by spaces.</summary>
+    [Id(7)]
+    public string? TableSources { get; init; }
+}

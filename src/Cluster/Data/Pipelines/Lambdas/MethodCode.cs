@@ -40,6 +40,11 @@ internal static class MethodCode
                 return null;
             }
 
+            if (AsyncBodyOf(at) is { } body)
+            {
+                next.Push(body);
+            }
+
             foreach (var (code, token) in instructions)
             {
                 if (code.OperandType == OperandType.InlineField)
@@ -63,6 +68,10 @@ internal static class MethodCode
 
         return fields;
     }
+
+    /// <summary>The code of an async method. In an optimized build, no instruction of the method leads there.</summary>
+    public static MethodInfo? AsyncBodyOf(MethodBase method) => method.GetCustomAttribute<AsyncStateMachineAttribute>()
+        ?.StateMachineType.GetMethod(nameof(IAsyncStateMachine.MoveNext), Everything);
 
     /// <summary>How a field is found among those used, whatever its generic type's arguments are.</summary>
     public static (Module Module, int Token) Definition(FieldInfo field) => (field.Module, field.MetadataToken);

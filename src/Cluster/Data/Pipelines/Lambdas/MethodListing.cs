@@ -31,9 +31,13 @@ internal static class MethodListing
     {
         List<MethodBase> reached = [method];
         HashSet<(Module, int)> seen = [(method.Module, method.MetadataToken)];
+
+        // The stored hashes of synchronous functions leave out the bodies of async methods.
+        var isAsync = method is MethodInfo { ReturnType: var type } && type.IsAssignableTo(typeof(Task));
         for (var i = 0; i < reached.Count; i++)
         {
-            reached.AddRange(MethodCode.Resolved(reached[i]).Select(step => step.Operand).OfType<MethodBase>()
+            reached.AddRange(MethodCode.Resolved(reached[i]).Select(step => step.Operand)
+                .Append(isAsync ? MethodCode.AsyncBodyOf(reached[i]) : null).OfType<MethodBase>()
                 .Where(called =>
                     !PlanWriter.IsPlatform(called.Module.Assembly) && follows(called) && seen.Add((called.Module, called.MetadataToken))));
         }

@@ -42,6 +42,9 @@ internal sealed record PlanNode(
     [JsonIgnore]
     public string Name => Operator.Replace(PlanNames.Extended, "", StringComparison.Ordinal);
 
+    /// <summary>Whether this node or one below it is an operator of this name.</summary>
+    public bool Uses(string name) => Name == name || Inputs.Any(input => input.Uses(name));
+
     /// <summary>The sources below this node, in the order in which they are numbered.</summary>
     public IEnumerable<(string Kind, SourceSettings Settings)> Sources() =>
         Inputs.Count > 0 ? Inputs.SelectMany(input => input.Sources()) : [(Name, JsonSerializer.Deserialize<SourceSettings>(Settings!)!)];

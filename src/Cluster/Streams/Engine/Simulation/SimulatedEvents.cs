@@ -86,6 +86,8 @@ internal sealed class SimulatedEvents : IConnections
 
         public string? Waiting { get; private set; }
 
+        public bool IsLoading => _next < events.Count;
+
         public string PlaceOf(int index) => $"event {_first + index + 1} of input {part}";
 
         public ValueTask<bool> ReadAsync(ICollection<T> read, int limit, CancellationToken cancellationToken)

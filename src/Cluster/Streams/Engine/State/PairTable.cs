@@ -38,21 +38,13 @@ internal sealed class PairTable
     public int FindOrAdd(ReadOnlySpan<byte> key, out bool isNew)
     {
         var digest = DigestOf(key);
-        for (var next = BucketOf(digest); next > 0;)
-        {
-            ref var entry = ref _entries[next - 1];
-            if (entry.Digest == digest && entry.Length == key.Length && (key.Length <= sizeof(ulong) || KeyOf(next - 1).SequenceEqual(key)))
-            {
-                isNew = false;
-                return next - 1;
-            }
-
-            next = entry.Next;
-        }
-
-        isNew = true;
-        return Add(key, digest);
+        var index = Find(key, digest);
+        isNew = index < 0;
+        return isNew ? Add(key, digest) : index;
     }
+
+    /// <summary>Returns the index of a key, or -1.</summary>
+    public int Find(ReadOnlySpan<byte> key) => Find(key, DigestOf(key));
 
     /// <summary>
     /// Brings the entries of a batch into the cache. The processor waits for these loads together, where look-ups would wait one by one.
@@ -115,6 +107,23 @@ internal sealed class PairTable
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ref int BucketOf(ulong digest) => ref _buckets[(digest * Golden) >> (64 - BitOperations.Log2((uint)_buckets.Length))];
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private int Find(ReadOnlySpan<byte> key, ulong digest)
+    {
+        for (var next = BucketOf(digest); next > 0;)
+        {
+            ref var entry = ref _entries[next - 1];
+            if (entry.Digest == digest && entry.Length == key.Length && (key.Length <= sizeof(ulong) || KeyOf(next - 1).SequenceEqual(key)))
+            {
+                return next - 1;
+            }
+
+            next = entry.Next;
+        }
+
+        return -1;
+    }
 
     private int Add(ReadOnlySpan<byte> key, ulong digest)
     {

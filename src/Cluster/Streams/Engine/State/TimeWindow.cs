@@ -9,19 +9,27 @@ namespace Cluster.Streams.Protocol;
 /// <param name="Kind">The kind of the events' times.</param>
 /// <param name="Merges">Whether it is a session, which grows together with those of its key that it overlaps.</param>
 /// <param name="HasRows">Whether its pairs are the events themselves, of <see cref="Stragglers"/>.</param>
+/// <param name="Use">What its pairs are for.</param>
+/// <param name="IsRemoved">Whether its stored pairs remove the earlier ones with their keys.</param>
 internal readonly record struct TimeWindow(
-    long Start, long End, DateTimeKind Kind = DateTimeKind.Unspecified, bool Merges = false, bool HasRows = false)
+    long Start, long End, DateTimeKind Kind = DateTimeKind.Unspecified, bool Merges = false, bool HasRows = false,
+    PairUse Use = PairUse.Results, bool IsRemoved = false)
 {
     /// <summary>How many bytes a window has.</summary>
     public const int Bytes = 1 + (2 * sizeof(long));
 
     private const byte MergesFlag = 4;
     private const byte RowsFlag = 8;
+    private const byte RemovedFlag = 16;
+    private const int UseShift = 5;
 
     /// <summary>For what is counted without end. It never closes; each epoch yields what has changed in it.</summary>
     public static TimeWindow Forever { get; } = new(0, long.MaxValue);
 
     public bool IsForever => End == long.MaxValue;
+
+    /// <summary>The watermark at which its pairs leave the state.</summary>
+    public long ClosesAt => Use == PairUse.Step ? Start : End;
 
     public DateTime StartTime => new(Start, Kind);
 
@@ -32,11 +40,14 @@ internal readonly record struct TimeWindow(
         BinaryPrimitives.ReadInt64BigEndian(from[(1 + sizeof(long))..]),
         (DateTimeKind)(from[0] & 3),
         (from[0] & MergesFlag) != 0,
-        (from[0] & RowsFlag) != 0);
+        (from[0] & RowsFlag) != 0,
+        (PairUse)(from[0] >> UseShift),
+        (from[0] & RemovedFlag) != 0);
 
     public void Write(RowWriter to)
     {
-        to.Write((byte)((int)Kind | (Merges ? MergesFlag : 0) | (HasRows ? RowsFlag : 0)));
+        var flags = (Merges ? MergesFlag : 0) | (HasRows ? RowsFlag : 0) | (IsRemoved ? RemovedFlag : 0);
+        to.Write((byte)((int)Kind | flags | ((int)Use << UseShift)));
         to.WriteWord((ulong)Start, sizeof(long));
         to.WriteWord((ulong)End, sizeof(long));
     }
@@ -50,4 +61,23 @@ internal readonly record struct TimeWindow(
         End = Math.Max(End, other.End),
         Kind = Kind == other.Kind ? Kind : DateTimeKind.Utc,
     };
+}
+
+/// <summary>What the pairs of a window are for. The numbers are stored.</summary>
+internal enum PairUse : byte
+{
+    /// <summary>The operator's results are made of them.</summary>
+    Results = 0,
+
+    /// <summary>All changing rows that a top ranks.</summary>
+    Candidates = 1,
+
+    /// <summary>What expiring groups received in a step of event time; see <see cref="GroupExpiry"/>.</summary>
+    Step = 2,
+
+    /// <summary>When each expiring group last had an event, in event time.</summary>
+    EventTimes = 3,
+
+    /// <summary>When each expiring group last had an event, by the silo's clock.</summary>
+    ClockTimes = 4,
 }

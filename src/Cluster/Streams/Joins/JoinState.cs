@@ -1,0 +1,82 @@
+using Cluster.Data.Pipelines;
+using Cluster.Streams.Protocol;
+
+namespace Cluster.Streams.Pipelines;
+
+/// <summary>What all joins do alike: they receive and store rows, and project pairs of them.</summary>
+internal abstract class JoinState<TLeft, TRight, T>(Node<T> node, Delegate selector, long epoch) : OperatorState(epoch)
+{
+    private readonly Func<TLeft, TRight?, T> _selector = (Func<TLeft, TRight?, T>)selector;
+    private readonly RowReader _value = new();
+    private Codec<TLeft> _lefts = null!;
+    private Codec<TRight> _rights = null!;
+    private Branches<T> _results = null!;
+
+    public override long Count => Store.Count;
+
+    protected JoinStore Store { get; } = new();
+
+    protected StreamFlow Flow { get; private set; } = null!;
+
+    /// <summary>All rows that the join keeps.</summary>
+    protected abstract IEnumerable<JoinRow> Rows { get; }
+
+    public override void Load(byte[] stored, Func<int, bool> isOwn, long watermark) => Store.Load(stored, isOwn);
+
+    public override void Start(StreamFlow flow)
+    {
+        (Flow, _lefts, _rights, _results) = (flow, flow.Rows.Get<TLeft>(), flow.Rows.Get<TRight>(), flow.BranchesOf(node));
+        foreach (var row in Store.TakeLoaded())
+        {
+            Index(row);
+        }
+    }
+
+    public override void Add(byte[] pairs)
+    {
+        for (var from = RowReader.Over(pairs); !from.IsAtEnd;)
+        {
+            Take(JoinRow.Read(from));
+        }
+    }
+
+    protected override byte[] SealChanges(bool isWhole) => Store.Seal(isWhole ? Rows : null);
+
+    /// <summary>Processes a row that has arrived.</summary>
+    protected abstract void Take(JoinRow row);
+
+    /// <summary>Adds a kept row to the join's indexes.</summary>
+    protected abstract void Index(JoinRow row);
+
+    /// <summary>What a dead letter shows of a pair. It must be the same when the epoch runs again, or the pair cannot be skipped.</summary>
+    protected abstract object? Describe(TLeft left, TRight? right);
+
+    protected TRight ReadRight(JoinRow row) => Read(_rights, row);
+
+    /// <summary>Emits the result of a pair at a time. Later windows judge by <paramref name="clock"/> whether it is late.</summary>
+    protected void Emit(JoinRow left, JoinRow? right, long time, long clock = 0)
+    {
+        // Pairs of one key and time come in any order. A simulation sorts them, so that its runs can be compared.
+        Flow.BeginResults(Flow.Run.IsSimulated ? [.. left.Key, .. left.Value, .. right?.Value ?? []] : left.Key, time, left.Kind);
+        Flow.Time = Flow.Time with { Own = clock };
+        var (first, second) = (Read(_lefts, left), right is null ? default : ReadRight(right));
+        T result;
+        try
+        {
+            result = _selector(first, second);
+        }
+        catch (Exception e) when (Flow.HandlesErrors)
+        {
+            Flow.Fail(Describe(first, second), e);
+            return;
+        }
+
+        _results.Take(result);
+    }
+
+    private TValue Read<TValue>(Codec<TValue> codec, JoinRow row)
+    {
+        _value.Load(row.Value);
+        return codec.Read(_value);
+    }
+}

@@ -1,0 +1,44 @@
+using Cluster.Data.Pipelines;
+using Cluster.Streams.Protocol;
+
+namespace Cluster.Streams.Pipelines;
+
+/// <summary>Finds the sources that a pipeline's tables are made of.</summary>
+internal static class TableSources
+{
+    /// <summary>
+    /// The sources of events that wait for the sources of tables, by their numbers. Sources that would wait for each other do not, and
+    /// neither does one that feeds both sides of a join.
+    /// </summary>
+    public static ILookup<int, int> Awaited(StreamCode code)
+    {
+        var waits = (
+            from node in Enumerable.Range(1, code.Tasks - 1).Select(code.NodeOf).OfType<ITableJoinNode>().Cast<Node>()
+            from events in Of(code, node.Parts.Inputs[0])
+            from table in Of(code, node.Parts.Inputs[1])
+            select (Events: events, Table: table)).ToList();
+        return waits.Where(wait => !Leads(wait.Table, wait.Events, [])).ToLookup(wait => wait.Events, wait => wait.Table);
+
+        bool Leads(int from, int to, HashSet<int> seen) =>
+            from == to || (seen.Add(from) && waits.Exists(wait => wait.Events == from && Leads(wait.Table, to, seen)));
+    }
+
+    /// <summary>Adds to a source's piece whether an upgrade may read it again: it keeps its events, and only tables take them.</summary>
+    public static StreamPiece DescribeSource(StreamCode code, int source, StreamPiece piece)
+    {
+        return piece with { MayReload = piece.Name is null && !code.Outputs.Cast<Node>().Concat(code.Views.Cast<Node>()).Any(Uses) };
+
+        bool Uses(Node node) => node == code.Sources[source]
+            || node.Parts.Inputs.Where((input, index) => !(node is ITableJoinNode && index == 1 && input.IsMapped)).Any(Uses);
+    }
+
+    /// <summary>Adds the sources of its table to a join's piece. Running groups fill their table again by themselves.</summary>
+    public static StreamPiece DescribeState(StreamCode code, int task, StreamPiece piece) =>
+        code.NodeOf(task) is Node node and ITableJoinNode { Settings.Kind: not TableKind.Groups }
+            ? piece with { TableSources = string.Join(' ', Of(code, node.Parts.Inputs[1])) }
+            : piece;
+
+    private static IEnumerable<int> Of(StreamCode code, Node node) => node is IEventNode
+        ? [code.Sources.Index().First(source => source.Item == node).Index]
+        : node.Parts.Inputs.SelectMany(input => Of(code, input)).Distinct();
+}

@@ -1,0 +1,146 @@
+using Cluster.Data.Pipelines;
+
+namespace Cluster.Streams.Protocol;
+
+/// <summary>What is stored of a key. Times are in ticks, and 0 means no timer.</summary>
+internal struct KeyEntry<TState>
+{
+    public TState State;
+    public long Timer;
+    public long ClockTimer;
+    public long LastEvent;
+    public DateTimeKind Kind;
+    public bool HasState;
+
+    public readonly bool Exists => HasState || Timer > 0 || ClockTimer > 0;
+}
+
+/// <summary>The entries of a silo's keys, and which of them have changed. An index is valid until <see cref="Compact"/>.</summary>
+internal sealed class KeyTable<TState>
+{
+    private readonly Codec<TState> _states = new CodecSet(forKeys: false).Get<TState>();
+    private readonly List<int> _changed = [];
+
+    // The value of a pair is 1 if the key existed when it was last stored. Its stamp is 1 if it has changed since.
+    private PairTable _keys = new();
+    private KeyEntry<TState>[] _entries = new KeyEntry<TState>[4];
+
+    /// <summary>How many keys existed when they were last stored.</summary>
+    public long Count { get; private set; }
+
+    /// <summary>The number of indexes in use, including those of deleted keys.</summary>
+    public int Length => _keys.Count;
+
+    public ref KeyEntry<TState> this[int index] => ref _entries[index];
+
+    public ReadOnlySpan<byte> KeyOf(int index) => _keys.KeyOf(index);
+
+    public int FindOrAdd(ReadOnlySpan<byte> key)
+    {
+        var index = _keys.FindOrAdd(key, out _);
+        if (index == _entries.Length)
+        {
+            Array.Resize(ref _entries, index * 2);
+        }
+
+        return index;
+    }
+
+    public void NoteChange(int index)
+    {
+        if (_keys.StampOf(index) == 0)
+        {
+            _keys.StampOf(index) = 1;
+            _changed.Add(index);
+        }
+    }
+
+    /// <summary>Writes all keys, or those that were changed or deleted.</summary>
+    public void Seal(RowWriter to, bool isWhole)
+    {
+        foreach (var index in isWhole ? Enumerable.Range(0, Length) : _changed)
+        {
+            if (_entries[index].Exists || (!isWhole && _keys.ValueOf(index) == 1))
+            {
+                to.WriteCount(KeyOf(index).Length);
+                to.Write(KeyOf(index));
+                Write(to, _entries[index]);
+            }
+
+            NoteStored(index);
+        }
+
+        _changed.Clear();
+    }
+
+    public void Load(RowReader from, Func<int, bool> isOwn)
+    {
+        while (!from.IsAtEnd)
+        {
+            var key = from.Read(from.ReadCount());
+            var entry = Read(from);
+            if (isOwn(KeyGroups.Of(key)))
+            {
+                Restore(key, entry);
+            }
+        }
+    }
+
+    /// <summary>Frees the deleted keys if they are the majority. Call it right after <see cref="Seal"/>.</summary>
+    public bool Compact()
+    {
+        if (Length <= 2 * Count)
+        {
+            return false;
+        }
+
+        var (keys, entries) = (_keys, _entries);
+        (_keys, _entries, Count) = (new(), new KeyEntry<TState>[4], 0);
+        foreach (var index in Enumerable.Range(0, keys.Count).Where(index => entries[index].Exists))
+        {
+            Restore(keys.KeyOf(index), entries[index]);
+        }
+
+        return true;
+    }
+
+    public void Write(RowWriter to, in KeyEntry<TState> entry)
+    {
+        to.WriteNumber((ulong)entry.Timer);
+        to.WriteNumber((ulong)entry.ClockTimer);
+        to.WriteNumber((ulong)entry.LastEvent);
+        to.Write((byte)entry.Kind);
+        to.Write(entry.HasState ? (byte)1 : (byte)0);
+        if (entry.HasState)
+        {
+            _states.Write(to, entry.State);
+        }
+    }
+
+    public KeyEntry<TState> Read(RowReader from)
+    {
+        var entry = new KeyEntry<TState>
+        {
+            Timer = (long)from.ReadWord(from.ReadByte()),
+            ClockTimer = (long)from.ReadWord(from.ReadByte()),
+            LastEvent = (long)from.ReadWord(from.ReadByte()),
+            Kind = (DateTimeKind)from.ReadByte(),
+            HasState = from.ReadByte() == 1,
+        };
+        return entry.HasState ? entry with { State = _states.Read(from) } : entry;
+    }
+
+    private void Restore(ReadOnlySpan<byte> key, in KeyEntry<TState> entry)
+    {
+        var index = FindOrAdd(key);
+        _entries[index] = entry;
+        NoteStored(index);
+    }
+
+    private void NoteStored(int index)
+    {
+        var exists = _entries[index].Exists ? 1 : 0;
+        Count += exists - _keys.ValueOf(index);
+        (_keys.ValueOf(index), _keys.StampOf(index)) = (exists, 0);
+    }
+}

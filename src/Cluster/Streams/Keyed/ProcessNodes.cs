@@ -1,0 +1,141 @@
+using System.Globalization;
+using System.Linq.Expressions;
+using Cluster.Data.Pipelines;
+using Cluster.Streams.Protocol;
+
+namespace Cluster.Streams.Pipelines;
+
+/// <summary><see cref="KeyedStream{TKey, T}.Process"/>. The settings are the ticks after which a key expires, or null.</summary>
+internal class ProcessNode<TKey, T, TState, TResult>(NodeParts parts) : OperatorNode<TResult>(parts)
+    where TState : notnull
+{
+    public override string Title => $"Process of {TypeNames.Of(typeof(TState))} by {TypeNames.Of(typeof(TKey))}";
+
+    /// <summary>With event time, the state includes the events that wait for the watermark.</summary>
+    public override IEnumerable<string?> Form =>
+    [
+        StreamPieces.ShapeOf(typeof(TKey)), StreamPieces.TextOf(Parts.Functions[0]), StreamPieces.ShapeOf(typeof(TState)),
+        HasTime ? StreamPieces.ShapeOf(typeof(T)) : null,
+    ];
+
+    public long? Expiry => Parts.Settings is { } ticks ? long.Parse(ticks, CultureInfo.InvariantCulture) : null;
+
+    /// <summary>Whether the events of a key that exists are dropped.</summary>
+    public virtual bool DropsRepeats => false;
+
+    public virtual Action<T, KeyContext<TKey, TState, TResult>> OnEvent => (Action<T, KeyContext<TKey, TState, TResult>>)Parts.Functions[1];
+
+    public Action<KeyContext<TKey, TState, TResult>>? OnTimer =>
+        (Action<KeyContext<TKey, TState, TResult>>?)Parts.Functions.ElementAtOrDefault(2);
+
+    /// <exception cref="ArgumentException">The key, the state or the results cannot be stored.</exception>
+    public KeyContext<TKey, TState, TResult> NewContext()
+    {
+        try
+        {
+            return new(Expression.Lambda<Func<TState>>(EmptyOf(typeof(TState))).Compile(), HasTime, OnTimer is not null);
+        }
+        catch (CannotTravelException e)
+        {
+            throw new ArgumentException($"The {Title} cannot store the type {TypeNames.Of(e.Type)}: {e.Reason}", e);
+        }
+    }
+
+    public override OperatorState Open(long epoch) => new ProcessState<TKey, T, TState, TResult>(this, epoch);
+
+    public override void Feed(StreamFlow flow, EventOutput output) =>
+        flow.Connect(Input<T>(), new Sending(flow, output, (Func<T, TKey>)Parts.Functions[0], HasTime));
+
+    private static Expression EmptyOf(Type type) => type switch
+    {
+        _ when type == typeof(string) => Expression.Constant(""),
+        { IsValueType: true } => Expression.New(type),
+        { IsSZArray: true } => Expression.NewArrayInit(type.GetElementType()!),
+        _ when type.GetConstructors().MinBy(constructor => constructor.GetParameters().Length) is { } shortest => Expression.New(
+            shortest,
+            shortest.GetParameters().Select(Expression (parameter) => parameter is { HasDefaultValue: true, DefaultValue: { } value }
+                ? Expression.Convert(Expression.Constant(value), parameter.ParameterType)
+                : Expression.Default(parameter.ParameterType))),
+        _ => throw new CannotTravelException(type, "a new key's state needs a public constructor. Use a record or a List."),
+    };
+
+    /// <summary>Writes the records of <see cref="WaitingEvents"/>. Without event time, a record begins with its key.</summary>
+    private sealed class Sending(StreamFlow flow, EventOutput output, Func<T, TKey> keyOf, bool hasTime) : Receiver<T>
+    {
+        private readonly Codec<TKey> _keys = flow.Keys.Get<TKey>();
+        private readonly Codec<T> _events = flow.Rows.Get<T>();
+        private readonly RowWriter _key = new();
+        private readonly RowWriter _rest = new();
+
+        public override void Take(T item)
+        {
+            if (hasTime && LateNode<T>.CountIfLate(flow))
+            {
+                return;
+            }
+
+            _key.Length = 0;
+            _keys.Write(_key, keyOf(item));
+            var to = output.To(KeyGroups.Of(_key.Written));
+            if (!hasTime)
+            {
+                Write(to, item);
+                return;
+            }
+
+            _rest.Length = 0;
+            _rest.Write((byte)flow.Time.Kind);
+            Write(_rest, item);
+            to.WriteWord((ulong)flow.Time.Ticks, sizeof(long));
+            to.WriteCount(_rest.Length);
+            to.Write(_rest.Written);
+        }
+
+        public override void Complete()
+        {
+        }
+
+        private void Write(RowWriter to, T item)
+        {
+            to.WriteCount(_key.Length);
+            to.Write(_key.Written);
+            _events.Write(to, item);
+        }
+    }
+}
+
+/// <summary><see cref="EventStream{T}.DistinctBy"/>.</summary>
+internal sealed class FirstByKeyNode<TKey, T>(NodeParts parts) : ProcessNode<TKey, T, bool, T>(parts)
+{
+    public override string Title => $"DistinctBy of {TypeNames.Of(typeof(TKey))}";
+
+    public override bool DropsRepeats => true;
+
+    public override Action<T, KeyContext<TKey, bool, T>> OnEvent => (item, key) =>
+    {
+        key.State = true;
+        key.Emit(item);
+    };
+}
+
+/// <summary><see cref="KeyedStream{TKey, T}.Late"/>.</summary>
+internal sealed class LateNode<T>(NodeParts parts) : Node<T>(parts)
+{
+    public static bool CountIfLate(StreamFlow flow)
+    {
+        var time = flow.Time;
+        if (time.Ticks >= time.Clock)
+        {
+            return false;
+        }
+
+        flow.Fates.Late(isByIdleness: time.Own > 0 && time.Ticks >= time.Own);
+        return true;
+    }
+
+    public override void Connect(Flow flow, Receiver<T> next)
+    {
+        Func<T, bool> isLate = _ => CountIfLate((StreamFlow)flow);
+        new WhereNode<T>(Parts with { Functions = [isLate] }).Connect(flow, next);
+    }
+}

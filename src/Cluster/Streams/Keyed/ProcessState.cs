@@ -1,0 +1,247 @@
+using Cluster.Data.Pipelines;
+using Cluster.Streams.Pipelines;
+
+namespace Cluster.Streams.Protocol;
+
+internal partial class StreamRules
+{
+    /// <summary>Whether the timers up to an event's time fire before it.</summary>
+    public virtual bool FiresTimersFirst => true;
+
+    /// <summary>Whether a loaded key gets its timers and its expiry back.</summary>
+    public virtual bool RestoresTimers => true;
+
+    /// <summary>Whether the effect of a timer or an expiry is stored.</summary>
+    public virtual bool StoresFiredTimers => true;
+}
+
+/// <summary>Calls the functions of <see cref="KeyedStream{TKey, T}.Process"/> for the events and timers of a silo's keys.</summary>
+internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T, TState, TResult> node, long epoch) : OperatorState(epoch)
+    where TState : notnull
+{
+    /// <summary>A simulation ends by moving time to its end, where a repeating timer would never stop.</summary>
+    private const int MostFinalTimers = 100_000;
+
+    private readonly KeyContext<TKey, TState, TResult> _key = node.NewContext();
+    private readonly Codec<T> _events = new CodecSet(forKeys: false).Get<T>();
+    private readonly Action<T, KeyContext<TKey, TState, TResult>> _onEvent = node.OnEvent;
+    private readonly Action<KeyContext<TKey, TState, TResult>>? _onTimer = node.OnTimer;
+    private readonly bool _hasTime = node.HasTime;
+    private readonly bool _dropsRepeats = node.DropsRepeats;
+    private readonly long? _expiry = node.Expiry;
+    private readonly WaitingEvents _waiting = new();
+    private readonly RowWriter _before = new();
+    private readonly RowReader _reader = new();
+    private TimerQueue _byTime = new();
+    private TimerQueue _byClock = new();
+    private StreamFlow _flow = null!;
+    private Branches<TResult> _next = null!;
+
+    // The event time of results, or 0 without event time.
+    private long _time;
+    private int _finalTimers;
+
+    public override long Count => Table.Count + _waiting.Count;
+
+    private KeyTable<TState> Table => _key.Table;
+
+    public override void Load(byte[] stored, Func<int, bool> isOwn, long watermark)
+    {
+        if (RowReader.Over(stored) is { IsAtEnd: false } from)
+        {
+            _waiting.Load(from.Read(from.ReadCount()).ToArray(), isOwn, watermark);
+            Table.Load(from, isOwn);
+        }
+    }
+
+    public override void Start(StreamFlow flow)
+    {
+        (_flow, _next) = (flow, flow.BranchesOf(node));
+        if (flow.Run.Rules.RestoresTimers)
+        {
+            ScheduleAll();
+        }
+    }
+
+    public override void Add(byte[] pairs)
+    {
+        if (_hasTime)
+        {
+            _waiting.Add(pairs);
+            return;
+        }
+
+        Fire(_byClock, _key.Clock = _flow.Run.Clock());
+        for (var from = RowReader.Over(pairs); !from.IsAtEnd;)
+        {
+            Take(_key.Clock, DateTimeKind.Utc, from);
+        }
+    }
+
+    public override bool TryClose(EpochClose close)
+    {
+        _key.Clock = _flow.Run.Clock();
+        if (_hasTime)
+        {
+            _waiting.Sort();
+            _waiting.Take(close.Watermark, (time, from) =>
+            {
+                Fire(_byTime, _flow.Run.Rules.FiresTimersFirst ? time : 0);
+                Take(_time = time, (DateTimeKind)from.ReadByte(), from);
+            });
+            Fire(_byTime, close.Watermark);
+
+            // Windows downstream must still fit into the calendar at the end of a simulation.
+            _time = Math.Min(close.Watermark, DateTime.MaxValue.AddYears(-100).Ticks);
+        }
+
+        Fire(_byClock, IsFinal(close.Watermark) ? close.Watermark : _key.Clock);
+        return true;
+    }
+
+    protected override byte[] SealChanges(bool isWhole)
+    {
+        var stored = new RowWriter();
+        var waiting = _waiting.Seal(isWhole);
+        stored.WriteCount(waiting.Length);
+        stored.Write(waiting);
+        Table.Seal(stored, isWhole);
+        if (Table.Compact())
+        {
+            ScheduleAll();
+        }
+
+        return stored.Written is [0] ? [] : stored.Written.ToArray();
+    }
+
+    private bool IsFinal(long time) => time > DateTime.MaxValue.Ticks && _flow.Run.IsSimulated;
+
+    private void Take(long time, DateTimeKind kind, RowReader from)
+    {
+        var index = Table.FindOrAdd(from.Read(from.ReadCount()));
+        var item = _events.Read(from);
+        ref var entry = ref Table[index];
+        _key.IsNew = !entry.Exists;
+        if (_dropsRepeats && entry.Exists)
+        {
+            _flow.Fates.Filter();
+            return;
+        }
+
+        BeginCall(index, time, isClockTimer: false);
+        (entry.LastEvent, entry.Kind) = (time, kind);
+        try
+        {
+            _onEvent(item, _key);
+        }
+        catch (Exception e)
+        {
+            Fail(item, e);
+        }
+
+        Table.NoteChange(index);
+        EndCall(index);
+    }
+
+    private void Fire(TimerQueue queue, long now)
+    {
+        while (queue.TryTake(now, out var index, out var due))
+        {
+            if (_flow.Run.Rules.StoresFiredTimers)
+            {
+                Table.NoteChange(index);
+            }
+
+            if (Table[index] is { Timer: 0, ClockTimer: 0 })
+            {
+                Table[index] = default;
+            }
+            else if (IsFinal(now) && ++_finalTimers > MostFinalTimers)
+            {
+                throw new InvalidOperationException(
+                    $"A timer of the {node.Title} repeats forever, so the test cannot end. Let onTimer stop when its key is idle.");
+            }
+            else
+            {
+                CallTimer(index, due, isClockTimer: queue == _byClock);
+            }
+        }
+    }
+
+    private void CallTimer(int index, long due, bool isClockTimer)
+    {
+        ref var timer = ref isClockTimer ? ref Table[index].ClockTimer : ref Table[index].Timer;
+        (timer, _time, _key.IsNew) = (0, isClockTimer ? _time : due, false);
+        BeginCall(index, due, isClockTimer);
+        try
+        {
+            _key.CheckTimer(inEventTime: false);
+            _onTimer!(_key);
+            if (!isClockTimer && timer > 0 && timer <= due)
+            {
+                throw new InvalidOperationException("onTimer has set a timer that is due already. Set one that is later than key.Time.");
+            }
+        }
+        catch (Exception e)
+        {
+            Fail(new { _key.Key, Timer = _key.Time }, e);
+        }
+
+        EndCall(index);
+    }
+
+    private void BeginCall(int index, long time, bool isClockTimer)
+    {
+        (_key.Index, _key.Ticks, _key.IsClockTimer) = (index, time, isClockTimer);
+        if (_flow.Policy.MayUndo)
+        {
+            _before.Length = 0;
+            Table.Write(_before, Table[index]);
+        }
+    }
+
+    /// <summary>Ends the run, unless the policy sets the item aside. The call has no effect then.</summary>
+    private void Fail<TItem>(TItem item, Exception error)
+    {
+        _flow.Fail(item, error);
+        _reader.Load(_before.Written);
+        Table[_key.Index] = Table.Read(_reader);
+        _key.Emitted.Length = 0;
+    }
+
+    private void EndCall(int index)
+    {
+        // The results of a timer in the past must not be late downstream.
+        ref var entry = ref Table[index];
+        entry.Timer = entry.Timer > 0 ? Math.Max(entry.Timer, _time) : 0;
+        Schedule(index);
+        if (_key.Emitted.Length > 0)
+        {
+            _flow.BeginResults(Table.KeyOf(index), _time, entry.Kind);
+            for (_reader.Load(_key.Emitted.Written); !_reader.IsAtEnd;)
+            {
+                _reader.ReadByte();
+                _next.Take(_key.Results.Read(_reader));
+            }
+
+            _key.Emitted.Length = 0;
+        }
+    }
+
+    private void Schedule(int index)
+    {
+        ref var entry = ref Table[index];
+        var expires = _expiry is { } idle && entry is { HasState: true, Timer: 0, ClockTimer: 0 } ? entry.LastEvent + idle : 0;
+        _byTime.Set(index, _hasTime && expires > 0 ? expires : entry.Timer);
+        _byClock.Set(index, !_hasTime && expires > 0 ? expires : entry.ClockTimer);
+    }
+
+    private void ScheduleAll()
+    {
+        (_byTime, _byClock) = (new(), new());
+        for (var index = 0; index < Table.Length; index++)
+        {
+            Schedule(index);
+        }
+    }
+}

@@ -1,0 +1,45 @@
+using Cluster.Simulation.Engine;
+using Cluster.Streams.Protocol;
+
+namespace Cluster.Simulation.Streams;
+
+/// <summary>Joins emit each pair once, whatever dies.</summary>
+public sealed class JoinSimulationTests(ITestOutputHelper output)
+{
+    private const int UsualSeeds = 20;
+    private const int SeedsUntilFound = 500;
+
+    [Fact]
+    public void Joins_WhoseSilosAndDriversDie_EqualNestedLoops()
+    {
+        var summary = Seeds.Run(UsualSeeds, world => JoinScenario.Run(world, StreamRules.Standard));
+
+        output.WriteLine(summary.ToString());
+        Assert.True(summary["deaths"] > 0 && summary["pairs"] > 0, summary.ToString());
+    }
+
+    [LongestTheory]
+    [InlineData("does not store matches", "interval join")]
+    [InlineData("acts at the watermark", "interval join")]
+    [InlineData("acts at the watermark", "as of")]
+    [InlineData("reads events before tables", "latest")]
+    public void PlantedFault_IsFound(string fault, string symptom)
+    {
+        var found = Seeds.FindFailure(
+            SeedsUntilFound, world => JoinScenario.Run(world, new Faulty(fault)),
+            failure => failure.Message.StartsWith(symptom, StringComparison.Ordinal));
+
+        Assert.True(found is not null, $"{SeedsUntilFound} seeds did not show that the join {fault}.");
+        output.WriteLine($"seed {found.Value.Seed}: {found.Value.Failure.Message}");
+    }
+
+    private sealed class Faulty(string fault) : StreamRules
+    {
+        public override bool StoresMatches => fault != "does not store matches";
+
+        public override bool LoadsTablesFirst => fault != "reads events before tables";
+
+        public override bool JoinHasPassed(long watermark, long time) =>
+            time < watermark || (time == watermark && fault == "acts at the watermark");
+    }
+}
