@@ -39,6 +39,8 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
         _consumer.Assign(first);
     }
 
+    public Func<byte[], T>? Parse { get; init; }
+
     public string Position => _next.ToString(CultureInfo.InvariantCulture);
 
     public string? Waiting { get; private set; }
@@ -129,14 +131,16 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
     {
         try
         {
-            var item = typeof(T) == typeof(string) ? Encoding.UTF8.GetString(value) : _record.Parse(value);
+            var item = Parse is not null ? Parse(value)
+                : typeof(T) == typeof(string) ? Encoding.UTF8.GetString(value)
+                : _record.Parse(value);
             events.Add((T)(item ?? throw new JsonException("It is null.")));
             _offsets.Add(offset);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or ArgumentException)
         {
             // The others come from field names that are not UTF-8, and from constructors that check their arguments.
-            var error = $"The message does not fit {TypeNames.Of(typeof(T))}: {e.Message}";
+            var error = $"The message does not fit {(Parse is null ? TypeNames.Of(typeof(T)) : "the stream's columns")}: {e.Message}";
             Bad = new(Encoding.UTF8.GetString(value), $"{Title}, offset {offset}", error);
         }
     }

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Cluster.Data.Pipelines;
+using Cluster.Silo.Streams.Sql.Sinks;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Confluent.Kafka;
@@ -158,7 +159,9 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
         foreach (var item in items)
         {
             var key = _key?.GetValue(item) is { } found ? Convert.ToString(found, CultureInfo.InvariantCulture) : null;
-            var value = item is string text ? Encoding.UTF8.GetBytes(text) : JsonSerializer.SerializeToUtf8Bytes(item, _options);
+            var value = (item as string ?? (item as KeyedText)?.Text) is { } text
+                ? Encoding.UTF8.GetBytes(text)
+                : JsonSerializer.SerializeToUtf8Bytes(item, _options);
             var hash = Convert.ToHexStringLower(SHA256.HashData([.. Encoding.UTF8.GetBytes($"{key?.Length}:{key}"), .. value]), 0, 12);
             var content = $"{epoch}.{hash}-{counts[hash] = counts.GetValueOrDefault(hash) + 1}";
             var id = $"{output.Life:N}.{output.Number}.{(output.Format == 0 ? $"{epoch}.{messages.Count}" : content)}";

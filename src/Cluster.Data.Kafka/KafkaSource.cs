@@ -1,11 +1,12 @@
 using System.Globalization;
+using Cluster.Silo.Streams.Inputs;
 using Cluster.Streams;
 using Confluent.Kafka;
 
 namespace Cluster.Data.Kafka;
 
 /// <summary>A topic. Each partition is a part, and the offset of its next message is the position.</summary>
-internal sealed class KafkaSource<T>(KafkaTopic<T> topic, KafkaClients clients, TimeProvider time) : IStreamSource<T>
+internal sealed class KafkaSource<T>(KafkaTopic<T> topic, KafkaClients clients, TimeProvider time) : IJsonSource<T>
 {
     /// <summary>How often the brokers are asked for new partitions.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
@@ -13,6 +14,8 @@ internal sealed class KafkaSource<T>(KafkaTopic<T> topic, KafkaClients clients, 
     private readonly IReadOnlyDictionary<string, string> _settings = clients.SettingsOf(topic.Brokers);
     private IReadOnlyList<string> _parts = [];
     private long _asked;
+
+    public Func<byte[], T>? Parse { get; set; }
 
     public async ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken)
     {
@@ -29,6 +32,6 @@ internal sealed class KafkaSource<T>(KafkaTopic<T> topic, KafkaClients clients, 
     {
         var next = position is null ? Offset.Beginning.Value : long.Parse(position, CultureInfo.InvariantCulture);
         var first = new TopicPartitionOffset(topic.Topic, int.Parse(part, CultureInfo.InvariantCulture), next);
-        return new(new KafkaReader<T>(clients, _settings, topic.Brokers, first, time));
+        return new(new KafkaReader<T>(clients, _settings, topic.Brokers, first, time) { Parse = Parse });
     }
 }

@@ -17,6 +17,11 @@ internal sealed class FileGuard(ClusterFilesOptions options, IReadOnlyList<strin
     /// <summary>See <see cref="ProtectedPaths"/>.</summary>
     public IReadOnlyList<string> Protected { get; } = protectedPaths;
 
+    private IReadOnlyList<string> QueryFolders { get; init; } = [];
+
+    /// <summary>A guard that also keeps reads within <c>Cluster:Sql:Folders</c>.</summary>
+    public FileGuard ForQueries(IEnumerable<string> folders) => new(options, Protected) { QueryFolders = [.. folders] };
+
     /// <summary>Checks files, folders and globs, and then each file that they match.</summary>
     /// <exception cref="InputException">One may not be read, or matches nothing.</exception>
     public void CheckInputs(IReadOnlyCollection<string> paths, CancellationToken cancellationToken)
@@ -29,7 +34,7 @@ internal sealed class FileGuard(ClusterFilesOptions options, IReadOnlyList<strin
     /// <exception cref="InputException">One may not be read.</exception>
     public void CheckRead(params IEnumerable<string> paths)
     {
-        var rules = new PathRules(Protected, (ReadSetting, Folders));
+        var rules = new PathRules(Protected, (ReadSetting, Folders), ("Cluster:Sql:Folders", QueryFolders));
         foreach (var path in paths.Where(Path.IsPathFullyQualified))
         {
             if (rules.Refusal(RealPath.Of(Path.GetFullPath(path))) is { } reason)

@@ -26,9 +26,13 @@ internal sealed class WriteRules(AccessRules? rules)
 
     /// <summary>Checks that a program may write outside the stores, which no <c>files</c> rule allows.</summary>
     /// <exception cref="AccessDeniedException">It is not a developer.</exception>
-    public void CheckLocal(string? program)
+    public void CheckLocal(string? program) => CheckCall(program, new("write to a silo's disk", [GuardedCall.Developer]));
+
+    /// <summary>Checks that a program could itself do what the silo is about to do for it.</summary>
+    /// <exception cref="AccessDeniedException">No rule allows it.</exception>
+    public void CheckCall(string? program, GuardedCall call)
     {
-        if (program is not null && rules?.Refuse(program, new("write to a silo's disk", [GuardedCall.Developer]), null) is { } refusal)
+        if (program is not null && rules?.Refuse(program, call, null) is { } refusal)
         {
             throw new AccessDeniedException(refusal);
         }

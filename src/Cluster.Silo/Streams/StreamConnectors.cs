@@ -1,6 +1,9 @@
 using Cluster.Silo.Stores;
 using Cluster.Silo.Streams.Inputs;
+using Cluster.Silo.Streams.Inputs.Delta;
 using Cluster.Silo.Streams.Outputs;
+using Cluster.Silo.Streams.Sql.Sinks;
+using Cluster.Silo.Streams.Sql.Sources;
 using Cluster.Streams;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -26,6 +29,7 @@ internal static class StreamConnectors
         [typeof(TextFiles)] = typeof(TextFileSource),
         [typeof(CsvFiles<>)] = typeof(CsvFileSource<>),
         [typeof(JsonFiles<>)] = typeof(JsonFileSource<>),
+        [typeof(TableRows<>)] = typeof(TableSource<>),
         [typeof(PostgresRows<>)] = typeof(PostgresRowSource<>),
         [typeof(RegisterChanges<>)] = typeof(RegisterSource<>),
         [typeof(NumberSequence)] = typeof(NumberSource),
@@ -45,25 +49,33 @@ internal static class StreamConnectors
     /// <summary>Makes the source that a description stands for.</summary>
     public static IStreamSource<T> Create<T>(StreamSource<T> source, IServiceProvider services)
     {
+        if (source is SqlSource followed)
+        {
+            return (IStreamSource<T>)SqlSources.Create(followed, services);
+        }
+
         var made = ActivatorUtilities.CreateInstance(services, Implementation(Sources, source.GetType(), services), source);
         return (made as FileSource<T>)?.Stored?.Invoke(services.GetRequiredService<FileStores>()) ?? (IStreamSource<T>)made;
     }
 
     /// <summary>Makes the sink that a description stands for.</summary>
-    public static IStreamSink<T> Create<T>(StreamSink<T> sink, StreamOutput output, IServiceProvider services) =>
-        (IStreamSink<T>)ActivatorUtilities.CreateInstance(services, Implementation(Sinks, sink.GetType(), services), sink, output);
+    public static IStreamSink<T> Create<T>(StreamSink<T> sink, StreamOutput output, IServiceProvider services) => sink is SqlSink rows
+        ? (IStreamSink<T>)SqlSinks.Create(rows, output, services)
+        : (IStreamSink<T>)ActivatorUtilities.CreateInstance(services, Implementation(Sinks, sink.GetType(), services), sink, output);
 
     private static Type Implementation(Dictionary<Type, Type> known, Type description, IServiceProvider services)
     {
         var definition = description.IsGenericType ? description.GetGenericTypeDefinition() : description;
         var implementation = known.GetValueOrDefault(definition)
             ?? services.GetServices<AddedConnector>().FirstOrDefault(added => added.Description == definition)?.Implementation
-            ?? throw new InvalidOperationException(
+            ?? throw new MissingConnectorException(
                 "This silo has no Kafka client. "
                 + "Add the package Cluster.Data.Kafka to the silos' project, and call siloBuilder.AddKafkaStreams().");
         return description.IsGenericType ? implementation.MakeGenericType(description.GetGenericArguments()) : implementation;
     }
 }
+
+internal sealed class MissingConnectorException(string message) : InvalidOperationException(message);
 
 /// <summary>A source or a sink that an optional package implements.</summary>
 internal sealed record AddedConnector(Type Description, Type Implementation);

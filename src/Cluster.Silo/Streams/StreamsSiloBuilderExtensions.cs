@@ -1,9 +1,13 @@
 using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Sql;
+using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Streams.Driving;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Outputs;
+using Cluster.Silo.Streams.Sql.Sinks;
+using Cluster.Silo.Streams.Sql.Sources;
+using Cluster.Silo.Streams.Sql.Statements;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Silo.Streams;
@@ -16,6 +20,11 @@ internal static class StreamsSiloBuilderExtensions
         builder.Services.AddSingleton<SiloCalls<IStreamHost>>();
         builder.Services.AddSingleton<StreamServices>();
         builder.Services.AddSingleton<StreamFinder>();
+        builder.Services.AddSingleton<SourceColumns>();
+        builder.Services.AddSingleton<SinkCheck>();
+        builder.Services.AddSingleton<StreamCatalog>();
+        builder.Services.AddSingleton<StreamCreation>();
+        builder.Services.AddSingleton<IStreamStatements, StreamStatements>();
         builder.Services.AddSingleton<TableOutputCheck>();
         builder.Services.AddSingleton<ViewReader>();
         builder.Services.AddSingleton<INamedTables>(provider => provider.GetRequiredService<ViewReader>());

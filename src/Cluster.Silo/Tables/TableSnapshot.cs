@@ -54,7 +54,7 @@ internal sealed class TableSnapshot(DeltaLog log, LogState state)
                 + "Vacuum deletes the files of old versions: read a later version, or restore the file.");
     }
 
-    private TableFile FileOf(string path, AddAction add) => new(
+    public TableFile FileOf(string path, AddAction add) => new(
         path, add.Size,
         Schema.PartitionColumns.ToDictionary(name => name, name => TableSubset.PartitionValue(Location, Schema.Find(name)!, add)),
         add.Stats);

@@ -11,6 +11,19 @@ internal interface IStreamGrain : IGrainWithStringKey
     [Alias("Start"), Idempotent, ResponseTimeout("00:00:30")]
     Task StartAsync(StreamPlan plan, StreamPiece[] mayDrop, CancellationToken cancellationToken);
 
+    /// <summary>Starts a stream with the plan's life and revision, unless one exists. Returns the plan that has the name.</summary>
+    /// <exception cref="ArgumentException">The plan cannot run, and was not stored.</exception>
+    [Alias("Create"), Idempotent, ResponseTimeout("00:00:30")]
+    Task<StreamPlan> CreateAsync(StreamPlan plan, CancellationToken cancellationToken);
+
+    /// <summary>Lets a stopped or failed stream go on with its stored plan. False when there is no stream with this life.</summary>
+    [Alias("Resume"), Idempotent, ResponseTimeout("00:00:30")]
+    Task<bool> ResumeAsync(Guid life, CancellationToken cancellationToken);
+
+    /// <summary>Stops and forgets the stream, if it has this life. False when it has not stopped yet: ask again.</summary>
+    [Alias("Drop"), Idempotent, ResponseTimeout("00:00:30")]
+    Task<bool> DropAsync(Guid life, CancellationToken cancellationToken);
+
     /// <summary>The stream's plan and where its state is, or null when there is no such stream.</summary>
     [Alias("Locate"), Idempotent]
     Task<StreamLocation?> LocateAsync(CancellationToken cancellationToken);

@@ -31,6 +31,10 @@ public sealed record StreamStatus
     [Id(2)]
     public string? Problem { get; init; }
 
+    /// <summary>Gets the SQL statement that created the stream, or null if a program started it.</summary>
+    [Id(40)]
+    public string? Query { get; init; }
+
     /// <summary>Gets the time the stream was first started.</summary>
     [Id(3)]
     public required DateTimeOffset StartedAt { get; init; }

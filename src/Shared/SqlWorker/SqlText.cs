@@ -7,6 +7,8 @@ internal static class SqlText
 {
     public static string Quoted(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
 
+    public static string Identifier(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
     /// <summary>The glob that matches only this file.</summary>
     public static string WithoutWildcards(string file) => file.AsSpan().ContainsAny("*?[")
         ? string.Concat(file.Select(letter => letter is '*' or '?' or '[' ? $"[{letter}]" : $"{letter}"))

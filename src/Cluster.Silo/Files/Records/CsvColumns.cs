@@ -7,6 +7,9 @@ using Cluster.Formats;
 
 namespace Cluster.Silo.Files.Records;
 
+/// <summary>What errors call a record, the names and kinds of its columns, and how it is made of a row.</summary>
+internal sealed record CsvShape<T>(string Subject, string[] Names, (bool IsText, bool IsNullable)[] Kinds, Func<CsvRow, T> Make);
+
 /// <summary>Makes records of rows, by the types of their properties.</summary>
 internal static class CsvColumns
 {
@@ -26,6 +29,19 @@ internal static class CsvColumns
             ? shape
             : throw new CannotTravelException(type, "it has no properties to read columns into. Use a record.");
     }
+
+    public static CsvShape<T> Describe<T>()
+    {
+        var shape = ShapeOf(typeof(T));
+        return new(
+            TypeNames.Of(typeof(T)),
+            [.. shape.Members.Select(member => member.Name)],
+            [.. shape.Members.Select(member => (IsText(RecordShape.TypeOf(member)), MayLack(member)))],
+            (Func<CsvRow, T>)Making(shape).Compile());
+    }
+
+    /// <summary>Reads a column that may be null.</summary>
+    public static Func<CsvRow, object?> ReaderOf(Type type, int index) => ((IColumn)ColumnOf(type, mayLack: true, index)).ReadBoxed;
 
     public static LambdaExpression Making(RecordShape shape)
     {

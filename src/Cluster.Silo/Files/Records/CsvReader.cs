@@ -21,6 +21,7 @@ internal sealed class CsvReader<T> : RecordReader
     private readonly CsvOptions _options;
     private readonly int _maxLineBytes;
     private readonly bool _isGrowing;
+    private readonly string _subject;
     private readonly string[] _names;
     private readonly (bool IsText, bool IsNullable)[] _kinds;
     private readonly Func<CsvRow, T> _make;
@@ -41,16 +42,14 @@ internal sealed class CsvReader<T> : RecordReader
     /// <param name="options">What the user says of the files.</param>
     /// <param name="maxLineBytes">The limit of a line.</param>
     /// <param name="isGrowing">Whether the files grow, so that any row may be the last one.</param>
-    public CsvReader(Receiver<T> next, CsvOptions options, int maxLineBytes, bool isGrowing = false)
+    /// <param name="shape">The columns, if they are not the properties of the type.</param>
+    public CsvReader(Receiver<T> next, CsvOptions options, int maxLineBytes, bool isGrowing = false, CsvShape<T>? shape = null)
     {
         _next = next;
         _options = options;
         _maxLineBytes = maxLineBytes;
         _isGrowing = isGrowing;
-        var shape = CsvColumns.ShapeOf(typeof(T));
-        _names = [.. shape.Members.Select(member => member.Name)];
-        _kinds = [.. shape.Members.Select(member => (CsvColumns.IsText(RecordShape.TypeOf(member)), CsvColumns.MayLack(member)))];
-        _make = (Func<CsvRow, T>)CsvColumns.Making(shape).Compile();
+        (_subject, _names, _kinds, _make) = shape ?? CsvColumns.Describe<T>();
     }
 
     public override void Begin(FileRange range)
@@ -218,7 +217,7 @@ internal sealed class CsvReader<T> : RecordReader
         }
         catch (CsvValueException e)
         {
-            throw new InputException($"The input file {file.Path} does not fit {TypeNames.Of(typeof(T))}: {e.Message}");
+            throw new InputException($"The input file {file.Path} does not fit {_subject}: {e.Message}");
         }
 
         _toSkip = _range.Start == 0 ? layout.Skipped : 0;
@@ -294,7 +293,7 @@ internal sealed class CsvReader<T> : RecordReader
     private long LineOf(long line) => LineNumbers.Before(_range, _maxLineBytes) + _line + line;
 
     private InputException Unfit(long line, string? column, string reason) => new(
-        $"The input file {_range.File.Path} does not fit {TypeNames.Of(typeof(T))} in line {LineOf(line):N0}"
+        $"The input file {_range.File.Path} does not fit {_subject} in line {LineOf(line):N0}"
         + $"{(column is null ? "" : $", column {column}")}: {reason}");
 }
 

@@ -34,27 +34,35 @@ internal sealed class TableInputs(DeltaTables logs)
         foreach (var uses in _uses.GroupBy(use => use.Name))
         {
             var (table, name) = (uses.First().Table, uses.Key.Split('@')[0]);
-            var partitions = table.Schema.PartitionColumns.Select(column => table.Schema.Find(column)!).ToList();
-            if (partitions.Find(column => column.Type == "binary") is { } binary)
-            {
-                throw new TableException($"The table {name} is partitioned by the binary column {binary.Name}, which writers encode in "
-                    + "different ways. Rewrite it with other partition columns.");
-            }
-
             var files = FileSkipping.Keep(table, uses.Where(use => !use.Use.IsDescribed).Select(use => use.Use.Filter));
-            var stored = await table.LocateAsync(files, cancellationToken).ConfigureAwait(false);
-            inputs.Tables.Add(new PinnedTable(
-                uses.Key,
-                [.. table.Schema.Columns.Select(column => new ResultColumn(column.Name, column.SqlType))],
-                [.. partitions.Select(column => column.Name)],
-                [.. files.Zip(stored, (file, found) => new PinnedTableFile(listing.Pin(table.Store, found), file.Rows, Partition(file)))]));
+            var pinned = await PinAsync(name, table, files, listing, cancellationToken).ConfigureAwait(false);
+            inputs.Tables.Add(pinned with { Name = uses.Key });
             notes.Add(string.Create(
                 CultureInfo.InvariantCulture,
                 $" Skipped {table.Files.Count - files.Count:N0} of {table.Files.Count:N0} files of {name}, version {table.Version}."));
-
-            string?[] Partition(TableFile file) => [.. table.Schema.PartitionColumns.Select(column => file.PartitionValues[column])];
         }
 
         return string.Concat(notes);
+    }
+
+    /// <summary>Describes some files of a table for a worker, and adds them to the listing's inputs.</summary>
+    public static async Task<PinnedTable> PinAsync(
+        string name, TableSnapshot table, IReadOnlyList<TableFile> files, StoreListing listing, CancellationToken cancellationToken)
+    {
+        var partitions = table.Schema.PartitionColumns.Select(column => table.Schema.Find(column)!).ToList();
+        if (partitions.Find(column => column.Type == "binary") is { } binary)
+        {
+            throw new TableException($"The table {name} is partitioned by the binary column {binary.Name}, which writers encode in "
+                + "different ways. Rewrite it with other partition columns.");
+        }
+
+        var stored = await table.LocateAsync(files, cancellationToken).ConfigureAwait(false);
+        return new PinnedTable(
+            name,
+            [.. table.Schema.Columns.Select(column => new ResultColumn(column.Name, column.SqlType))],
+            [.. partitions.Select(column => column.Name)],
+            [.. files.Zip(stored, (file, found) => new PinnedTableFile(listing.Pin(table.Store, found), file.Rows, Partition(file)))]);
+
+        string?[] Partition(TableFile file) => [.. table.Schema.PartitionColumns.Select(column => file.PartitionValues[column])];
     }
 }

@@ -36,3 +36,6 @@ internal sealed record CopyRows(string Path, SqlQuestion Query, QueryOutput Outp
 internal sealed record OptimizeTable(string Name) : Statement("OPTIMIZE");
 
 internal sealed record VacuumTable(string Name, TimeSpan? Retention) : Statement("VACUUM");
+
+/// <summary>CREATE, ALTER or DROP STREAM, which <see cref="IStreamStatements"/> parses further.</summary>
+internal sealed record StreamStatement(string Verb) : Statement($"{Verb} STREAM");

@@ -17,6 +17,12 @@ internal static class StatementParser
     public static Statement Parse(SqlQuestion question)
     {
         var reader = new StatementReader(question);
+        if (reader.Next.Text.ToUpperInvariant() is ("CREATE" or "ALTER" or "DROP") and var verb
+            && (reader.Sees(verb, "STREAM") || reader.Sees("CREATE", "OR", "REPLACE", "STREAM")))
+        {
+            return new StreamStatement(verb);
+        }
+
         Statement statement = reader.Take("CREATE") ? Create(reader)
             : reader.Take("INSERT") ? Insert(reader)
             : reader.Take("DROP") ? Drop(reader)
@@ -48,8 +54,8 @@ internal static class StatementParser
 
     private static bool IsView(StatementReader reader, string verb) =>
         !reader.Take("TABLE") && (reader.Take("VIEW") ? true : throw (reader.IsAtEnd
-            ? reader.Expected("TABLE or VIEW")
-            : reader.Error($"{verb} {reader.Next.Text.ToUpperInvariant()} is not supported. Use {verb} TABLE or {verb} VIEW.")));
+            ? reader.Expected("TABLE, VIEW or STREAM")
+            : reader.Error($"{verb} {reader.Next.Text.ToUpperInvariant()} is not supported. Use {verb} TABLE, VIEW or STREAM.")));
 
     private static Statement Create(StatementReader reader)
     {

@@ -86,6 +86,8 @@ internal sealed class StatementReader
         _ => throw Expected("a name"),
     };
 
+    public string NameOrText() => Next.Kind is SqlTokenKind.Literal or SqlTokenKind.Parameter ? Text() : Name();
+
     public string TableName()
     {
         var name = Name();

@@ -8,7 +8,8 @@ namespace Cluster.Silo.Sql.Statements;
 
 /// <summary>Runs an attempt at a statement, and reports how it ended.</summary>
 internal sealed class StatementRunner(
-    TableStatements tables, CatalogStatements catalog, FileStatements files, ILocalSiloDetails silo, TimeProvider time)
+    TableStatements tables, CatalogStatements catalog, FileStatements files, ILocalSiloDetails silo, TimeProvider time,
+    IStreamStatements? streams = null)
 {
     /// <summary>Formats a count for a message, such as "1,200 rows".</summary>
     public static string Count(long count, string noun) =>
@@ -41,8 +42,16 @@ internal sealed class StatementRunner(
     private async Task<SqlStatementResult> ExecuteAsync(StatementAttempt attempt, CancellationToken cancellationToken)
     {
         var statement = StatementParser.Parse(attempt.Order.Question);
+        var created = (statement as CreateTable)?.Name ?? (statement as AttachTable)?.Name ?? (statement as CreateView)?.Name;
+        if (created is not null && streams is not null)
+        {
+            await streams.ThrowIfStreamAsync(created, cancellationToken).ConfigureAwait(false);
+        }
+
         var running = statement switch
         {
+            StreamStatement => streams?.RunAsync(attempt, cancellationToken)
+                ?? throw new SqlFailedException("This silo runs no streams. Set it up with AddCluster."),
             CreateTable create => catalog.UnlessKeptAsync(
                 create.Name, create.IfExists, attempt, () => tables.CreateAsync(create, attempt, cancellationToken), cancellationToken),
             AttachTable attach => catalog.UnlessKeptAsync(

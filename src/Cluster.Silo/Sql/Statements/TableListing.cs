@@ -7,7 +7,7 @@ using Cluster.Sql;
 namespace Cluster.Silo.Sql.Statements;
 
 /// <summary>Lists the catalog, for <see cref="ClusterTables"/> and for SHOW TABLES.</summary>
-internal sealed class TableListing(TableCatalog catalog, DeltaTables tables)
+internal sealed class TableListing(TableCatalog catalog, DeltaTables tables, IStreamStatements? streams = null)
 {
     private const int Readers = 16;
 
@@ -21,11 +21,18 @@ internal sealed class TableListing(TableCatalog catalog, DeltaTables tables)
         return listed;
     }
 
-    /// <summary>Replaces SHOW TABLES by a query for the catalog's names, which DuckDB does not know. Leaves other queries alone.</summary>
+    /// <summary>Replaces SHOW TABLES and SHOW STREAMS by queries for the names, which DuckDB does not know.</summary>
     public async Task<SqlQuestion> ExpandAsync(SqlQuestion question, CancellationToken cancellationToken)
     {
-        var words = SqlToken.Read(question.Text).Where(token => !token.Is(";")).Take(4).Select(token => token.Text.ToUpperInvariant());
-        if (words.ToList() is not (["SHOW", "TABLES"] or ["SHOW", "ALL", "TABLES"]))
+        var words = SqlToken.Read(question.Text).Where(token => !token.Is(";")).Take(4).Select(token => token.Text.ToUpperInvariant())
+            .ToList();
+        if (words is ["SHOW", "STREAMS"] && streams is not null)
+        {
+            var list = await streams.ListAsync(cancellationToken).ConfigureAwait(false);
+            return question with { Text = list.Text, Parameters = list.ParameterBytes() };
+        }
+
+        if (words is not (["SHOW", "TABLES"] or ["SHOW", "ALL", "TABLES"]))
         {
             return question;
         }

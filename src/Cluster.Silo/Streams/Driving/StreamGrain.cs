@@ -30,6 +30,8 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, Ta
 
     private string Name => this.GetPrimaryKeyString();
 
+    private IStreamIndexGrain Names => GrainFactory.GetGrain<IStreamIndexGrain>(0);
+
     private StoredStream? Current => _cluster is null ? _stream : _stream! with { Record = _cluster.Record };
 
     private bool IsRunning => Current?.Record.Phase == StreamPhase.Running;
@@ -71,10 +73,7 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, Ta
             plan = plan with { Life = Guid.NewGuid(), Revision = Guid.NewGuid(), Format = 1 };
             var stream = Current ?? new StoredStream(plan, services.Time.GetUtcNow(), new StreamRecord());
             stream = stream.Plan.IsSameBuild(plan) ? stream : await UpgradeAsync(plan, mayDrop);
-            await _driving;
-            await SaveAsync(
-                stream with { Record = stream.Record with { Phase = StreamPhase.Running, Failures = 0, Error = null, Held = null } });
-            Drive(_stream!);
+            await RunAsync(stream);
         },
         cancellationToken);
 
@@ -123,19 +122,67 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, Ta
         return _stream is not null;
     }
 
-    public Task ForgetAsync(CancellationToken cancellationToken) => ChangeAsync(
-        async () =>
-        {
-            if (Current?.Record is { } record && !IsRunning)
+    public Task ForgetAsync(CancellationToken cancellationToken) => ChangeAsync(DeleteAsync, cancellationToken);
+
+    public async Task<StreamPlan> CreateAsync(StreamPlan plan, CancellationToken cancellationToken)
+    {
+        await ChangeAsync(
+            async () =>
             {
-                // The record goes first: its ETag shows that no other activation needs the documents.
-                await _driving;
-                await _storage.ClearAsync();
-                (_stream, _cluster) = (null, null);
-                await services.Documents(Name, _stopping.Token).DeleteAsync(record.Documents.Concat(record.Abandoned));
-            }
-        },
-        cancellationToken);
+                if (_stream is null)
+                {
+                    await CheckAsync(plan);
+                    await Names.AddAsync(Name, cancellationToken);
+                    await RunAsync(new StoredStream(plan with { Format = 1 }, services.Time.GetUtcNow(), new StreamRecord()));
+                }
+
+                plan = _stream!.Plan;
+            },
+            cancellationToken);
+        return plan;
+    }
+
+    public async Task<bool> ResumeAsync(Guid life, CancellationToken cancellationToken)
+    {
+        await ChangeAsync(() => _stream?.Plan.Life == life && !IsRunning ? RunAsync(Current!) : Task.CompletedTask, cancellationToken);
+        return _stream?.Plan.Life == life;
+    }
+
+    public async Task<bool> DropAsync(Guid life, CancellationToken cancellationToken)
+    {
+        await ChangeAsync(
+            async () =>
+            {
+                if (_stream?.Plan.Life == life)
+                {
+                    await TryStopAsync();
+                    await DeleteAsync();
+                    await (_stream is null ? Names.RemoveAsync(Name, cancellationToken) : Task.CompletedTask);
+                }
+            },
+            cancellationToken);
+        return _stream?.Plan.Life != life;
+    }
+
+    private async Task RunAsync(StoredStream stream)
+    {
+        await _driving;
+        await SaveAsync(
+            stream with { Record = stream.Record with { Phase = StreamPhase.Running, Failures = 0, Error = null, Held = null } });
+        Drive(_stream!);
+    }
+
+    private async Task DeleteAsync()
+    {
+        if (Current?.Record is { } record && !IsRunning)
+        {
+            // The record goes first: its ETag shows that no other activation needs the documents.
+            await _driving;
+            await _storage.ClearAsync();
+            (_stream, _cluster) = (null, null);
+            await services.Documents(Name, _stopping.Token).DeleteAsync(record.Documents.Concat(record.Abandoned));
+        }
+    }
 
     private async Task ChangeAsync(Func<Task> change, CancellationToken cancellationToken)
     {
@@ -250,7 +297,8 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, Ta
                 await output.Open(connections, number).DisposeAsync();
             }
 
-            await tables.RunAsync(code.Outputs.Select(output => output.Sink), _stopping.Token);
+            await tables.RunAsync(
+                code.Sources.Select(source => source.Source), code.Outputs.Select(output => output.Sink), _stopping.Token);
         }
         catch (Exception e) when (e is not AccessDeniedException)
         {

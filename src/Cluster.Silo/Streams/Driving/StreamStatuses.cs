@@ -19,6 +19,7 @@ internal static class StreamStatuses
         return new StreamStatus
         {
             Name = plan.Name,
+            Query = plan.Sql,
             State = record.Phase switch
             {
                 StreamPhase.Running => StreamState.Running,

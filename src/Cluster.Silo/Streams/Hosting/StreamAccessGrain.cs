@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Cluster.Silo.Files.Records;
 using Cluster.Silo.Streams.Inputs.Pushed;
+using Cluster.Silo.Streams.Sql.Sources;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
@@ -18,7 +19,7 @@ internal sealed class StreamAccessGrain(StreamServices services, StreamFinder fi
     private const int LargestEvent = 1 << 20;
 
     /// <summary>Kept only as long as the stream's code is, since they hold its types.</summary>
-    private static readonly ConditionalWeakTable<IEventNode, JsonRecord> Checks = [];
+    private static readonly ConditionalWeakTable<IEventNode, Action<byte[]>> Checks = [];
 
     public Task<bool> PushAsync(string stream, string? input, byte[][] events, CancellationToken cancellationToken) => Task.Run(
         async () =>
@@ -30,12 +31,12 @@ internal sealed class StreamAccessGrain(StreamServices services, StreamFinder fi
 
             var (number, piece) = Find(plan, input);
             var code = await services.CodeOfAsync(plan);
-            var source = Checks.GetValue(code.Sources[number], node => new JsonRecord(node.EventType, JsonOrigin.Push));
+            var check = Checks.GetValue(code.Sources[number], CheckOf);
             foreach (var (i, content) in events.Index())
             {
                 try
                 {
-                    source.Check(content.Length <= LargestEvent
+                    check(content.Length <= LargestEvent
                         ? content
                         : throw new JsonException($"It has more than {LargestEvent >> 20} MiB. Push a reference to what is large."));
                 }
@@ -53,13 +54,25 @@ internal sealed class StreamAccessGrain(StreamServices services, StreamFinder fi
     public Task<ViewRows?> ReadViewAsync(string view, CancellationToken cancellationToken) =>
         Task.Run(() => views.ReadAsync(view, cancellationToken), cancellationToken);
 
+    private static Action<byte[]> CheckOf(IEventNode node)
+    {
+        if (node.Source is SqlSource followed)
+        {
+            var columns = new RecordCheck(followed.Columns);
+            return json => columns.Parse(json);
+        }
+
+        var record = new JsonRecord(node.EventType, JsonOrigin.Push);
+        return json => record.Check(json);
+    }
+
     private static (int Number, StreamPiece Piece) Find(StreamPlan plan, string? input)
     {
         var inputs = plan.Of(PieceKind.Source).Index().Where(source => source.Item.Name is not null).ToList();
         return inputs.FindAll(source => input is null || source.Item.Name == input) is [var only]
             ? only
             : throw new ArgumentException(inputs.Count == 0
-                ? $"The stream {plan.Name} takes no pushed events. Begin it with From(new PushedEvents<T>())."
+                ? $"The stream {plan.Name} takes no pushed events. Begin it with From(new PushedEvents<T>()), or follow_pushed."
                 : $"Name one of the inputs of the stream {plan.Name}: {string.Join(", ", inputs.Select(source => source.Item.Name))}.");
     }
 }

@@ -11,6 +11,9 @@ internal sealed class StreamFinder(IGrainFactory grains, TimeProvider time)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
     private readonly ConcurrentDictionary<string, string> _streamsOfViews = new(StringComparer.OrdinalIgnoreCase);
 
+    public Task<IReadOnlyList<string>> ListAsync(CancellationToken cancellationToken) =>
+        RepeatAsync(() => grains.GetGrain<IStreamIndexGrain>(0).ListAsync(cancellationToken), cancellationToken);
+
     public Task<StreamLocation?> LocateAsync(string stream, CancellationToken cancellationToken) =>
         RepeatAsync(() => grains.GetGrain<IStreamGrain>(stream).LocateAsync(cancellationToken), cancellationToken);
 
@@ -22,7 +25,7 @@ internal sealed class StreamFinder(IGrainFactory grains, TimeProvider time)
             return again;
         }
 
-        foreach (var name in await RepeatAsync(() => grains.GetGrain<IStreamIndexGrain>(0).ListAsync(cancellationToken), cancellationToken))
+        foreach (var name in await ListAsync(cancellationToken))
         {
             if (await FindAsync(name) is { } found)
             {
@@ -41,7 +44,8 @@ internal sealed class StreamFinder(IGrainFactory grains, TimeProvider time)
                 : null;
     }
 
-    private async Task<T> RepeatAsync<T>(Func<Task<T>> call, CancellationToken cancellationToken)
+    /// <summary>Repeats an idempotent call while its grain moves to another silo.</summary>
+    public async Task<T> RepeatAsync<T>(Func<Task<T>> call, CancellationToken cancellationToken)
     {
         for (var began = time.GetTimestamp(); ; await Task.Delay(Pause, time, cancellationToken))
         {

@@ -105,6 +105,10 @@ internal sealed class StreamServices(
             {
                 source = new PushedEvents<T>(plan.InboxOf(plan.Of(PieceKind.Source).First(input => input.Name == pushed.Name)));
             }
+            else if (source is SqlSource { Kind: SqlSourceKind.Pushed } followed)
+            {
+                source = (StreamSource<T>)(object)(followed with { Name = plan.InboxOf(plan.Of(PieceKind.Source).Single()) });
+            }
 
             var opened = StreamConnectors.Create(source, services);
             (opened as Inputs.IFileSource)?.StreamStartedAt = plan.StartedAt ?? DateTimeOffset.MaxValue;

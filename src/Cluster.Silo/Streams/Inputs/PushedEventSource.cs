@@ -11,9 +11,11 @@ namespace Cluster.Silo.Streams.Inputs;
 
 /// <summary>Events that were pushed to the cluster under a name. What each silo took in since it started is a part.</summary>
 internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts hosts, TimeProvider time)
-    : IStreamSource<T>, IForgettingSource
+    : IJsonSource<T>, IForgettingSource
 {
     private HashSet<string> _filled = [];
+
+    public Func<byte[], T>? Parse { get; set; }
 
     public bool HasSharedProducers => true;
 
@@ -27,7 +29,7 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
 
     public ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken) =>
         ValueTask.FromResult<IStreamReader<T>>(
-            new Reader(hosts, time, part, position is null ? 0 : long.Parse(position, CultureInfo.InvariantCulture)));
+            new Reader(hosts, time, Parse, part, position is null ? 0 : long.Parse(position, CultureInfo.InvariantCulture)));
 
     public async ValueTask ForgetAsync(string part, string position, CancellationToken cancellationToken)
     {
@@ -50,14 +52,14 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
     }
 
     /// <summary>Keeps a request open once it has read all, so that a new event arrives at once.</summary>
-    private sealed class Reader(EventHosts hosts, TimeProvider time, string log, long position) : IStreamReader<T>
+    private sealed class Reader(EventHosts hosts, TimeProvider time, Func<byte[], T>? parse, string log, long position) : IStreamReader<T>
     {
         private static readonly TimeSpan Wait = TimeSpan.FromSeconds(2);
 
         /// <summary>The log of a dead silo grows only when a disk comes back.</summary>
         private static readonly TimeSpan PauseWhenEnded = TimeSpan.FromSeconds(10);
 
-        private readonly JsonRecord _record = new(typeof(T), JsonOrigin.Accepted);
+        private readonly JsonRecord? _record = parse is null ? new(typeof(T), JsonOrigin.Accepted) : null;
         private long _position = position;
         private Task<IReadOnlyList<PushedEvent>>? _next;
         private long _askedAt;
@@ -91,7 +93,7 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
             {
                 try
                 {
-                    events.Add((T)_record.Parse(pushed.Content)!);
+                    events.Add(parse is null ? (T)_record!.Parse(pushed.Content)! : parse(pushed.Content));
                     _position = pushed.Number;
                 }
                 catch (JsonException e)

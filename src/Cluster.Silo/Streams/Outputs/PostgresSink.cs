@@ -11,7 +11,9 @@ using Npgsql;
 namespace Cluster.Silo.Streams.Outputs;
 
 /// <summary>Writes the items of an epoch, and its number, in one transaction. Whoever publishes it again finds the number.</summary>
-internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput output, IConfiguration configuration) : IKeyedSink<T>
+/// <remarks>With <c>fields</c>, each item is an array with the text of those columns.</remarks>
+internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput output, IConfiguration configuration, SqlField[]? fields = null)
+    : IKeyedSink<T>
 {
     /// <summary>How many rows are sent at once.</summary>
     private const int RowsAStatement = 10_000;
@@ -19,9 +21,25 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
     private const string Savepoint = "items";
 
     private readonly string _connection = PostgresTable.ConnectionString(configuration, table.Database);
-    private readonly IReadOnlyList<MemberInfo> _members = Columns.Of(typeof(T));
+    private readonly IReadOnlyList<MemberInfo> _members = fields is null ? Columns.Of(typeof(T)) : [];
     private readonly PostgresEpochs _epochs = new(output);
     private PostgresStatements? _statements;
+
+    /// <summary>Checks the table, its columns and its unique index, without writing a row.</summary>
+    public async Task CheckAsync(CancellationToken cancellationToken)
+    {
+        await using var connection = await ConnectAsync(cancellationToken);
+        var statements = await PlanAsync(connection, cancellationToken);
+        try
+        {
+            object[] none = [.. statements.Columns.Select(_ => Array.Empty<string>())];
+            await connection.ExecuteAsync($"EXPLAIN {statements.Insert()}", none, cancellationToken);
+        }
+        catch (PostgresException e)
+        {
+            throw new ResultException($"The table {table.Table} does not take the results: {Reason(e)}{Remedy(e)}", e);
+        }
+    }
 
     public async ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken)
     {
@@ -55,10 +73,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         catch (PostgresException e) when (e.SqlState is ['2' or '4', '2' or '3', ..])
         {
             // The table lacks a column, an index or a privilege, or a foreign key holds a row.
-            var remedy = e.SqlState == PostgresErrorCodes.InvalidColumnReference
-                ? $" Create a unique index on ({string.Join(", ", table.Keys!)})."
-                : "";
-            throw new ResultException($"The table {table.Table} does not take epoch {epoch} of {output}: {Reason(e)}{remedy}", e);
+            throw new ResultException($"The table {table.Table} does not take epoch {epoch} of {output}: {Reason(e)}{Remedy(e)}", e);
         }
 
         await transaction.CommitAsync(cancellationToken);
@@ -95,6 +110,9 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         var first = await RunAsync(transaction, sql, rows[..(rows.Length / 2)], isRowsFault, cancellationToken);
         return [.. first, .. await RunAsync(transaction, sql, rows[(rows.Length / 2)..], isRowsFault, cancellationToken)];
     }
+
+    private string Remedy(PostgresException e) =>
+        e.SqlState == PostgresErrorCodes.InvalidColumnReference ? $" Create a unique index on ({string.Join(", ", table.Keys!)})." : "";
 
     private async Task WriteAsync(
         NpgsqlTransaction transaction, PostgresStatements statements, IReadOnlyList<T> items, IReadOnlyList<T> removed,
@@ -146,8 +164,10 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
     {
         var found = await PostgresTable.FindAsync(connection, table.Table, cancellationToken) ?? throw new ResultException(
             $"The database {connection.Database} has no table {table.Table}. "
-            + $"Create it, for example so: {PostgresText.CreateTable(table.Table, _members)}");
-        var columns = _members.Select(member => found.Column(member.Name)).ToArray();
+            + (fields is null
+                ? $"Create it, for example so: {PostgresText.CreateTable(table.Table, _members)}"
+                : $"Create it, with columns for {string.Join(", ", fields.Select(one => $"{one.Name} {one.Type}"))}."));
+        var columns = (fields?.Select(one => one.Name) ?? _members.Select(member => member.Name)).Select(found.Column).ToArray();
         var keys = (table.Keys ?? []).Select(found.Column).ToArray();
         if (keys.Except(columns).FirstOrDefault() is { } missing)
         {
@@ -160,7 +180,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
 
     private IEnumerable<Row> RowsOf(IReadOnlyList<T> items, int[] keys) => items.Select((item, index) =>
     {
-        var values = _members
+        var values = item as string?[] ?? _members
             .Select(member => member is PropertyInfo property ? property.GetValue(item) : ((FieldInfo)member).GetValue(item))
             .Select(PostgresText.Of).ToArray();
         return new Row(index, values, keys.Length == 0 ? null : string.Concat(keys.Select(key => $"{values[key]?.Length}:{values[key]}")));

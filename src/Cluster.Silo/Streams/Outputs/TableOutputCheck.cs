@@ -7,7 +7,7 @@ namespace Cluster.Silo.Streams.Outputs;
 /// <summary>Checks before a stream starts that its caller may write its tables, and that its results fit them.</summary>
 internal sealed class TableOutputCheck(TableWrites writes, DeltaTables tables, WriteRules rules)
 {
-    public async Task RunAsync(IEnumerable<object> sinks, CancellationToken cancellationToken)
+    public async Task RunAsync(IEnumerable<object> sources, IEnumerable<object> sinks, CancellationToken cancellationToken)
     {
         foreach (var sink in sinks.OfType<ITableOutput>())
         {
@@ -15,6 +15,10 @@ internal sealed class TableOutputCheck(TableWrites writes, DeltaTables tables, W
             var log = tables.LogOf(write.Location);
             rules.Check(WriteRules.Caller, log.Store.Name, log.Root);
             TableRecords.SchemaFor(sink.GetType().GenericTypeArguments[0], sink.PartitionBy ?? [], write.Schema);
+            if (sources.OfType<ITableRows>().Any(source => source.Table.Equals(sink.Table, StringComparison.OrdinalIgnoreCase)))
+            {
+                throw new ClusterException($"The stream would read its own results from {sink.Table}. Write to another table.");
+            }
         }
     }
 }

@@ -8,7 +8,7 @@ namespace Cluster.Silo.Streams.Outputs;
 /// <summary>Commits the items of an epoch together with its number. A driver that publishes the epoch again finds the number.</summary>
 internal sealed class TableSink<T>(
     TableOutput<T> sink, StreamOutput output, DeltaTables tables, TableWrites writes, TableMaintenance maintenance, TimeProvider time,
-    ILogger<TableUpkeep> logger) : IStreamSink<T>
+    ILogger<TableUpkeep> logger, RowField[]? fields = null) : IStreamSink<T>
 {
     private readonly string _application = $"cluster-stream-{output}-{output.Life:N}";
     private readonly TableUpkeep _upkeep = new(maintenance, time, logger);
@@ -81,13 +81,14 @@ internal sealed class TableSink<T>(
         var write = await writes.BeginAsync(sink.Table, WriteMode.Append, $"{Guid.NewGuid():N}", null, cancellationToken);
         if (write.Schema is null)
         {
-            await writes.CommitAsync(write, TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], null), [], cancellationToken);
+            var schema = TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], null, fields);
+            await writes.CommitAsync(write, schema, [], cancellationToken);
             return await BeginAsync(cancellationToken);
         }
 
         if (_columns is null || !_columns.Schema.IsSameAs(write.Schema))
         {
-            _columns = new(TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], write.Schema));
+            _columns = new(TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], write.Schema, fields), fields);
         }
 
         return (write, _columns);

@@ -11,12 +11,12 @@ internal sealed class RecordColumns<T>
     private readonly Lazy<Action<T>> _check;
     private readonly TableColumn[] _partitionColumns;
 
-    public RecordColumns(TableSchema schema)
+    public RecordColumns(TableSchema schema, RowField[]? fields = null)
     {
         Schema = schema;
         var item = Expression.Parameter(typeof(T));
         var buffers = Expression.Parameter(typeof(ColumnBuffer[]));
-        var properties = TableRecords.Match(item, schema);
+        var properties = TableRecords.Match(item, schema, fields);
         var adding = DataFileWriter.BuffersFor(schema).Select(Expression (buffer, i) => Expression.Call(
             Expression.Convert(Expression.ArrayIndex(buffers, Expression.Constant(i)), buffer.GetType()),
             nameof(ColumnBuffer<>.Add), null, Value(buffer.Column)));

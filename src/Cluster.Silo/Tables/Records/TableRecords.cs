@@ -4,6 +4,9 @@ using Cluster.Formats;
 
 namespace Cluster.Silo.Tables;
 
+/// <summary>Takes the place of a property, for rows that have no type of their own. The function reads its value from a row.</summary>
+internal sealed record RowField(TableColumn Column, Delegate Read);
+
 /// <summary>Matches the properties of a record type with the columns of a table.</summary>
 internal static class TableRecords
 {
@@ -33,10 +36,11 @@ internal static class TableRecords
     /// <param name="record">The record type.</param>
     /// <param name="partitionBy">The partition columns. For an existing table, either none or its own.</param>
     /// <param name="existing">The schema of the table to append to.</param>
-    public static TableSchema SchemaFor(Type record, IReadOnlyList<string> partitionBy, TableSchema? existing)
+    /// <param name="fields">What is written instead of the type's properties.</param>
+    public static TableSchema SchemaFor(Type record, IReadOnlyList<string> partitionBy, TableSchema? existing, RowField[]? fields = null)
     {
         var item = Expression.Parameter(record);
-        var columns = existing?.Columns ?? PropertiesOf(item).Select(property => property.Column).ToArray();
+        var columns = existing?.Columns ?? PropertiesOf(item, fields).Select(property => property.Column).ToArray();
         string[] partitions = [.. partitionBy.Select(name => Find(name, columns)?.Name ?? name)];
         var schema = existing ?? new(columns, partitions);
         if (partitions.Length > 0 && !partitions.SequenceEqual(schema.PartitionColumns))
@@ -47,21 +51,22 @@ internal static class TableRecords
         }
 
         schema.Check();
-        Match(item, schema);
+        Match(item, schema, fields);
         return schema;
     }
 
     /// <summary>The property for each column that has one.</summary>
-    public static Dictionary<TableColumn, Expression> Match(ParameterExpression item, TableSchema schema)
+    public static Dictionary<TableColumn, Expression> Match(ParameterExpression item, TableSchema schema, RowField[]? fields)
     {
         var matches = new Dictionary<TableColumn, Expression>();
-        foreach (var (own, value) in PropertiesOf(item))
+        foreach (var (own, value) in PropertiesOf(item, fields))
         {
             var column = Find(own.Name, schema.Columns) ?? throw Unfit(
                 $"there is no column for {own.Name}. The columns are: {string.Join(", ", schema.Columns.Select(other => other.Name))}.");
             if (!Fits(own.Type, column.Type) || ColumnBuffer.For(column) is null)
             {
-                throw Unfit($"{own.Name} is {TypeNames.Of(value.Type)}, but the column '{column.Name}' is {column.SqlType}.");
+                var type = fields is null ? TypeNames.Of(value.Type) : own.SqlType;
+                throw Unfit($"{own.Name} is {type}, but the column '{column.Name}' is {column.SqlType}.");
             }
 
             if (!matches.TryAdd(column, value))
@@ -77,8 +82,9 @@ internal static class TableRecords
 
         return matches.Keys.All(schema.IsPartition) ? throw Unfit("it has only partition columns.") : matches;
 
-        TableException Unfit(string reason) =>
-            new($"{TypeNames.Of(item.Type)} does not fit the table: {reason} Change the record, or replace the table.");
+        TableException Unfit(string reason) => new(fields is null
+            ? $"{TypeNames.Of(item.Type)} does not fit the table: {reason} Change the record, or replace the table."
+            : $"The result does not fit the table: {reason} Rename or cast its columns, or replace the table.");
     }
 
     private static TableColumn? Find(string name, IReadOnlyList<TableColumn> columns) =>
@@ -90,8 +96,13 @@ internal static class TableRecords
         || (TableTypes.IsInteger(property) && TableTypes.IsInteger(column))
         || (TableTypes.AsDecimal(column) is not null && (TableTypes.IsInteger(property) || TableTypes.AsDecimal(property) is not null));
 
-    private static (TableColumn Column, Expression Value)[] PropertiesOf(ParameterExpression item)
+    private static (TableColumn Column, Expression Value)[] PropertiesOf(ParameterExpression item, RowField[]? fields)
     {
+        if (fields is not null)
+        {
+            return [.. fields.Select(one => (one.Column, (Expression)Expression.Invoke(Expression.Constant(one.Read), item)))];
+        }
+
         try
         {
             return CsvLine.IsValue(item.Type)

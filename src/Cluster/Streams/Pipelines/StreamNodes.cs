@@ -75,7 +75,7 @@ internal static class StreamNames
             ["output"] = typeof(OutputNode<,>),
             ["outputs"] = typeof(OutputsNode),
         },
-        new[] { typeof(WindowGroup<,>), typeof(ChangedRegister<>), typeof(DeadLetter) }.Concat(Descriptions)
+        new[] { typeof(WindowGroup<,>), typeof(ChangedRegister<>), typeof(DeadLetter), typeof(SqlEvent) }.Concat(Descriptions)
             .Concat(PlanNames.Datasets.Types.Values)
             .ToDictionary(type => type.FullName!, StringComparer.Ordinal));
 

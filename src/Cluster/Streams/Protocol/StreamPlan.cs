@@ -27,6 +27,10 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     [Id(7)]
     public DateTimeOffset? StartedAt { get; init; }
 
+    /// <summary>The statement that created the stream, or null if a program started it.</summary>
+    [Id(8)]
+    public string? Sql { get; init; }
+
     /// <summary>Whether both run the same code. An edit of a referenced assembly changes the upload, and not the pipeline.</summary>
     public bool IsSameBuild(StreamPlan other) => Pipeline == other.Pipeline && Assembly == other.Assembly;
 

@@ -57,7 +57,7 @@ internal sealed class JsonLines<T> : LineFormat<T>
 }
 
 /// <summary>CSV, whose values may have line breaks.</summary>
-internal sealed class CsvLines<T>(CsvOptions options) : LineFormat<T>
+internal sealed class CsvLines<T>(CsvOptions options, CsvShape<T>? shape = null) : LineFormat<T>
 {
     private const byte Quote = (byte)'"';
 
@@ -69,7 +69,7 @@ internal sealed class CsvLines<T>(CsvOptions options) : LineFormat<T>
     public override SheetChoice Workbooks => new(options.Sheet);
 
     public override RecordReader CreateReader(Receiver<T> next, int maxLineBytes) =>
-        new CsvReader<T>(next, options, maxLineBytes, isGrowing: true);
+        new CsvReader<T>(next, options, maxLineBytes, isGrowing: true, shape);
 
     public override bool IsTitle(ReadOnlySpan<byte> line, int number) => options.HasTitles && number == 0;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Cluster.Query;
+namespace Cluster.Sql.Protocol;
 
 /// <summary>A type as DuckDB writes it, with the types that are nested in it. Each object is one place in a column.</summary>
 internal sealed class SqlType
@@ -46,6 +46,10 @@ internal sealed class SqlType
 
     public IReadOnlyList<SqlType> Children => _children;
 
+    /// <summary>Whether a type is this one, or occurs within it.</summary>
+    public bool Has(string type) =>
+        Text == type || Array.Exists(_children, child => child.Has(type) || (_nesting == Nesting.Map && child._name == type));
+
     /// <summary>The innermost types, each with an expression for the list of its values in <paramref name="value"/>.</summary>
     public IEnumerable<(SqlType Leaf, string Values)> Leaves(string value) => _nesting switch
     {
@@ -61,7 +65,7 @@ internal sealed class SqlType
         Nesting.None => leaf(this),
         Nesting.List => $"{_children[0].With(leaf, key)}[]",
         Nesting.Map => $"MAP({key?.Invoke(_children[0]._name) ?? _children[0]._name}, {_children[0].With(leaf, key)})",
-        _ => $"STRUCT({string.Join(", ", _children.Select(field => $"{Database.Identifier(field._name)} {field.With(leaf, key)}"))})",
+        _ => $"STRUCT({string.Join(", ", _children.Select(field => $"{SqlText.Identifier(field._name)} {field.With(leaf, key)}"))})",
     };
 
     /// <summary>A value of this type in JSON.</summary>
@@ -87,7 +91,7 @@ internal sealed class SqlType
         if (_nesting == Nesting.Struct)
         {
             var fields = Array.ConvertAll(_children, field => field.Convert(field.In(value), leaf, item));
-            var named = _children.Zip(fields, (field, converted) => $"{Database.Quoted(field._name)}: {converted}");
+            var named = _children.Zip(fields, (field, converted) => $"{SqlText.Quoted(field._name)}: {converted}");
             return fields.SequenceEqual(_children.Select(field => field.In(value)))
                 ? value
                 : $"CASE WHEN {value} IS NOT NULL THEN {{{string.Join(", ", named)}}} END";
@@ -127,7 +131,7 @@ internal sealed class SqlType
     private static string Unquoted(string name) =>
         name is ['"', .. var inner, '"'] ? inner.Replace("\"\"", "\"", StringComparison.Ordinal) : name;
 
-    private string In(string parent) => $"struct_extract({parent}, {Database.Quoted(_name)})";
+    private string In(string parent) => $"struct_extract({parent}, {SqlText.Quoted(_name)})";
 
     private string Items(string value) => _nesting == Nesting.Map ? $"map_values({value})" : value;
 }

@@ -1,0 +1,74 @@
+using System.Text.Json;
+using Cluster.Formats;
+using Cluster.Silo.Files.Records;
+using Cluster.Silo.Sql.Inputs;
+using Cluster.Silo.Sql.Workers;
+using Cluster.Silo.Stores;
+using Cluster.Silo.Tables;
+using Cluster.Sql;
+using Cluster.Sql.Protocol;
+using Cluster.Streams;
+
+namespace Cluster.Silo.Streams.Inputs.Delta;
+
+/// <summary>The rows of a Delta Lake table, as one part. A query worker converts them to JSON lines.</summary>
+internal sealed class TableSource<T>(
+    TableRows<T> rows, TableCatalog catalog, DeltaTables tables, QueryWorkers workers, FileStores stores, TimeProvider time)
+    : IJsonSource<T>
+{
+    public Func<byte[], T>? Parse { get; set; }
+
+    /// <summary>The columns that every version must have. Null reads whichever it has.</summary>
+    public IReadOnlyList<SqlField>? Columns { get; set; }
+
+    /// <summary>How many rows one query converts.</summary>
+    public int PageRows { get; set; } = 500_000;
+
+    public string Name => rows.Table;
+
+    public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) => new(["rows"]);
+
+    public async ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken)
+    {
+        var newest = await NewestAsync(cancellationToken);
+        var start = position is null
+            ? new TablePosition(newest.State.Metadata!.Id, newest.Version, IsFirst: true)
+            : JsonSerializer.Deserialize<TablePosition>(position)!;
+        var record = Parse is null ? new JsonRecord(typeof(T), JsonOrigin.Input) : null;
+        return new TableReader<T>(this, tables, start, Parse ?? (json => (T)record!.Parse(json)!), time);
+    }
+
+    public Task<TableSnapshot> NewestAsync(CancellationToken cancellationToken) => catalog.ReadAsync(Name, null, cancellationToken);
+
+    /// <summary>Writes a page of the files' rows, in order, to a new folder. Returns the path of the JSON lines.</summary>
+    public async Task<string> ConvertAsync(
+        TableSnapshot table, IReadOnlyList<TableFile> files, long offset, string folder, CancellationToken cancellationToken)
+    {
+        var columns = Columns ?? [.. table.Schema.Columns.Select(column => new SqlField(column.Name, column.SqlType))];
+        if (columns.FirstOrDefault(column => table.Schema.Find(column.Name)?.SqlType != column.Type) is { } lost)
+        {
+            throw new TableException(
+                $"Version {table.Version} of the table {Name} has no column {lost.Name} of type {lost.Type}. Create the stream again.");
+        }
+
+        var inputs = new QueryInputs();
+        inputs.Tables.Add(await TableInputs.PinAsync(Name, table, files, new StoreListing(stores, inputs), cancellationToken));
+        var text = $"SELECT {string.Join(", ", columns.Select(AsText))} "
+            + $"FROM (FROM {SqlText.Identifier(Name)} LIMIT {PageRows} OFFSET {offset})";
+        var question = new SqlQuestion(text, new byte[sizeof(int)], "", 0)
+        {
+            Inputs = inputs,
+            Output = JsonSerializer.Serialize(new QueryOutput { Format = "json", Folder = folder }),
+        };
+        var answer = await workers.RunAsync(question, cancellationToken);
+        var written = answer.Table ?? throw new TableException($"The table {Name} cannot be read: {answer.Error}");
+        return Path.Combine(folder, JsonSerializer.Deserialize<WrittenRows>(written)!.Files[0].Path);
+    }
+
+    /// <summary>Numbers become strings, since DuckDB reads the fractions of JSON as doubles.</summary>
+    private static string AsText(SqlField column)
+    {
+        var type = new SqlType(column.Type).With(leaf => leaf.Text == "BOOLEAN" ? leaf.Text : "VARCHAR", _ => "VARCHAR");
+        return $"{SqlText.Identifier(column.Name)}::{type} AS {SqlText.Identifier(column.Name)}";
+    }
+}

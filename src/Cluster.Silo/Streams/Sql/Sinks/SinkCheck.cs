@@ -1,0 +1,110 @@
+using Cluster.Silo.Files;
+using Cluster.Silo.Security;
+using Cluster.Silo.Sql.Planning;
+using Cluster.Silo.Sql.Statements;
+using Cluster.Silo.Streams.Inputs.Files;
+using Cluster.Silo.Tables;
+using Cluster.Sql;
+using Cluster.Sql.Protocol;
+using Cluster.Streams;
+
+namespace Cluster.Silo.Streams.Sql.Sinks;
+
+/// <summary>Checks before a SQL stream is created that its sinks can follow its result, and that its creator may write to them.</summary>
+internal sealed class SinkCheck(
+    WriteRules rules, FileGuard guard, TableWrites writes, TableCatalog catalog, CatalogStatements names, IServiceProvider services)
+{
+    /// <summary>Returns the sink with the columns of the result.</summary>
+    /// <exception cref="SqlFailedException">The sink would come to differ from the result.</exception>
+    public static SqlSink Fit(SqlSink sink, ContinuousPlan plan)
+    {
+        var columns = plan.Columns.Select(column => new SqlField(column.Name, column.Type)).ToList();
+        var keys = Array.ConvertAll(sink.Keys, key => Find(key) ?? throw new SqlFailedException(
+            $"The result has no column {key} for KEY. It has {string.Join(", ", columns.Select(column => column.Name))}."));
+        if (sink.ChangeColumn is { } change)
+        {
+            columns.Add(Find(change) is null
+                ? new SqlField(change, "INTEGER")
+                : throw new SqlFailedException($"The result already has a column {change}. Give CHANGES AS another name."));
+        }
+        else if (!plan.IsAppendOnly && !sink.TakesRemovals)
+        {
+            throw new SqlFailedException(
+                $"The rows of this result change, and the stream can only append to {sink.Name}. Add CHANGES AS change after the sink "
+                + "to log each row that enters (1) or leaves (-1) the result, or write to PostgreSQL with a KEY.");
+        }
+        else if (!plan.IsAppendOnly && plan.Key?.All(keys.Contains) != true)
+        {
+            throw new SqlFailedException("Several rows of the result could have the same KEY, and would overwrite each other. "
+                + (plan.Key is null
+                    ? "Select all columns of GROUP BY as they are and list them in KEY, or use CHANGES AS."
+                    : $"Use KEY ({string.Join(", ", plan.Key)})."));
+        }
+
+        return sink with { Columns = [.. columns], Keys = keys };
+
+        string? Find(string name) => columns.Find(column => SqlText.IsSameName(column.Name, name))?.Name;
+    }
+
+    /// <exception cref="AccessDeniedException">The program may not write there.</exception>
+    public async Task RunAsync(SqlSink sink, SqlSource source, StatementAttempt attempt, CancellationToken stop)
+    {
+        var output = new StreamOutput("check", 0);
+        switch (sink.Kind)
+        {
+            case SqlSinkKind.Table:
+                var write = await writes.BeginAsync(sink.Name, WriteMode.Append, attempt.OperationId, null, stop);
+                names.CheckAccess(write.Name, write.Location, attempt);
+                TableRecords.SchemaFor(typeof(string[]), sink.PartitionBy, write.Schema, TableFields.Of(sink.Columns));
+                if (source.Kind == SqlSourceKind.Table && (await catalog.FindAsync(source.Name, stop))?.Location == write.Location)
+                {
+                    throw new SqlFailedException($"The stream would read its own results from {source.Name}. Write to another table.");
+                }
+
+                break;
+            case SqlSinkKind.Kafka when source.Kind == SqlSourceKind.Kafka && source.Name == sink.Name
+                && string.Equals(source.Server, sink.Server, StringComparison.OrdinalIgnoreCase):
+                throw new SqlFailedException($"The stream would read its own results from {source.Name}. Write to another topic.");
+            case SqlSinkKind.Kafka:
+                await using (var topic = SqlSinks.Create(sink, output, services))
+                {
+                    await topic.LastPublishedAsync(stop);
+                }
+
+                break;
+            case SqlSinkKind.Postgres when Array.Find(sink.Columns, column => column.Type == "BLOB") is { } binary:
+                throw new SqlFailedException($"PostgreSQL would misread the BLOB {binary.Name}. Select '\\x' || hex({binary.Name}).");
+            case SqlSinkKind.Postgres:
+                await using (var table = SqlSinks.Postgres(sink, output, services))
+                {
+                    await table.CheckAsync(stop);
+                }
+
+                break;
+            default:
+                CheckFile(sink.Name, attempt);
+                FileLoops.ThrowIfOutputIsRead([new TextFiles(source.Name)], [new TextOutput(sink.Name)]);
+                break;
+        }
+    }
+
+    private void CheckFile(string path, StatementAttempt attempt)
+    {
+        if (StorePaths.IsStorePath(path))
+        {
+            throw new SqlFailedException($"{path} is in a store, where a file cannot grow. Use INTO TABLE name.");
+        }
+
+        rules.CheckLocal(attempt.Program);
+        guard.CheckWrite(path);
+        if (Directory.Exists(path) || !Directory.Exists(Path.GetDirectoryName(path)))
+        {
+            throw new SqlFailedException($"{path} is not a file in a folder that exists. Create a folder that all silos share.");
+        }
+
+        if (new FileInfo(path) is { Exists: true, Length: > 0 })
+        {
+            throw new SqlFailedException($"The file {path} already exists. Move it away, or name another file.");
+        }
+    }
+}

@@ -1,0 +1,66 @@
+using System.Globalization;
+using Cluster.Formats;
+using Cluster.Silo.Tables;
+using Cluster.Streams;
+
+namespace Cluster.Silo.Streams.Sql.Sinks;
+
+/// <summary>Gives the columns of a result the types that CREATE TABLE AS would, and reads their values from text.</summary>
+internal static class TableFields
+{
+    private static readonly CultureInfo Invariant = CultureInfo.InvariantCulture;
+
+    /// <exception cref="TableException">A stream cannot write one of the types.</exception>
+    public static RowField[] Of(IEnumerable<SqlField> columns) => [.. columns.Select(FieldOf)];
+
+    private static RowField FieldOf(SqlField column, int index)
+    {
+        return column.Type switch
+        {
+            "BOOLEAN" => Field("boolean", bool.Parse),
+            "TINYINT" => Parsed<sbyte>("byte"),
+            "SMALLINT" or "UTINYINT" => Parsed<short>("short"),
+            "INTEGER" or "USMALLINT" => Parsed<int>("integer"),
+            "BIGINT" or "UINTEGER" => Parsed<long>("long"),
+            "UBIGINT" => Field("decimal(20,0)", Exact),
+            "HUGEINT" or "UHUGEINT" => Field("decimal(38,0)", Exact),
+            "FLOAT" => Parsed<float>("float"),
+            "DOUBLE" => Parsed<double>("double"),
+            "DATE" => Field("date", text => DateOnly.ParseExact(text, "O", Invariant)),
+            "TIMESTAMP" or "TIMESTAMP_S" or "TIMESTAMP_MS" => Field("timestamp_ntz", Time),
+            "TIMESTAMP WITH TIME ZONE" => Field("timestamp", Time),
+            "VARCHAR" or "UUID" or "JSON" or "TIME" or ['E', 'N', 'U', 'M', .., ')'] =>
+                new RowField(new TableColumn(column.Name, "string"), (string?[] row) => row[index]),
+            var type when TableTypes.AsDecimal(type.ToLowerInvariant()) is (_, <= 28) => Field(type.ToLowerInvariant(), Exact),
+            var type => throw new TableException(
+                $"A stream cannot write the column {column.Name} to a table as {type}. Cast it to VARCHAR, or use to_json."),
+        };
+
+        RowField Parsed<T>(string type)
+            where T : struct, IParsable<T> => Field(type, text => T.Parse(text, Invariant));
+
+        RowField Field<T>(string type, Func<string, T> parse)
+            where T : struct => new(new TableColumn(column.Name, type), T? (string?[] row) =>
+            {
+                try
+                {
+                    return row[index] is { } text ? parse(text) : null;
+                }
+                catch (Exception e) when (e is FormatException or OverflowException)
+                {
+                    throw new TableException(
+                        $"{column.Name} is {row[index]}. A stream writes numbers of up to 28 digits, and the years 1 to 9999.", e);
+                }
+            });
+    }
+
+    private static DateTime Time(string text) =>
+        DateTime.ParseExact(text, "yyyy-MM-dd'T'HH:mm:ss.FFFFFFK", Invariant, DateTimeStyles.RoundtripKind);
+
+    /// <summary>Parsing rounds the places that a decimal has no room for.</summary>
+    private static decimal Exact(string text)
+    {
+        var value = decimal.Parse(text, Invariant);
+        return text.Split('.') is [_, var places] && places.TrimEnd('0').Length > value.Scale ? throw new OverflowException() : value;
+    }
+}

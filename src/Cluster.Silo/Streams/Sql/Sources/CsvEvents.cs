@@ -1,0 +1,80 @@
+using System.Globalization;
+using Cluster.Silo.Files.Records;
+using Cluster.Streams;
+
+namespace Cluster.Silo.Streams.Sql.Sources;
+
+/// <summary>Converts rows of CSV files to events. Numbers, dates and missing values follow the rules for all files.</summary>
+internal static class CsvEvents
+{
+    /// <summary>A .NET decimal would round a longer number.</summary>
+    private const int DecimalDigits = 28;
+
+    public static CsvShape<SqlEvent> ShapeOf(SqlSource source)
+    {
+        var columns = FieldType.Of(source.Columns).Children;
+        var readers = columns.Select((column, index) => ReaderOf(column, index, source.IsInferred)).ToArray();
+        return new(
+            "the stream's columns",
+            Array.ConvertAll(columns, column => column.Name),
+            Array.ConvertAll(columns, column => (column.Kind == FieldKind.Text, true)),
+            row => RecordCheck.Write(row, (to, values) =>
+            {
+                for (var i = 0; i < columns.Length; i++)
+                {
+                    to.WriteString(columns[i].Utf8Name, readers[i](values));
+                }
+            }));
+    }
+
+    /// <summary>The function throws <see cref="CsvValueException"/> for a value that does not fit.</summary>
+    public static Func<CsvRow, string?> ReaderOf(FieldType column, int index, bool isInferred)
+    {
+        var read = CsvColumns.ReaderOf(TypeOf(column.Kind), index);
+        return row => (column.Kind is FieldKind.Exact or FieldKind.Floating ? Number(row) : Invariant(row)) is { } text
+            ? column.Convert(text) ?? throw new CsvValueException(index, column.Misfit(text))
+            : null;
+
+        // Leading zeros would have made an inferred column VARCHAR, so such a value is left to be refused.
+        string? Number(CsvRow row)
+        {
+            var text = row.Field(index).Text.Trim().ToString();
+            var isPlain = FieldType.IsNumber(text)
+                && (!text.Contains('.', StringComparison.Ordinal) || text.AsSpan().ContainsAny('e', 'E'));
+            return isPlain || text.Count(char.IsAsciiDigit) > DecimalDigits || (isInferred && text is ['0', >= '0' and <= '9', ..])
+                ? text
+                : Invariant(row);
+        }
+
+        string? Invariant(CsvRow row)
+        {
+            try
+            {
+                return read(row) switch
+                {
+                    null => null,
+                    IFormattable time and (DateTime or DateOnly or TimeOnly) => time.ToString("O", CultureInfo.InvariantCulture),
+                    var value => Convert.ToString(value, CultureInfo.InvariantCulture),
+                };
+            }
+            catch (CsvValueException e)
+            {
+                throw new CsvValueException(index, e.Message
+                    .Replace("DecimalComma in CsvOptions", "decimal_separator in follow", StringComparison.Ordinal)
+                    .Replace("DayFirst in CsvOptions", "day_first in follow", StringComparison.Ordinal));
+            }
+        }
+    }
+
+    private static Type TypeOf(FieldKind kind) => kind switch
+    {
+        FieldKind.Boolean => typeof(bool?),
+        FieldKind.Exact => typeof(decimal?),
+        FieldKind.Floating => typeof(double?),
+        FieldKind.Date => typeof(DateOnly?),
+        FieldKind.Timestamp => typeof(DateTime?),
+        FieldKind.Time => typeof(TimeOnly?),
+        FieldKind.Uuid => typeof(Guid?),
+        _ => typeof(string),
+    };
+}

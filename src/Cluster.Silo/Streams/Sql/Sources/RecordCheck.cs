@@ -1,0 +1,137 @@
+using System.Buffers;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Unicode;
+using Cluster.Streams;
+
+namespace Cluster.Silo.Streams.Sql.Sources;
+
+/// <summary>
+/// Checks JSON records against the columns of a source. DuckDB alone would round 1.5 into an integer, read decimals as doubles, drop the
+/// offset of a timestamp, and give NULL for a name in another case. Such a record is refused or rewritten. Thread-safe.
+/// </summary>
+internal sealed class RecordCheck(SqlField[] columns)
+{
+    private static readonly JsonWriterOptions Options =
+        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
+
+    private readonly FieldType? _record = columns.Length == 0 ? null : FieldType.Of(columns);
+
+    public FieldType[] Columns => _record?.Children ?? [];
+
+    public static SqlEvent Write<TState>(TState state, Action<Utf8JsonWriter, TState> write)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using var writer = new Utf8JsonWriter(buffer, Options);
+        writer.WriteStartObject();
+        write(writer, state);
+        writer.WriteEndObject();
+        writer.Flush();
+        return new SqlEvent(buffer.WrittenMemory);
+    }
+
+    /// <exception cref="JsonException">The record does not fit.</exception>
+    public SqlEvent Parse(byte[] json) => Parse(json, isUtf8: false, null);
+
+    /// <param name="json">The record. The event may share its memory.</param>
+    /// <param name="isUtf8">Whether it is known to be valid UTF-8.</param>
+    /// <param name="defaults">For each column, the value that it has if the record lacks it.</param>
+    /// <exception cref="JsonException">The record does not fit.</exception>
+    public SqlEvent Parse(ReadOnlyMemory<byte> json, bool isUtf8, string?[]? defaults) =>
+        !isUtf8 && !Utf8.IsValid(json.Span) ? throw new JsonException("It is not valid UTF-8.")
+        : defaults is null && _record is not null && new PlainJson(json.Span).Fits(_record) ? new SqlEvent(json)
+        : Rewrite(json, defaults);
+
+    /// <summary>Writes a record anew, with the columns' own names, and with each value as a string that DuckDB casts exactly.</summary>
+    /// <exception cref="JsonException">The record does not fit.</exception>
+    public SqlEvent Rewrite(ReadOnlyMemory<byte> json, string?[]? defaults)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(json);
+            var root = document.RootElement;
+            return root.ValueKind != JsonValueKind.Object ? throw new JsonException("It is not a JSON object.")
+                : _record is null ? Write(root, (to, all) => all.EnumerateObject().ToList().ForEach(member => member.WriteTo(to)))
+                : Write(root, (to, record) => WriteFields(to, record, Columns, defaults));
+        }
+        catch (InvalidOperationException e)
+        {
+            throw new JsonException($"It has a string that is not valid Unicode. {e.Message}", e);
+        }
+        catch (JsonException e) when (e.LineNumber is not null)
+        {
+            throw new JsonException($"It is not valid JSON. {e.Message.Split(" LineNumber: ")[0]}", e);
+        }
+    }
+
+    private static void WriteFields(Utf8JsonWriter to, JsonElement value, FieldType[] fields, string?[]? defaults)
+    {
+        var values = new JsonElement?[fields.Length];
+        foreach (var member in value.EnumerateObject())
+        {
+            var name = member.Name;
+            var index = Array.FindIndex(fields, one => one.Name == name) is >= 0 and var exact
+                ? exact
+                : Array.FindIndex(
+                    fields, one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase) && !value.TryGetProperty(one.Utf8Name, out _));
+            if (index >= 0)
+            {
+                values[index] = values[index] is null ? member.Value : throw new JsonException($"It has {fields[index].Path} twice.");
+            }
+        }
+
+        for (var i = 0; i < fields.Length; i++)
+        {
+            if (values[i] is { } found)
+            {
+                to.WritePropertyName(fields[i].Utf8Name);
+                WriteValue(to, found, fields[i]);
+            }
+            else if (defaults?[i] is { } text)
+            {
+                to.WriteString(fields[i].Utf8Name, text);
+            }
+        }
+    }
+
+    private static void WriteValue(Utf8JsonWriter to, JsonElement value, FieldType type)
+    {
+        switch (type.Kind, value.ValueKind)
+        {
+            case (_, JsonValueKind.Null) or (FieldKind.Json, _) or (FieldKind.Text, JsonValueKind.String):
+                value.WriteTo(to);
+                break;
+            case (FieldKind.Struct, JsonValueKind.Object):
+                to.WriteStartObject();
+                WriteFields(to, value, type.Children, null);
+                to.WriteEndObject();
+                break;
+            case (FieldKind.Map, JsonValueKind.Object):
+                var keys = new HashSet<string>(StringComparer.Ordinal);
+                to.WriteStartObject();
+                foreach (var entry in value.EnumerateObject())
+                {
+                    to.WritePropertyName(keys.Add(entry.Name) ? entry.Name : throw new JsonException($"{type.Path} has a key twice."));
+                    WriteValue(to, entry.Value, type.Children[0]);
+                }
+
+                to.WriteEndObject();
+                break;
+            case (FieldKind.List, JsonValueKind.Array):
+                to.WriteStartArray();
+                foreach (var item in value.EnumerateArray())
+                {
+                    WriteValue(to, item, type.Children[0]);
+                }
+
+                to.WriteEndArray();
+                break;
+            case (_, JsonValueKind.String) or (FieldKind.Text or FieldKind.Boolean or FieldKind.Exact or FieldKind.Floating, _)
+                when type.Convert(value.ValueKind == JsonValueKind.String ? value.GetString()! : value.GetRawText()) is { } text:
+                to.WriteStringValue(text);
+                break;
+            default:
+                throw new JsonException(type.Misfit(value.GetRawText()));
+        }
+    }
+}

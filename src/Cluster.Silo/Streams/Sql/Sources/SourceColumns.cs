@@ -1,0 +1,152 @@
+using Cluster.Silo.Sql;
+using Cluster.Silo.Sql.Statements;
+using Cluster.Silo.Sql.Workers;
+using Cluster.Silo.Tables;
+using Cluster.Sql;
+using Cluster.Sql.Protocol;
+using Cluster.Streams;
+
+namespace Cluster.Silo.Streams.Sql.Sources;
+
+/// <summary>Fixes the columns of a source when its stream is created, and checks that the source can be read.</summary>
+internal sealed class SourceColumns(
+    QueryRunner queries, QueryWorkers workers, TableCatalog catalog, IServiceProvider services, TimeProvider time)
+{
+    private const int SampleParts = 32;
+    private const int SampleRecords = 20_480;
+    private const int SampleBytes = 32 << 20;
+    private const string Remedy = "Give the columns, as in columns = {page: 'VARCHAR', ms: 'BIGINT'}.";
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan LongestSampling = TimeSpan.FromSeconds(15);
+
+    public async Task<SqlSource> FixAsync(SqlSource source, StatementAttempt attempt, CancellationToken stop)
+    {
+        var given = await NormalizeAsync(source.Columns, stop);
+        var columns = source.Kind switch
+        {
+            SqlSourceKind.Table => await OfTableAsync(source.Name, given, stop),
+            SqlSourceKind.Text => [new SqlField("line", "VARCHAR")],
+            _ when given.Length > 0 => given,
+            SqlSourceKind.Pushed => throw new SqlFailedException($"No event is pushed before the stream exists. {Remedy}"),
+            SqlSourceKind.Csv => await OfCsvAsync(source, attempt, stop),
+            _ => await OfJsonAsync(source, attempt, stop),
+        };
+        if (source.Kind == SqlSourceKind.Csv
+            && Array.Find(FieldType.Of(columns).Children, one => one.Children.Length > 0 || one.Kind == FieldKind.Json) is { } deep)
+        {
+            throw new SqlFailedException($"A CSV file cannot hold {deep.Name} as {deep.Text}. Make it VARCHAR, and cast it in the query.");
+        }
+
+        source = source with { Columns = columns, IsInferred = given.Length == 0 };
+        await SqlSources.Create(source, services).FindPartsAsync(stop);
+        return source;
+    }
+
+    private static SqlQuestion Question(string text) => new(text, new byte[sizeof(int)], "", int.MaxValue);
+
+    private static SqlField[] Described(SqlAnswer answer, string failure) =>
+    [
+        .. SqlTable.Read(answer.Table ?? throw new SqlFailedException($"{failure} {answer.Error!.Split("\n\nLINE ")[0]}")).Rows
+            .Select(row => new SqlField((string)row[0]!, (string)row[1]!)),
+    ];
+
+    private static string NotInferred(SqlSource source) => $"The columns of {source.Name} cannot be inferred. {Remedy}";
+
+    private static SqlFailedException Empty(SqlSource source) =>
+        new($"{source.Name} has no complete, valid record yet from which to infer columns. {Remedy}");
+
+    /// <summary>Only DuckDB's own spelling of a type is stored.</summary>
+    private async Task<SqlField[]> NormalizeAsync(SqlField[] columns, CancellationToken stop)
+    {
+        const string Failure = "A type in columns is not valid.";
+        var casts = string.Join(", ", columns.Select(column => $"CAST(NULL AS {column.Type}\n) AS {SqlText.Identifier(column.Name)}"));
+        var found = columns.Length == 0 ? [] : Described(await workers.RunAsync(Question($"DESCRIBE SELECT {casts}"), stop), Failure);
+        return found.Length == columns.Length ? found : throw new SqlFailedException(Failure);
+    }
+
+    private async Task<SqlField[]> OfTableAsync(string name, SqlField[] given, CancellationToken stop)
+    {
+        var schema = (await catalog.ReadAsync(name, null, stop)).Schema;
+        var chosen = given.Length == 0 ? schema.Columns : given.Select(column => schema.Find(column.Name)).OfType<TableColumn>();
+        SqlField[] columns = [.. chosen.Select(column => new SqlField(column.Name, column.SqlType))];
+        if (given.Length > 0 && !(await NormalizeAsync(columns, stop)).Select(one => one.Type).SequenceEqual(given.Select(one => one.Type)))
+        {
+            throw new SqlFailedException($"columns must list columns of {name}, with their types. DESCRIBE {name} shows them.");
+        }
+
+        return Array.Find(columns, column => new SqlType(column.Type).Has("BLOB")) is { } binary
+            ? throw new SqlFailedException($"A stream cannot read the BLOB column {binary.Name}. List the others in columns = {{...}}.")
+            : columns;
+    }
+
+    /// <summary>CSV files get the columns that a query finds in them.</summary>
+    private async Task<SqlField[]> OfCsvAsync(SqlSource source, StatementAttempt attempt, CancellationToken stop)
+    {
+        if (source.Options with { Separator = null, HasTitles = true } != new Cluster.Data.CsvOptions())
+        {
+            throw new SqlFailedException($"With encoding, decimal_separator or day_first, no columns are inferred. {Remedy}");
+        }
+
+        var options = (source.Options.Separator is { } separator ? $", delim = {SqlText.Quoted($"{separator}")}" : "")
+            + (source.Options.HasTitles ? "" : ", header = false");
+        var isFolder = Directory.Exists(source.Name) || (StorePaths.IsStorePath(source.Name) && !Path.HasExtension(source.Name));
+        var rows = isFolder && options.Length == 0 ? SqlText.Quoted(source.Name) : $"read_csv({SqlText.Quoted(source.Name)}{options})";
+        var columns = Described(await queries.RunAsync(Question($"DESCRIBE FROM {rows}"), stop), NotInferred(source));
+
+        // A header alone would make every column VARCHAR.
+        var first = await queries.RunAsync(Question($"SELECT 1 FROM {rows} LIMIT 1"), stop);
+        return SqlTable.Read(attempt.TableOf(first)).Rows.Count > 0 ? columns : throw Empty(source);
+    }
+
+    /// <summary>DuckDB gets a sample, because it would fail on a line that is still being written, and cannot read Kafka.</summary>
+    private async Task<SqlField[]> OfJsonAsync(SqlSource source, StatementAttempt attempt, CancellationToken stop)
+    {
+        var sample = await SampleAsync(SqlSources.Create(source, services), stop) is { Length: > 0 } lines ? lines : throw Empty(source);
+        var answer = await workers.UseAsync(Question(""), DescribeAsync, error => new SqlAnswer(null, error), stop);
+        var columns = Described(answer, NotInferred(source));
+        attempt.Warnings.AddRange(columns.Where(column => new SqlType(column.Type).Has("JSON")).Select(column =>
+            $"The column {column.Name} is {column.Type}, because its first values are null, empty or of several types. {Remedy}"));
+        return columns;
+
+        async Task<SqlAnswer> DescribeAsync(QueryWorker worker, WorkerRequest request, CancellationToken token)
+        {
+            var file = Path.Combine(Directory.CreateDirectory(Path.Combine(worker.Folder, WorkerRequest.StoredFolder)).FullName, "sample");
+            await File.WriteAllBytesAsync(file, sample, token);
+            var text = $"DESCRIBE FROM read_json({SqlText.Quoted(file)}, format = 'newline_delimited', records = true, sample_size = -1, "
+                + "hive_partitioning = false)";
+            return QueryWorkers.Answer(await worker.AskAsync(request with { Text = text }, token));
+        }
+    }
+
+    private async Task<byte[]> SampleAsync(IStreamSource<SqlEvent> source, CancellationToken stop)
+    {
+        using var sample = new MemoryStream();
+        var (parts, start) = ((await source.FindPartsAsync(stop)).Take(SampleParts).ToList(), time.GetTimestamp());
+        foreach (var part in parts.TakeWhile(_ => HasRoom()))
+        {
+            await using var reader = await source.OpenAsync(part, null, stop);
+            for (var (left, hasMore) = (SampleRecords / parts.Count, true); left > 0 && hasMore && HasRoom();)
+            {
+                var events = new List<SqlEvent>();
+                hasMore = await reader.ReadAsync(events, Math.Min(left, SampleRecords / SampleParts), stop);
+                left -= events.Count;
+                events.ForEach(one => sample.Write([.. one.Json.Span, (byte)'\n']));
+                if (reader.Bad is not null)
+                {
+                    // The stream reports it when it gets there.
+                    reader.PassBad();
+                    left--;
+                }
+                else if (events.Count == 0 && hasMore)
+                {
+                    await Task.Delay(Pause, time, stop);
+                }
+            }
+        }
+
+        return sample.ToArray();
+
+        bool HasRoom() => sample.Length < SampleBytes && time.GetElapsedTime(start) < LongestSampling;
+    }
+}

@@ -1,0 +1,121 @@
+using Cluster.Silo.Sql.Statements;
+using Cluster.Streams;
+
+namespace Cluster.Silo.Streams.Sql.Statements;
+
+/// <summary>Parses the call that names a stream's source, such as <c>follow('clicks/*.jsonl', columns = {page: 'VARCHAR'})</c>.</summary>
+internal static class FollowCall
+{
+    public static readonly string[] Functions = ["follow", "follow_kafka", "follow_pushed", "follow_table"];
+
+    public static bool IsNext(StatementReader reader) => Array.Exists(Functions, reader.Next.Is) && reader.Peek(1).Is("(");
+
+    public static SqlSource Parse(StatementReader reader, string folder)
+    {
+        var function = reader.Name().ToLowerInvariant();
+        reader.Expect("(");
+        var server = function == "follow_kafka" ? StreamParser.Server(reader) : null;
+        var source = function switch
+        {
+            "follow" => new SqlSource(SqlSourceKind.Json, StreamParser.FullPath(reader, folder)),
+            "follow_kafka" => new SqlSource(SqlSourceKind.Kafka, reader.Text()) { Server = server },
+            "follow_table" => new SqlSource(SqlSourceKind.Table, reader.NameOrText()),
+            _ => new SqlSource(SqlSourceKind.Pushed, "events"),
+        };
+        var given = new HashSet<string>(StringComparer.Ordinal);
+        while (!reader.Sees(")") && (reader.Peek(-1).Is("(") || reader.Take(",")))
+        {
+            var option = reader.Name().ToLowerInvariant();
+            if (!reader.Take("=", ">") && !reader.Take(":", "="))
+            {
+                reader.Expect("=");
+            }
+
+            source = given.Add(option) ? With(source, option, reader) : throw reader.Error($"The option {option} is given twice.");
+        }
+
+        if (function == "follow" && !given.Contains("format"))
+        {
+            source = source with { Kind = FormatOf(ExtensionOf(source.Name), reader) };
+        }
+
+        string[] allowed = source.Kind switch
+        {
+            _ when function != "follow" => ["columns"],
+            SqlSourceKind.Json => ["columns", "format", "encoding"],
+            SqlSourceKind.Csv => ["columns", "format", "encoding", "delim", "header", "decimal_separator", "day_first"],
+            _ => ["format", "encoding"],
+        };
+        if (given.Except(allowed).FirstOrDefault() is { } unknown)
+        {
+            throw reader.Error($"This source has no option {unknown}. It has {string.Join(", ", allowed)}.");
+        }
+
+        reader.Expect(")");
+        return source;
+    }
+
+    private static SqlSource With(SqlSource source, string option, StatementReader reader)
+    {
+        switch (option)
+        {
+            case "columns":
+                return source with { Columns = Columns(reader) };
+            case "format":
+                return source with { Kind = FormatOf(reader.Text(), reader) };
+            case "encoding":
+                return source with { Options = source.Options with { Encoding = reader.Text() } };
+            case "header":
+                return source with { Options = source.Options with { HasTitles = Flag(reader) } };
+            case "day_first":
+                return source with { Options = source.Options with { DayFirst = Flag(reader) } };
+            case "delim":
+                return source with { Options = source.Options with { Separator = OneOf(",;|:~^ \t", reader) } };
+            case "decimal_separator":
+                return source with { Options = source.Options with { DecimalComma = OneOf(".,", reader) == ',' } };
+            default:
+                // The caller refuses it, once the format is known.
+                reader.Until(() => reader.Sees(",") || reader.Sees(")"));
+                return source;
+        }
+    }
+
+    private static SqlField[] Columns(StatementReader reader)
+    {
+        var columns = new OrderedDictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        reader.Expect("{");
+        do
+        {
+            var name = reader.NameOrText();
+            reader.Expect(":");
+            if (!columns.TryAdd(name, reader.Text()))
+            {
+                throw reader.Error($"The column {name} is given twice.");
+            }
+        }
+        while (reader.Take(",") && !reader.Sees("}"));
+        reader.Expect("}");
+        return [.. columns.Select(column => new SqlField(column.Key, column.Value))];
+    }
+
+    private static bool Flag(StatementReader reader) =>
+        !reader.Take("false") && (reader.Take("true") ? true : throw reader.Expected("true or false"));
+
+    private static char OneOf(string letters, StatementReader reader) =>
+        reader.Text().Replace("\\t", "\t", StringComparison.Ordinal) is [var only] && letters.Contains(only, StringComparison.Ordinal)
+            ? only
+            : throw reader.Error($"Give one of {string.Join(' ', letters.Select(letter => letter == '\t' ? "'\\t'" : $"'{letter}'"))}.");
+
+    private static string ExtensionOf(string path) =>
+        Path.GetFileName(path).TrimEnd('*').ToUpperInvariant().Split('.').Skip(1).LastOrDefault(end => end is not ("GZ" or "ZST")) ?? "";
+
+    private static SqlSourceKind FormatOf(string name, StatementReader reader) => name.ToUpperInvariant() switch
+    {
+        "JSON" or "JSONL" or "NDJSON" => SqlSourceKind.Json,
+        "CSV" or "TSV" => SqlSourceKind.Csv,
+        "TEXT" or "TXT" or "LOG" => SqlSourceKind.Text,
+        _ => throw reader.Error(
+            "follow reads JSON lines, CSV and text. End the path with .jsonl, .csv or .log, or give format = 'json', 'csv' or 'text'. "
+            + "For a table, use follow_table."),
+    };
+}

@@ -1,0 +1,175 @@
+using System.Globalization;
+using Cluster.Shared;
+using Cluster.Silo.Sql.Statements;
+using Cluster.Sql;
+using Cluster.Streams;
+
+namespace Cluster.Silo.Streams.Sql.Statements;
+
+/// <summary>A parsed statement about a stream.</summary>
+internal abstract record StreamOrder(string Name);
+
+/// <summary>In the query, spaces have replaced the arguments of the source's call.</summary>
+internal sealed record CreateStream(string Name, bool MayExist, SqlSource Source, SqlQuestion Query) : StreamOrder(Name)
+{
+    public SqlSink? Sink { get; init; }
+
+    public SqlSink? DeadLetters { get; init; }
+
+    public TimeSpan? Keep { get; init; }
+}
+
+internal sealed record DropStream(string Name, bool MayBeAbsent) : StreamOrder(Name);
+
+internal sealed record StartStream(string Name) : StreamOrder(Name);
+
+internal sealed record StopStream(string Name) : StreamOrder(Name);
+
+internal sealed record SkipEvent(string Name) : StreamOrder(Name);
+
+/// <summary>Parses CREATE, ALTER and DROP STREAM, except for the query.</summary>
+internal static class StreamParser
+{
+    private const int LongestName = 64;
+    private const int MostUnits = 100_000;
+
+    /// <exception cref="SqlFailedException">The statement is malformed.</exception>
+    public static StreamOrder Parse(SqlQuestion question)
+    {
+        var reader = new StatementReader(question);
+        var order = reader.Take("CREATE", "STREAM") ? Create(reader, question)
+            : reader.Take("DROP", "STREAM", "IF", "EXISTS") ? new DropStream(reader.TableName(), MayBeAbsent: true)
+            : reader.Take("DROP", "STREAM") ? new DropStream(reader.TableName(), MayBeAbsent: false)
+            : reader.Take("ALTER", "STREAM") ? Alter(reader, reader.TableName())
+            : throw reader.Error("A stream cannot be replaced, because its state belongs to its query. Run DROP STREAM first.");
+        reader.ExpectEnd();
+        return order;
+    }
+
+    /// <summary>Reads a path. A relative one starts at the statement's folder.</summary>
+    public static string FullPath(StatementReader reader, string folder)
+    {
+        var path = reader.Text();
+        return StorePaths.IsStorePath(path) ? path
+            : StorePaths.IsStorePath(folder) && !Path.IsPathRooted(path) ? $"{folder.TrimEnd('/')}/{path}"
+            : path.Length > 0 && !path.Contains("://", StringComparison.Ordinal) && !path.Contains('\0', StringComparison.Ordinal)
+                && Path.Combine(folder, path) is var full && Path.IsPathFullyQualified(full) ? Path.GetFullPath(full)
+            : throw reader.Error("Give an absolute path that all silos share, or a path in a store.");
+    }
+
+    /// <summary>Reads the name of a connection string, and the comma after it. The error does not quote what may be a password.</summary>
+    public static string Server(StatementReader reader)
+    {
+        var name = reader.Text();
+        if (name.Length == 0 || !name.All(letter => char.IsLetterOrDigit(letter) || letter is '_' or '-' or '.'))
+        {
+            throw new SqlFailedException(
+                "SQL reaches only servers that the silos know. Set ConnectionStrings:NAME on each silo, and give that NAME.");
+        }
+
+        reader.Expect(",");
+        return name;
+    }
+
+    private static StreamOrder Alter(StatementReader reader, string name) => reader.Take("START") ? new StartStream(name)
+        : reader.Take("STOP") ? new StopStream(name)
+        : reader.Take("SKIP") ? new SkipEvent(name)
+        : throw reader.Expected("START, STOP or SKIP");
+
+    private static CreateStream Create(StatementReader reader, SqlQuestion question)
+    {
+        var (mayExist, name) = (reader.Take("IF", "NOT", "EXISTS"), reader.TableName());
+        if (name.Length is 0 or > LongestName || !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_'))
+        {
+            throw new SqlFailedException($"'{name}' cannot name a stream. Use 1 to {LongestName} ASCII letters, digits and _.");
+        }
+
+        var sink = reader.Take("INTO") ? WithKeysAndChanges(reader, Sink(reader, question.Folder)) : null;
+        var letters = reader.Take("DEAD", "LETTERS", "INTO") ? Sink(reader, question.Folder) : null;
+        TimeSpan? keep = reader.Take("KEEP") ? Duration(reader) : null;
+        if (!reader.Take("AS"))
+        {
+            throw reader.Expected("INTO, DEAD LETTERS INTO, KEEP or AS, in this order");
+        }
+
+        var (source, query) = Query(reader, question);
+        return new CreateStream(name, mayExist, source, query) { Sink = sink, DeadLetters = letters, Keep = keep };
+    }
+
+    private static (SqlSource Source, SqlQuestion Query) Query(StatementReader reader, SqlQuestion question)
+    {
+        var (text, start) = (question.Text.ToCharArray(), reader.Next.Start);
+        SqlSource? source = null;
+        while (!reader.IsAtEnd)
+        {
+            if (FollowCall.IsNext(reader))
+            {
+                var arguments = reader.Peek(1).End;
+                source = source is null ? FollowCall.Parse(reader, question.Folder) : throw reader.Error(
+                    "A stream follows one source, once. Join it with tables and files, or let several streams write to one table.");
+                text.AsSpan(arguments..reader.Peek(-1).Start).Fill(' ');
+            }
+            else
+            {
+                reader.Expect(reader.Next.Kind != SqlTokenKind.Parameter ? reader.Next.Text : throw reader.Error(
+                    "A stream's query cannot have parameters, because only its text is stored. Write the value in the text."));
+            }
+        }
+
+        return source is null
+            ? throw new SqlFailedException(
+                "The query follows no source. Read one with follow('/data/*.jsonl'), follow_kafka, follow_pushed or follow_table.")
+            : (source, reader.Query(new string(text.AsSpan(start..reader.Peek(-1).End))));
+    }
+
+    private static SqlSink Sink(StatementReader reader, string folder)
+    {
+        if (reader.Take("TABLE"))
+        {
+            return new(SqlSinkKind.Table, reader.TableName()) { PartitionBy = reader.Take("PARTITIONED", "BY") ? [.. reader.Names()] : [] };
+        }
+
+        var isKafka = reader.Take("KAFKA", "(");
+        if (isKafka || reader.Take("POSTGRES", "("))
+        {
+            var (server, name) = (Server(reader), reader.Text());
+            reader.Expect(")");
+            return new(isKafka ? SqlSinkKind.Kafka : SqlSinkKind.Postgres, name) { Server = server };
+        }
+
+        var path = reader.Next.Kind is SqlTokenKind.Literal or SqlTokenKind.Parameter
+            ? FullPath(reader, folder)
+            : throw reader.Expected("'file', TABLE name, KAFKA('brokers', 'topic') or POSTGRES('database', 'table')");
+        return (path.AsSpan().ContainsAny('*', '?') ? "" : Path.GetExtension(path).ToUpperInvariant()) switch
+        {
+            ".JSON" or ".JSONL" or ".NDJSON" => new(SqlSinkKind.Json, path),
+            ".CSV" => new(SqlSinkKind.Csv, path),
+            _ => throw reader.Error("A stream appends to one file whose name ends with .jsonl or .csv. For Parquet, use INTO TABLE name."),
+        };
+    }
+
+    private static SqlSink WithKeysAndChanges(StatementReader reader, SqlSink sink)
+    {
+        string[] keys = reader.Take("KEY") ? [.. reader.Names()] : [];
+        var change = reader.Take("CHANGES", "AS") ? reader.Name() : null;
+        return (sink.Kind, keys.Length, change) is (_, 0, _) or (SqlSinkKind.Kafka, 1, _) or (SqlSinkKind.Postgres, _, null)
+            ? sink with { Keys = keys, ChangeColumn = change }
+            : throw reader.Error("KEY names one column for Kafka, or the columns of a unique index for PostgreSQL without CHANGES AS.");
+    }
+
+    private static TimeSpan Duration(StatementReader reader)
+    {
+        TimeSpan? unit = reader.Peek(1).Text.ToUpperInvariant() switch
+        {
+            "SECOND" or "SECONDS" => TimeSpan.FromSeconds(1),
+            "MINUTE" or "MINUTES" => TimeSpan.FromMinutes(1),
+            "HOUR" or "HOURS" => TimeSpan.FromHours(1),
+            "DAY" or "DAYS" => TimeSpan.FromDays(1),
+            _ => null,
+        };
+        return reader.Take("NOTHING") ? TimeSpan.Zero
+            : unit is not null && int.TryParse(reader.Next.Text, CultureInfo.InvariantCulture, out var count) && count <= MostUnits
+                && reader.Take(reader.Next.Text, reader.Peek(1).Text) ? unit.Value * count
+            : throw reader.Expected("NOTHING, or up to 100000 SECONDS, MINUTES, HOURS or DAYS");
+    }
+}

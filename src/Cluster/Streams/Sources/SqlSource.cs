@@ -1,0 +1,44 @@
+using System.Text.Json.Serialization;
+using Cluster.Data;
+using Cluster.Sql.Protocol;
+
+namespace Cluster.Streams;
+
+/// <summary>A column of a SQL stream's source or sink, with its type as DuckDB writes it.</summary>
+internal sealed record SqlField(string Name, string Type);
+
+/// <summary>A JSON object without line feeds. DuckDB reads it into the columns of its source without changing a value.</summary>
+internal readonly record struct SqlEvent(ReadOnlyMemory<byte> Json);
+
+/// <summary>Streams store these numbers.</summary>
+internal enum SqlSourceKind
+{
+    Json,
+    Csv,
+    Text,
+    Kafka,
+    Pushed,
+    Table,
+}
+
+/// <summary>What a SQL stream follows.</summary>
+/// <param name="Kind">The kind of source.</param>
+/// <param name="Name">The path, the topic, the pushed input or the table.</param>
+internal sealed record SqlSource(SqlSourceKind Kind, string Name) : StreamSource<SqlEvent>
+{
+    /// <summary>Without columns, the source gives every JSON object as it is, so that columns can be inferred.</summary>
+    public SqlField[] Columns { get; init; } = [];
+
+    public bool IsInferred { get; init; }
+
+    /// <summary>The name of Kafka's connection string.</summary>
+    public string? Server { get; init; }
+
+    /// <summary>The encoding applies to all kinds of files.</summary>
+    public CsvOptions Options { get; init; } = new();
+
+    /// <summary>The columns as <c>read_json</c> takes them.</summary>
+    [JsonIgnore]
+    public string ReadJsonColumns =>
+        $"{{{string.Join(", ", Columns.Select(column => $"{SqlText.Quoted(column.Name)}: {SqlText.Quoted(column.Type)}"))}}}";
+}

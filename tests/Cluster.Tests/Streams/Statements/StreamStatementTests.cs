@@ -1,0 +1,172 @@
+using Cluster.Silo.Streams.Sql.Statements;
+using Cluster.Sql;
+using Cluster.Streams;
+using Cluster.Tests.Hosting;
+using Cluster.Tests.Security;
+using Cluster.Tests.Sql;
+using static Cluster.Tests.Streams.Statements.StreamSql;
+
+namespace Cluster.Tests.Streams.Statements;
+
+[Collection(nameof(StreamSilos))]
+public sealed class StreamStatementTests(StreamSilos cluster)
+{
+    private const string Numbers = "FROM follow_pushed(columns = {n: 'INT'})";
+
+    private ClusterSql Sql => cluster.Client.Sql;
+
+    [Theory]
+    [InlineData("CREATE OR REPLACE STREAM s AS SELECT 1", "DROP STREAM first")]
+    [InlineData("CREATE STREAM s AS SELECT 'follow(1)'", "follows no source")]
+    [InlineData("CREATE STREAM \"a/b\" AS SELECT 1", "cannot name a stream")]
+    [InlineData("CREATE STREAM s AS FROM follow('a.csv'), follow('b.csv')", "one source")]
+    [InlineData("CREATE STREAM s AS FROM follow('a.parquet')", "follow_table")]
+    [InlineData("CREATE STREAM s AS FROM follow('a.jsonl.gz', header = false)", "no option header")]
+    [InlineData("CREATE STREAM s AS FROM follow_table(t, format = 'csv')", "no option format")]
+    [InlineData("CREATE STREAM s AS FROM follow('a.csv', columns = {a: 'INT', A: 'INT'})", "given twice")]
+    [InlineData("CREATE STREAM s AS FROM follow('a.csv'", "Expected )")]
+    [InlineData("CREATE STREAM s AS FROM follow('a.csv') WHERE n > $n", "cannot have parameters")]
+    [InlineData("CREATE STREAM s INTO POSTGRES('Password=x', 't') AS SELECT 1", "ConnectionStrings:NAME")]
+    [InlineData("CREATE STREAM s INTO TABLE t KEY (a) AS SELECT 1", "KEY names")]
+    [InlineData("CREATE STREAM s KEEP 1 YEAR AS SELECT 1", "HOURS or DAYS")]
+    [InlineData("ALTER STREAM s RESUME", "START, STOP or SKIP")]
+    public void Statement_Malformed_SaysWhatIsRight(string text, string remedy) => Assert.Contains(
+        remedy, Assert.Throws<SqlFailedException>(() => StreamParser.Parse(Question(text))).Message, StringComparison.Ordinal);
+
+    [LongFact]
+    public async Task Stream_OverJsonFiles_StopsResumesSkipsAndIsDropped()
+    {
+        using var folder = new TemporaryFolder();
+        var file = folder.Write("a.jsonl", "{\"page\":\"a\",\"ms\":1}\n\n{\"page\":\"b\",\"ms\":2}\n{\"page\":\"a\",");
+        var created = await Sql.ExecuteAsync(
+            $"CREATE STREAM Life AS SELECT page, sum(ms) AS ms FROM follow({folder.File("*.jsonl")}) GROUP BY page;", Token);
+        await Sql.BecomesAsync("FROM life", "a,1; b,2");
+        await Sql.RunAsync("ALTER STREAM life STOP");
+        await File.AppendAllTextAsync(file, "\"ms\":4}\n{\"page\":\"b\",\"ms\":0.5}\n{\"Page\":\"c\",\"ms\":8,\"new\":1}\n", Token);
+        await Sql.ReportsAsync("Life,stopped,2,0,0,");
+
+        await Sql.RunAsync("ALTER STREAM life START");
+        await Sql.ReportsAsync("a.jsonl, line 5");
+        Assert.Contains("ms is BIGINT, and cannot hold 0.5", await Sql.RunAsync("ALTER STREAM life SKIP"), StringComparison.Ordinal);
+        await Sql.BecomesAsync("FROM life", "a,5; b,2; c,8");
+        await Sql.RunAsync("DROP STREAM life");
+
+        Assert.Equal("Created the stream Life. It reads the columns page VARCHAR, ms BIGINT.", created.Message);
+        Assert.Equal("There is no stream life.", await Sql.RunAsync("DROP STREAM IF EXISTS life"));
+        await Sql.RefusesAsync("DROP STREAM life", "SHOW STREAMS");
+        await Assert.ThrowsAsync<SqlFailedException>(() => Sql.TextAsync("FROM life"));
+    }
+
+    [LongFact]
+    public async Task Attempts_AtOneStatement_CreateOnce_AndDropNoLaterStream()
+    {
+        var create = Order($"CREATE STREAM again AS {Numbers}");
+        var (first, second) = (await PrepareAsync(create), await PrepareAsync(create));
+        var rival = await PrepareAsync(create with { Id = Guid.NewGuid() });
+        await Sql.RefusesAsync("ALTER STREAM again STOP", "no stream again");
+
+        Assert.Null((await first()).Error);
+        Assert.Null((await second()).Error);
+        Assert.Null((await (await PrepareAsync(create))()).Error);
+        Assert.Contains("already exists", (await rival()).Error, StringComparison.Ordinal);
+
+        var lateDrop = await PrepareAsync(Order("DROP STREAM again"));
+        await Sql.RunAsync("DROP STREAM again");
+        await Sql.RunAsync(create.Question.Text);
+        await lateDrop();
+        Assert.Equal("again already exists, and was not changed.", await Sql.RunAsync($"CREATE STREAM IF NOT EXISTS AGAIN AS {Numbers}"));
+        await Sql.RefusesAsync("CREATE VIEW Again AS SELECT 1", "again is a stream");
+        await Sql.RefusesAsync("CREATE TABLE again (n INT)", "again is a stream");
+        await Sql.RefusesAsync($"CREATE STREAM other INTO TABLE again AS {Numbers}", "view of the stream again");
+        await Sql.RunAsync("DROP STREAM again");
+
+        static StatementOrder Order(string text) => new(Guid.NewGuid(), Question(text), StatementPurpose.Execute);
+
+        // Runs an attempt up to its permit, and returns the rest.
+        async Task<Func<Task<StatementProgress>>> PrepareAsync(StatementOrder order)
+        {
+            var grain = cluster.Client.Grains.GetGrain<ISqlStatementGrain>(Guid.NewGuid());
+            var prepared = await ClusterSql.PollAsync(wait => grain.RunAsync(order, wait, Token), Token);
+            return () => ClusterSql.PollAsync(wait => grain.RunAsync(order with { Permit = prepared.Attempt }, wait, Token), Token);
+        }
+    }
+
+    [LongFact]
+    public async Task Create_ThatCannotWork_IsRefused_AndLeavesNoStream()
+    {
+        using var folder = new TemporaryFolder();
+        var (input, output) = (folder.Write("in.csv", "a,b\n"), folder.File("out.csv"));
+        await Sql.RunAsync("CREATE TABLE occupied (n DATE)");
+        (string Text, string Reason)[] refused =
+        [
+            ($"INTO '{output}' AS SELECT count(*) AS n {Numbers}", "CHANGES AS"),
+            ($"INTO '{output}' CHANGES AS N AS {Numbers}", "already has a column"),
+            ($"INTO POSTGRES('none', 't') KEY (c) AS SELECT n, count(*) AS c {Numbers} GROUP BY n", "Use KEY (n)"),
+            ($"INTO POSTGRES('none', 't') AS {Numbers}", "ConnectionStrings:none"),
+            ($"INTO '{input}' AS {Numbers}", "already exists"),
+            ($"INTO 'store://main/a.csv' AS {Numbers}", "INTO TABLE"),
+            ($"INTO '{output}' AS FROM follow('{folder.Path}', format = 'text')", "its own results"),
+            ("INTO TABLE occupied AS FROM follow_table('occupied')", "its own results"),
+            ($"INTO TABLE occupied AS {Numbers}", "n is INTEGER, but the column 'n' is DATE"),
+            ($"INTO TABLE unfit AS {Numbers}", "another name"),
+            ($"AS FROM follow('{input}')", "Give the columns"),
+            ($"AS FROM follow('{folder.File("*.jsonl")}')", "Give the columns"),
+            ($"AS FROM follow('{folder.File("none/*.log")}')", "does not exist"),
+            ("AS FROM follow_pushed(columns = {n: 'INTEGR'})", "INTEGR"),
+            ("AS FROM follow_pushed(columns = {n: 'INTERVAL'})", "Make it VARCHAR"),
+        ];
+
+        foreach (var (text, reason) in refused)
+        {
+            await Sql.RefusesAsync($"CREATE STREAM unfit {text}", reason);
+        }
+
+        await Sql.RefusesAsync($"CREATE STREAM IF NOT EXISTS occupied AS {Numbers}", "The table occupied already exists");
+        await Assert.ThrowsAsync<StreamNotFoundException>(() => cluster.Streams.Get("unfit").GetStatusAsync(Token));
+        Assert.Equal([input], Directory.GetFiles(folder.Path));
+    }
+
+    [LongFact]
+    public async Task Statements_StayWithinAccessRulesAndFolders()
+    {
+        using var store = new TemporaryFolder();
+        using var open = new TemporaryFolder();
+        using var closed = new TemporaryFolder();
+        using var certificates = new TestCertificates();
+        await using var silos = new EmbeddedCluster();
+        await silos.StartSiloAsync("one", settings: new(certificates.Issue("silo"))
+        {
+            ["Cluster:Stores:main:Url"] = store.Path,
+            ["Cluster:Files:WritableFolders:0"] = open.Path,
+            ["Cluster:Sql:Folders:0"] = open.Path,
+            ["Cluster:Sql:Worker"] = QueryFiles.Worker,
+            ["Cluster:Access:ada"] = "developer",
+            ["Cluster:Access:reports"] = "sql",
+            ["Cluster:Access:billing"] = "sql, streams, files:main/tables/bills*",
+        });
+        var (ada, reports, billing) = (await ConnectAsync("ada"), await ConnectAsync("reports"), await ConnectAsync("billing"));
+        Assert.Empty((await reports.QueryAsync($"SHOW STREAMS", Token)).Rows);
+        open.Write("a.jsonl", "{\"n\":1}\n");
+        var secret = closed.Write("b.jsonl", "{\"n\":2}\n");
+        await billing.RunAsync($"CREATE STREAM s INTO TABLE bills AS FROM follow('{open.File("*.jsonl")}')");
+        string[] statements = [$"CREATE STREAM t AS {Numbers}", "DROP STREAM s", "ALTER STREAM s STOP", "ALTER STREAM s START"];
+        string[] sinks = ["INTO TABLE orders", "DEAD LETTERS INTO TABLE orders", $"INTO '{open.File("out.csv")}'"];
+
+        await Assert.AllAsync(statements, text => DeniesAsync(reports, text));
+        await Assert.AllAsync(sinks, sink => DeniesAsync(billing, $"CREATE STREAM t {sink} AS {Numbers}"));
+        await ada.RefusesAsync($"CREATE STREAM t INTO '{closed.File("out.csv")}' AS {Numbers}", "Cluster:Files:WritableFolders");
+        await ada.RefusesAsync($"CREATE STREAM t AS FROM follow('{secret}')", "Cluster:Sql:Folders");
+        await ada.RefusesAsync($"CREATE STREAM t AS FROM follow('{secret}', format = 'text')", "Cluster:Sql:Folders");
+        await ada.RefusesAsync($"CREATE STREAM t AS {Numbers} JOIN '{secret}' USING (n)", "Cluster:Sql:Folders");
+        await reports.BecomesAsync("FROM s", "1");
+        File.CreateSymbolicLink(open.File("later.jsonl"), secret);
+        await reports.ReportsAsync("Cluster:Sql:Folders");
+        Assert.Equal("1", await reports.TextAsync("FROM s"));
+
+        static Task DeniesAsync(ClusterSql sql, string text) => Assert.ThrowsAsync<AccessDeniedException>(() => sql.RunAsync(text));
+
+        async Task<ClusterSql> ConnectAsync(string program) => (await silos.StartClientAsync(settings: certificates.Issue(program))).Sql;
+    }
+
+    private static SqlQuestion Question(string text) => new(text, new byte[sizeof(int)], Path.GetTempPath(), int.MaxValue);
+}
