@@ -4,6 +4,7 @@ using Cluster.Silo.Compute;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Parts;
+using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Sql.Workers;
 using Microsoft.Extensions.DependencyInjection;
@@ -42,6 +43,7 @@ public static class ClusterSqlSiloBuilderExtensions
         services.AddSingleton<Func<QueryBinder>>(provider => provider.GetRequiredService<QueryBinder>);
         services.AddSingleton<RowsFetcher>();
         services.AddSingleton<QueryRunner>();
+        services.AddSingleton<StreamPlanner>();
         services.AddSingleton<CatalogStatements>();
         services.AddSingleton<FileStatements>();
         services.AddSingleton<TableStatements>();

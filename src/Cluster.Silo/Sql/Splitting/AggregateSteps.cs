@@ -22,12 +22,19 @@ internal sealed class AggregateSteps
     private readonly List<JsonObject> _partials = [];
     private readonly List<string> _partialKeys = [];
     private readonly List<int> _places = [];
+    private readonly HashSet<int> _openAliases = [];
     private string? _obstacle;
 
     /// <param name="query">The query.</param>
     /// <param name="givesValues">Whether the parts give the values that the aggregates take, instead of aggregating them.</param>
     public AggregateSteps(QueryAnalysis query, bool givesValues = false) =>
         (_query, _root, _names, _givesValues) = (query, query.Query, new ColumnNames(query), givesValues);
+
+    /// <summary>
+    /// Whether the steps are a stream's. Its last step sees all groups at once, so it may have window functions. And as a stream cannot
+    /// fall back on running whole, it also merges <c>arg_max</c> and filtered DISTINCT aggregates.
+    /// </summary>
+    public bool IsContinuous { get; init; }
 
     /// <summary>Whether the query groups or aggregates.</summary>
     public bool IsNeeded => IsGrouped || _root["having"] is not null
@@ -42,7 +49,7 @@ internal sealed class AggregateSteps
     {
         _obstacle = Limits.Obstacle(_root)
             ?? (_names.Items.Count != _query.Columns.Count ? "it groups, and selects columns by a pattern" : null)
-            ?? (_root["qualify"] is not null ? "it has QUALIFY beside aggregates" : null);
+            ?? (_root["qualify"] is not null && !IsContinuous ? "it has QUALIFY beside aggregates" : null);
         if (_obstacle is null)
         {
             FindGroups();
@@ -82,6 +89,18 @@ internal sealed class AggregateSteps
 
         obstacle = _obstacle ?? "it groups by nothing that its tables have";
         return null;
+    }
+
+    /// <summary>What the query groups by; null when that is not certain, or a row is in several groups.</summary>
+    public IReadOnlyList<JsonObject>? PlainGroups()
+    {
+        if (_names.Items.Count != _query.Columns.Count || _names.Items.Any(item => item.Class() == "STAR"))
+        {
+            return null;
+        }
+
+        FindGroups();
+        return _obstacle is null && _root["group_sets"] is not JsonArray { Count: > 1 } ? _groups : null;
     }
 
     private static string Group(int index) => string.Create(CultureInfo.InvariantCulture, $"cluster group {index}");
@@ -148,6 +167,7 @@ internal sealed class AggregateSteps
         var part = _root.DeepClone().AsObject();
         part["modifiers"] = new JsonArray();
         part["having"] = null;
+        part["qualify"] = null;
         part["select_list"] = new JsonArray(
         [
             .. _groups.Select((group, i) => group.Named(Group(i))),
@@ -169,6 +189,7 @@ internal sealed class AggregateSteps
                 [.. sets.Select(set => new JsonArray([.. set!.AsArray().Select(place => (JsonNode)_places[(int)place!]).Distinct()]))])
             : new JsonArray(new JsonArray([.. Enumerable.Range(0, _groups.Count).Select(i => (JsonNode)i)]));
         merge["having"] = _root["having"] is JsonObject having ? Rewrite(having, isSelected: false) : null;
+        merge["qualify"] = _root["qualify"] is JsonObject qualify ? Rewrite(qualify, isSelected: false) : null;
         foreach (var modifier in _root.Items("modifiers"))
         {
             var copy = modifier.DeepClone().AsObject();
@@ -233,15 +254,19 @@ internal sealed class AggregateSteps
         {
             case "FUNCTION" when SafeFunctions.IsAggregate(expression):
                 return Merged(expression);
-            case "COLUMN_REF" when places is [var place] && !_names.IsInput(name!):
-                return Rewrite(_names.Items[place], isSelected);
+            case "COLUMN_REF" when places is [var place] && !_names.IsInput(name!) && _openAliases.Add(place):
+                // In "user AS user", the alias would lead to itself.
+                var aliased = Rewrite(_names.Items[place], isSelected);
+                _openAliases.Remove(place);
+                return aliased;
             case "COLUMN_REF":
                 return Refuse(
                     $"it uses {string.Join('.', expression["column_names"]!.AsArray())} beside aggregates, and does not group by "
                     + $"it in the same words");
             case "SUBQUERY":
                 return Refuse("it has a subquery beside aggregates");
-            case "STAR" or "LAMBDA" or "WINDOW":
+            case "STAR" or "LAMBDA":
+            case "WINDOW" when !IsContinuous:
                 return Refuse("it has a pattern of columns or a lambda beside aggregates");
             case "FUNCTION" when expression.Text("function_name") is "unnest" or "grouping":
                 return Refuse($"it calls {expression.Text("function_name")} beside aggregates");
@@ -257,16 +282,17 @@ internal sealed class AggregateSteps
         if (_givesValues)
         {
             return SafeFunctions.IsSameInAnyOrder(name) || call["order_bys"]!.Items("orders").Any()
+                || (IsContinuous && SafeFunctions.Picking.Contains(name))
                 ? call.WithInner(Value)
                 : Refuse($"{name} may depend on the order of its rows");
         }
 
         if (call["distinct"]!.GetValue<bool>())
         {
-            return name is "count" or "sum" or "avg" or "mean" or "min" or "max" && call["filter"] is null
+            return name is "count" or "sum" or "avg" or "mean" or "min" or "max" && (call["filter"] is null || IsContinuous)
                 && call.Items("children").ToList() is [var value]
-                && !value.Nodes().Any(node => node.Class() == "SUBQUERY" || node.Text("function_name") == "unnest")
-                ? OfDistinct(call, value)
+                && !call.Nodes().Any(node => node.Class() == "SUBQUERY" || node.Text("function_name") == "unnest")
+                ? OfDistinct(call, call["filter"] is { } filter ? Tree.If(filter.DeepClone(), value.DeepClone(), Tree.Null()) : value)
                 : Refuse($"{name}(DISTINCT ...) cannot be merged");
         }
 
@@ -282,6 +308,7 @@ internal sealed class AggregateSteps
             ("sum" or "count_if" or "countif", 1) => Tree.Call("sum", Add(call)),
             ("min" or "max" or "bool_and" or "bool_or" or "bit_and" or "bit_or" or "bit_xor", 1) => Tree.Call(name, Add(call)),
             ("avg" or "mean", 1) => Average(Tree.Call("sum", Add(As(call, "sum"))), Tree.Call("sum", Add(As(call, "count")))),
+            (_, 2) when IsContinuous && SafeFunctions.Picking.Contains(name) => Picked(call, name),
             _ => Refuse($"{name} cannot be merged"),
         };
     }
@@ -315,7 +342,21 @@ internal sealed class AggregateSteps
 
         var merged = call.DeepClone().AsObject();
         merged["children"] = new JsonArray(Tree.Column(Distinct(index)));
+        merged["filter"] = null;
         return merged;
+    }
+
+    /// <summary>Each part gives its best pair of key and value. Like <c>arg_max</c>, it skips rows where either is NULL.</summary>
+    private JsonObject Picked(JsonObject call, string name)
+    {
+        var (value, key) = (call["children"]![0]!, call["children"]![1]!);
+        var best = Tree.Call(
+            name.Contains("max", StringComparison.Ordinal) ? "max" : "min", Tree.Call("struct_pack", key.Named("k"), value.Named("v")));
+        JsonNode?[] conditions = [Tree.IsNotNull(key.DeepClone()), Tree.IsNotNull(value.DeepClone()), call["filter"]?.DeepClone()];
+        best["filter"] = Tree.All([.. conditions.OfType<JsonNode>()]);
+        return Tree.Call(name, Field("v"), Field("k"));
+
+        JsonObject Field(string field) => Tree.Call("struct_extract", Add(best), Tree.Constant(field));
     }
 
     /// <summary>What an aggregate takes of a row: a column of the parts, or what is the same for all rows.</summary>

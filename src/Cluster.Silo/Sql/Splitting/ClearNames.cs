@@ -40,7 +40,8 @@ internal static class ClearNames
             .Concat((node["column_name_alias"] ?? node["aliases"])?.AsArray().Select(name => (string)name!) ?? [])
             .Append(node.Text("alias") ?? "")));
 
-    private static string? OfColumns(QueryAnalysis query)
+    /// <summary>What is unclear about the names of columns; null when nothing is.</summary>
+    public static string? OfColumns(QueryAnalysis query)
     {
         var root = query.Query;
         var items = root.Items("select_list").ToList();
@@ -64,6 +65,6 @@ internal static class ClearNames
         return Repeated(spellings.Distinct()) is { } similar ? $"has several names like {similar} that differ only in case" : null;
     }
 
-    private static string? Repeated(IEnumerable<string> names) =>
+    public static string? Repeated(IEnumerable<string> names) =>
         names.CountBy(name => name, AnyCase).FirstOrDefault(name => name.Value > 1).Key;
 }

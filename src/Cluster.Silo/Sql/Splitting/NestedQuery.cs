@@ -13,29 +13,29 @@ internal sealed class NestedQuery
     private readonly IReadOnlyList<ResultColumn> _columns;
     private readonly JsonObject _node;
 
-    private NestedQuery(QueryAnalysis query, JsonObject node) => (_root, _columns, _node) = (query.Query, query.Columns, node);
+    public NestedQuery(QueryAnalysis query, JsonObject node) => (_root, _columns, _node) = (query.Query, query.Columns, node);
 
     /// <summary>
     /// The query by itself, with those of WITH that it uses. It cannot be understood alone if it depends on the rows of the other.
     /// </summary>
-    public string Statement
-    {
-        get
-        {
-            var alone = _node.DeepClone().AsObject();
-            var own = alone["cte_map"]!["map"]!.AsArray();
-            var visible = _node.VisibleQueries();
-            for (var i = visible.Count - 1; i >= 0; i--)
-            {
-                if (alone.Nodes()
-                    .Any(node => string.Equals(node.Text("table_name"), visible[i].Text("key"), StringComparison.OrdinalIgnoreCase)))
-                {
-                    own.Insert(0, visible[i].DeepClone());
-                }
-            }
+    public string Statement => QueryTree.ToStatement(Alone(_node));
 
-            return QueryTree.ToStatement(alone);
+    /// <summary>A copy of a query within another, with the queries of WITH that it uses.</summary>
+    public static JsonObject Alone(JsonObject query)
+    {
+        var alone = query.DeepClone().AsObject();
+        var own = alone["cte_map"]!["map"]!.AsArray();
+        var visible = query.VisibleQueries();
+        for (var i = visible.Count - 1; i >= 0; i--)
+        {
+            if (alone.Nodes()
+                .Any(node => string.Equals(node.Text("table_name"), visible[i].Text("key"), StringComparison.OrdinalIgnoreCase)))
+            {
+                own.Insert(0, visible[i].DeepClone());
+            }
         }
+
+        return alone;
     }
 
     /// <summary>

@@ -50,6 +50,9 @@ internal static class SafeFunctions
     public static readonly IReadOnlySet<string> Ordered =
         Words("list array_agg string_agg group_concat listagg first last any_value arbitrary");
 
+    /// <summary>Aggregates that take a value from the row with the lowest or highest key. Of rows that tie, they take any.</summary>
+    public static readonly IReadOnlySet<string> Picking = Words("arg_min argmin min_by arg_max argmax max_by");
+
     /// <summary>Table functions that give the same rows on each silo.</summary>
     public static readonly IReadOnlySet<string> Tables = Words("""
         read_csv read_csv_auto read_json read_json_auto read_ndjson read_ndjson_auto read_parquet parquet_scan range generate_series unnest
@@ -65,7 +68,8 @@ internal static class SafeFunctions
         """);
 
     public static bool IsAggregate(JsonObject node) =>
-        node.Class() == "FUNCTION" && node.Text("function_name") is { } name && (Unordered.Contains(name) || Ordered.Contains(name));
+        node.Class() == "FUNCTION" && node.Text("function_name") is { } name
+        && (Unordered.Contains(name) || Ordered.Contains(name) || Picking.Contains(name));
 
     public static bool IsSameInAnyOrder(string aggregate) => Unordered.Contains(aggregate);
 

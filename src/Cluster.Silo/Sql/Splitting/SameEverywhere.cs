@@ -82,7 +82,7 @@ internal sealed class SameEverywhere(QueryAnalysis query)
     }
 
     /// <summary>An aggregate that takes only outer columns belongs to the outer query: <c>SELECT (SELECT sum(t.n)) FROM t</c>.</summary>
-    private static bool MayAggregateOuterRows(JsonObject call)
+    public static bool MayAggregateOuterRows(JsonObject call)
     {
         var columns = call.Nodes().Where(node => node.Class() == "COLUMN_REF").ToList();
         var table = call.OwnSelect()?["from_table"] is JsonObject from && from["column_name_alias"] is JsonArray { Count: 0 }

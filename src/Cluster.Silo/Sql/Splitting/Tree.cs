@@ -37,11 +37,11 @@ internal static class Tree
         _ => [],
     };
 
-    /// <summary>The same without those of subqueries.</summary>
+    /// <summary>The same without those of subqueries. The left side of <c>x IN (SELECT ...)</c> is outside.</summary>
     public static IEnumerable<JsonObject> NodesOutsideSubqueries(this JsonNode? node) => node switch
     {
-        JsonObject tree =>
-            tree.Class() == "SUBQUERY" ? [] : tree.SelectMany(property => property.Value.NodesOutsideSubqueries()).Prepend(tree),
+        JsonObject tree when tree.Class() == "SUBQUERY" => tree["child"].NodesOutsideSubqueries(),
+        JsonObject tree => tree.SelectMany(property => property.Value.NodesOutsideSubqueries()).Prepend(tree),
         JsonArray items => items.SelectMany(NodesOutsideSubqueries),
         _ => [],
     };
@@ -67,6 +67,19 @@ internal static class Tree
         var above = node.Above().Reverse().ToList();
         return [.. above.SelectMany(outer => outer["cte_map"]?.Items("map").TakeWhile(query => !above.Contains(query)) ?? [])];
     }
+
+    /// <summary>The query of WITH that a table names; null for any other node.</summary>
+    public static JsonObject? NamedQuery(this JsonNode node) => node.Type() == "BASE_TABLE" && node.Text("schema_name") is null or ""
+        ? node.VisibleQueries().FindLast(query => SqlText.IsSameName(query.Text("key"), node.Text("table_name")!))
+        : null;
+
+    public static bool IsQuery(this JsonNode node) => node.Type() is "SELECT_NODE" or "SET_OPERATION_NODE";
+
+    public static bool IsUnnest(this JsonNode node) => node.Text("function_name") == "unnest";
+
+    /// <summary>A query's DISTINCT, ORDER BY or LIMIT; null when it has none.</summary>
+    public static JsonObject? Modifier(this JsonNode query, string type) =>
+        query.Items("modifiers").FirstOrDefault(modifier => modifier.Type() == type);
 
     public static JsonObject Column(string name) =>
         new() { ["class"] = "COLUMN_REF", ["type"] = "COLUMN_REF", ["column_names"] = new JsonArray(name) };
@@ -107,6 +120,16 @@ internal static class Tree
     /// <summary>The expression, or 0 where it is NULL.</summary>
     public static JsonObject OrZero(JsonNode expression) =>
         new() { ["class"] = "OPERATOR", ["type"] = "OPERATOR_COALESCE", ["children"] = new JsonArray(expression, Constant("INTEGER", 0)) };
+
+    public static JsonObject IsNotNull(JsonNode expression) =>
+        new() { ["class"] = "OPERATOR", ["type"] = "OPERATOR_IS_NOT_NULL", ["children"] = new JsonArray(expression) };
+
+    public static JsonObject Null() => new()
+    {
+        ["class"] = "CONSTANT",
+        ["type"] = "VALUE_CONSTANT",
+        ["value"] = new JsonObject { ["type"] = new JsonObject { ["id"] = "NULL", ["type_info"] = null }, ["is_null"] = true },
+    };
 
     public static JsonObject If(JsonNode condition, JsonNode then, JsonNode otherwise) => new()
     {

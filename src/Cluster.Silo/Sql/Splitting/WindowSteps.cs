@@ -34,6 +34,8 @@ internal sealed class WindowSteps
     /// <summary>Whether the query has window functions.</summary>
     public bool IsNeeded => _windows.Count > 0;
 
+    public IReadOnlyList<JsonObject> Windows => _windows;
+
     public Steps? Split(out string? obstacle)
     {
         // What all windows are partitioned by.

@@ -188,6 +188,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         "window function in a subquery")]
     [InlineData("SELECT origin, count(*) AS n FROM 'trips' GROUP BY origin HAVING n > (SELECT count(*) / 41 FROM 'trips')",
         "subquery beside aggregates")]
+    [InlineData("SELECT count(*) IN (SELECT 7) FROM 'trips'", "subquery beside aggregates")]
     [InlineData("SELECT count(*) FROM 'airports.csv' LEFT JOIN 'trips' ON origin < iata", "cannot be divided")]
     [InlineData("SELECT id FROM 'trips' UNION ALL SELECT id FROM 'trips'", "combines several queries")]
     [InlineData("SELECT count(*) FROM 'trips' WHERE id IN (SELECT id FROM 'trips' ORDER BY id LIMIT 10)", "subquery with LIMIT")]

@@ -1,0 +1,77 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Cluster.Sql.Protocol;
+
+namespace Cluster.Silo.Sql.Planning;
+
+/// <summary>
+/// The steps that keep a query's result up to date as its source grows. Each is the text of one SELECT that reads no files. However the
+/// input is cut, the final step over the partial rows of all pieces gives the result of the query over the whole input.
+/// </summary>
+internal sealed record ContinuousPlan
+{
+    /// <summary>The table of new rows. It has exactly the source's columns.</summary>
+    public const string SourceTable = "cluster source";
+
+    /// <summary>The table of partial rows.</summary>
+    public const string PartsTable = WorkerRequest.StoredTable;
+
+    /// <summary>With <see cref="Windows"/>, the partial column with the window's end in Unix microseconds; NULL without a time.</summary>
+    public const string WindowEnd = "cluster window end";
+
+    /// <summary>With <see cref="Windows"/>, the partial column whose sum is the number of input rows.</summary>
+    public const string WindowRows = "cluster window rows";
+
+    /// <summary>The result's columns. Their names are unique.</summary>
+    public required IReadOnlyList<ResultColumn> Columns { get; init; }
+
+    /// <summary>The columns that <see cref="Partial"/> and <see cref="Combine"/> give.</summary>
+    public required IReadOnlyList<ResultColumn> PartialColumns { get; init; }
+
+    /// <summary>Makes partial rows of <see cref="SourceTable"/>. Without a final step, these are new rows of the result.</summary>
+    public required string Partial { get; init; }
+
+    /// <summary>Makes fewer partial rows of <see cref="PartsTable"/>. It may be skipped or repeated.</summary>
+    public string? Combine { get; init; }
+
+    /// <summary>Makes the result of <see cref="PartsTable"/>. Two runs may round differently, or break a tie differently.</summary>
+    public string? Final { get; init; }
+
+    /// <summary>The result columns that identify a row. Empty if there is at most one row; null if none are known.</summary>
+    public IReadOnlyList<string>? Key { get; init; }
+
+    /// <summary>Partial columns for each of whose values <see cref="Final"/> can run separately, with exactly repeatable rows.</summary>
+    public IReadOnlyList<string> StateKeys { get; init; } = [];
+
+    /// <summary>Counts the rows of <see cref="SourceTable"/> that pass the first WHERE; null if all rows count as used.</summary>
+    public string? Used { get; init; }
+
+    /// <summary>Set if windows close. <see cref="Final"/> may then run over the partial rows of any set of whole windows.</summary>
+    public ClosingWindows? Windows { get; init; }
+
+    /// <summary>The other tables that <see cref="Partial"/> and <see cref="Final"/> read.</summary>
+    public IReadOnlyList<JoinedTable> Tables { get; init; } = [];
+
+    /// <summary>Warnings for the stream's creator. They are not stored.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>Whether a row of the result never changes or disappears.</summary>
+    [JsonIgnore]
+    public bool IsAppendOnly => Final is null || Windows is not null;
+
+    public static ContinuousPlan Read(byte[] bytes) => JsonSerializer.Deserialize<ContinuousPlan>(bytes)!;
+
+    public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this);
+}
+
+/// <summary>The watermark that closes a query's windows.</summary>
+/// <param name="Time">An expression over the source's columns: the event time in Unix microseconds, or NULL.</param>
+/// <param name="Lateness">How far an input's clock stays behind its highest event time.</param>
+/// <param name="Idle">After how long a silent input stops holding back the watermark; null for never.</param>
+internal sealed record ClosingWindows(string Time, TimeSpan Lateness, TimeSpan? Idle);
+
+/// <summary>A copy of a table, made when the stream was created.</summary>
+/// <param name="Name">Its name in the steps.</param>
+/// <param name="Rows">The content of a <see cref="RowsFile"/>.</param>
+internal sealed record JoinedTable(string Name, byte[] Rows);

@@ -1,0 +1,110 @@
+using System.Text.Json.Nodes;
+using Cluster.Silo.Sql.Splitting;
+
+namespace Cluster.Silo.Sql.Planning;
+
+/// <summary>Refuses queries whose result could depend on when a step runs, or on the order in which rows arrive.</summary>
+internal static class Repeatable
+{
+    private static readonly HashSet<string> Clocks = new(StringComparer.OrdinalIgnoreCase)
+    {
+        "now", "today", "current_date", "current_time", "current_timestamp", "localtime", "localtimestamp", "get_current_time",
+        "get_current_timestamp", "transaction_timestamp", "current_localtime", "current_localtimestamp", "ago",
+    };
+
+    /// <summary>Checks the query as it was written, apart from the arguments of its source.</summary>
+    public static void CheckQuery(JsonObject root)
+    {
+        var copy = root.DeepClone().AsObject();
+        foreach (var table in copy.Nodes().Where(node => node.Type() == "BASE_TABLE").ToList())
+        {
+            // The binder resolves these when the table is copied.
+            (table["at_clause"], table["schema_name"], table["catalog_name"]) = (null, "", "");
+        }
+
+        if (SafeSyntax.Obstacle(copy) is { } obstacle)
+        {
+            throw Refusal.Of($"it {obstacle}", obstacle.Contains("DISTINCT ON", StringComparison.Ordinal)
+                ? "Use QUALIFY row_number() OVER (PARTITION BY ... ORDER BY ...) = 1."
+                : "Write it another way, or leave that to a query over the stream's view.");
+        }
+
+        foreach (var node in copy.Nodes())
+        {
+            CheckNode(node);
+        }
+    }
+
+    /// <summary>Checks the subqueries that run again for each piece of the input, and must give each piece the same rows.</summary>
+    public static void CheckSubqueries(JsonObject select)
+    {
+        foreach (var node in select.Nodes())
+        {
+            var isInner = node.Above().FirstOrDefault(above => above.IsQuery()) != select;
+            if (isInner && (node.Type() == "LIMIT_MODIFIER" || node.Class() == "WINDOW"
+                || (SafeFunctions.IsAggregate(node) && !SafeFunctions.IsSameInAnyOrder(node.Text("function_name")!))))
+            {
+                throw Refusal.Of(
+                    $"a subquery has {node.Text("function_name") ?? "LIMIT"}, and might choose other rows in each epoch",
+                    "Let the subquery read only a table that the query names nowhere else, or store its rows as a table.");
+            }
+        }
+    }
+
+    /// <summary>Refuses <c>SELECT (SELECT sum(t.n)) FROM t</c>, which looks as if it gave a row for each row.</summary>
+    public static void CheckOuterAggregates(JsonObject query)
+    {
+        if (query.Nodes().FirstOrDefault(node => SafeFunctions.IsAggregate(node) && SameEverywhere.MayAggregateOuterRows(node)) is { } call)
+        {
+            throw Refusal.Of(
+                $"it calls {call.Text("function_name")} in a subquery, perhaps over the rows of the query around it",
+                "Move the subquery to FROM and join it.");
+        }
+    }
+
+    public static void CheckName(string? name)
+    {
+        if (name?.StartsWith("cluster ", StringComparison.OrdinalIgnoreCase) == true)
+        {
+            throw Refusal.Of($"names such as \"{name}\" are reserved", "Choose a name that does not begin with \"cluster \".");
+        }
+    }
+
+    private static void CheckNode(JsonObject node)
+    {
+        CheckName(node.Text("alias"));
+        CheckName(node.Text("table_name") ?? node.Text("key"));
+        var name = node.Text("function_name");
+        if ((name ?? (node.PlainColumn() is { } plain && SameEverywhere.IsPlainFunction(plain) ? plain : null)) is { } clock
+            && Clocks.Contains(clock))
+        {
+            throw Refusal.Of($"{clock} changes while the stream runs", "Group by the events' time, and filter when you query the view.");
+        }
+
+        if (name is null || node.Parent!.Type() == "TABLE_FUNCTION")
+        {
+            return;
+        }
+
+        var isWindow = node.Class() == "WINDOW";
+        var isRanking = isWindow && node.Type() != "WINDOW_AGGREGATE";
+        if (isRanking || SafeFunctions.Ordered.Contains(name))
+        {
+            if (!(isWindow ? node : node["order_bys"]!).Items("orders").Any())
+            {
+                throw Refusal.Of(
+                    $"{name} depends on the order in which rows arrive",
+                    isWindow ? "Add ORDER BY to its OVER." : "Use min, max, arg_min(value, time) or arg_max(value, time).");
+            }
+        }
+        else if (!SafeFunctions.Scalars.Contains(name) && !SafeFunctions.Unordered.Contains(name) && !SafeFunctions.Picking.Contains(name))
+        {
+            throw Refusal.Of($"{name} is not among the functions that are known to give the same in every epoch", name switch
+            {
+                "random" or "uuid" or "uuidv4" or "uuidv7" or "gen_random_uuid" => "Use hash or md5 of the row's columns.",
+                "approx_count_distinct" => "Use count(DISTINCT ...).",
+                _ => "Check its spelling, or call it in a query over the stream's view.",
+            });
+        }
+    }
+}

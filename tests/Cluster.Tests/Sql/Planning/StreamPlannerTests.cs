@@ -1,0 +1,167 @@
+using Cluster.Formats;
+using Cluster.Silo.Sql.Planning;
+using Cluster.Sql;
+using Cluster.Tests.Streams;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cluster.Tests.Sql.Planning;
+
+/// <summary>The steps of a plan give what one DuckDB gives. <c>CLUSTER_FAULTS=full</c> tries more queries, other ones each day.</summary>
+[Collection(nameof(StreamSilos))]
+public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
+{
+    private const string Closing = "tumble(follow(), ts, INTERVAL 60 SECOND, lateness => INTERVAL 20 SECOND)";
+    private const string PerWindow = $"(SELECT window_start AS w, shop, count(*) AS n FROM {Closing} GROUP BY ALL)";
+
+    private static readonly bool IsFull = Environment.GetEnvironmentVariable("CLUSTER_FAULTS") == "full";
+
+    private readonly Orders _orders = new();
+
+    public void Dispose() => _orders.Dispose();
+
+    [LongFact]
+    public Task RandomQueries_InRandomEpochs_EqualOneDuckDb() => CheckSeedsAsync(0, 20);
+
+    [LongestFact]
+    public Task ManyRandomQueries_InRandomEpochs_EqualOneDuckDb() =>
+        IsFull ? CheckSeedsAsync(DateTime.UtcNow.DayOfYear * 10_000, 500) : CheckSeedsAsync(20, 100);
+
+    [LongFact]
+    public Task Plan_HasTheKey_AndNoMoreStateThanNeeded() => Assert.AllAsync<(string Query, string? Key, int State)>(
+        [
+            ("SELECT count(*) FROM follow()", "", 1),
+            ("SELECT shop, count(*) AS n FROM follow() GROUP BY shop ORDER BY n DESC, shop LIMIT 2", "shop", 6),
+            ("SELECT count(*) FROM follow() GROUP BY shop", null, 6),
+            ("SELECT shop, count(*) FROM follow() GROUP BY ROLLUP (shop)", null, 6),
+            ("SELECT shop, sum(price) / sum(sum(price)) OVER () AS share FROM follow() GROUP BY shop", "shop", 6),
+            ("WITH n(s, n) AS (SELECT user, count(*) FROM follow() GROUP BY 1) SELECT n, s AS who FROM n", "who", 30),
+            ("WITH a AS (FROM follow()), b AS (SELECT shop, max(id) FROM a GROUP BY 1), unused AS (FROM a) FROM b", "shop", 6),
+            ("SELECT DISTINCT paid FROM follow()", "paid", 3),
+            ("FROM follow() ORDER BY id DESC LIMIT 3 OFFSET 2", null, 5),
+            ("FROM follow() QUALIFY row_number() OVER (PARTITION BY shop ORDER BY id DESC) = 1", "shop", 6),
+            ("FROM (SELECT *, row_number() OVER (PARTITION BY shop ORDER BY id) AS r FROM follow()) WHERE r < 3", "shop r", 12),
+            ("SELECT name FROM 'shops.csv' WHERE floor * 20 < (SELECT count(*) FROM follow())", null, 1),
+            ("SELECT region, count(*) FROM follow() JOIN shops.csv ON shops.name = shop GROUP BY ALL", "region", 3),
+            ("SELECT count(*) FROM follow() o WHERE EXISTS (FROM read_csv('shops.csv') WHERE 'u' || floor = user)", "", 1),
+            ("SELECT count(*) FROM follow() JOIN (SELECT name AS shop FROM 'shops.csv' ORDER BY floor LIMIT 2) USING (shop)", "", 1),
+            ($"SELECT window_end, count(*) FROM {Closing} GROUP BY ALL", "window_end", 9),
+        ],
+        async expected =>
+        {
+            var (plan, steps) = await CheckAsync(expected.Query);
+            Assert.Equal((expected.Key, expected.State), (plan.Key is null ? null : string.Join(' ', plan.Key), (int)steps.StateRows));
+        });
+
+    [LongFact]
+    public Task Query_ThatCannotBeKeptUp_IsRefusedWithTheReason() => Assert.AllAsync<(string Query, string Reason)>(
+        [
+            ("SELECT 1", "no source"),
+            ("SELECT FROM WHERE", "syntax error"),
+            ("FROM follow(); SELECT 1", "single SELECT"),
+            ("SELECT missing FROM follow()", "\"missing\" not found"),
+            ("FROM follow(), 'missing.csv'", "missing.csv"),
+            ("FROM follow(), checkpoint()", "only reads"),
+            ("FROM follow() WHERE id = $id", "parameter"),
+            ("FROM follow() a JOIN follow() b USING (id)", "more than one source"),
+            ("WITH s AS (FROM follow()) SELECT a.id FROM s a, s b", "more than once"),
+            ("WITH s AS (FROM follow()) SELECT count(*) FROM s WHERE id > (SELECT avg(id) FROM s)", "more than once"),
+            ("FROM follow() WHERE ts > now()", "now changes"),
+            ("SELECT current_date AS current_date FROM follow()", "current_date changes"),
+            ("FROM follow() WHERE random() < 0.5", "Use hash"),
+            ("FROM follow() USING SAMPLE 5", "sample"),
+            ("FROM 'shops.csv' LEFT JOIN follow() ON name = shop", "right of LEFT JOIN"),
+            ("SELECT count(*) FROM follow() FULL JOIN 'shops.csv' ON name = shop", "left of FULL JOIN"),
+            ("FROM 'shops.csv' WHERE name IN (SELECT shop FROM follow())", "subquery outside FROM"),
+            ("SELECT (SELECT count(*) FROM follow() WHERE shop = name) FROM 'shops.csv'", "query around it"),
+            ("SELECT (SELECT sum(o.id)) FROM follow() o", "query around it"),
+            ("SELECT count(*) IN (SELECT 240) FROM follow()", "subquery beside aggregates"),
+            ("SELECT (SELECT floor FROM 'shops.csv' WHERE name = shop LIMIT 1) FROM follow()", "other rows in each epoch"),
+            ("SELECT id FROM follow() UNION ALL SELECT 1", "side of UNION"),
+            ("SELECT first(id) FROM follow()", "arg_min"),
+            ("SELECT median(id) FROM follow() GROUP BY shop", "keep every row"),
+            ("SELECT avg(ts) FROM follow()", "Average only numbers"),
+            ("SELECT session_user AS session_user, count(*) FROM follow()", "session_user"),
+            ("SELECT shop AS user, count(*) FROM (SELECT shop FROM follow()) WHERE user = 'a' GROUP BY 1", "not clearly a column"),
+            ("FROM follow() LIMIT 3", "Add ORDER BY"),
+            ("FROM follow() ORDER BY id", "Add LIMIT"),
+            ("SELECT lag(id) OVER (PARTITION BY shop ORDER BY id) FROM follow()", "every row"),
+            ("FROM follow() QUALIFY rank() OVER (PARTITION BY shop ORDER BY id) < 3 OR paid", "every row"),
+            ("SELECT id, id FROM follow()", "two columns called id"),
+            ("FROM follow(), \"cluster parts\"", "reserved"),
+            ("FROM tumble(orders, ts, INTERVAL 1 DAY)", "first argument"),
+            ("FROM tumble(follow(), ts, INTERVAL 1 DAY, latenes => INTERVAL 1 DAY)", "these arguments"),
+            ("FROM tumble(follow(), id, INTERVAL 1 DAY)", "type BIGINT"),
+            ("FROM tumble(follow(), ts, INTERVAL 1 MONTH)", "without months"),
+            ("FROM tumble(follow(), ts, 60)", "positive interval"),
+            ("FROM hop(follow(), ts, INTERVAL 1 DAY, INTERVAL 1 HOUR)", "times its step"),
+            ($"FROM {Closing}", "remove lateness"),
+            ($"SELECT count(*) FROM {Closing} GROUP BY shop", "aggregates across windows"),
+            ($"SELECT count(*) FROM {Closing} GROUP BY ROLLUP (window_start)", "aggregates across windows"),
+            ($"SELECT sum(n) FROM (SELECT * REPLACE (w::DATE AS w) FROM {PerWindow}) GROUP BY w", "aggregates across windows"),
+            ($"FROM {PerWindow} ORDER BY n LIMIT 3", "LIMIT across windows"),
+            ($"SELECT DISTINCT shop FROM {PerWindow}", "DISTINCT across windows"),
+            ($"SELECT lag(n) OVER (PARTITION BY shop ORDER BY w) FROM {PerWindow}", "lag across windows"),
+            ($"FROM 'shops.csv' LEFT JOIN {PerWindow} ON name = shop", "emitted once"),
+        ],
+        async refused => Assert.Contains(
+            refused.Reason, (await Assert.ThrowsAsync<TableException>(() => PlanAsync(refused.Query))).Message, StringComparison.Ordinal));
+
+    [LongFact]
+    public Task PartialRows_OfClosingWindows_CountEveryInputRow() => Assert.AllAsync(
+        [
+            $"SELECT count(DISTINCT shop) FROM {Closing} GROUP BY window_start",
+            $"SELECT median(id) FROM {Closing} GROUP BY window_end",
+            $"FROM {Closing} QUALIFY rank() OVER (PARTITION BY window_start ORDER BY items) = 1",
+        ],
+        async query =>
+        {
+            Assert.Equal(Orders.Count, (await CheckAsync(query)).Steps.WindowRowCount);
+            Assert.Equal(
+                ["2024-03-01 00:08:00"],
+                _orders.Lines($"SELECT make_timestamp(max(\"{ContinuousPlan.WindowEnd}\")) FROM \"{ContinuousPlan.PartsTable}\""));
+        });
+
+    [LongFact]
+    public async Task Windows_OverText_MindTheOffset_AndKeepRowsWithoutATime()
+    {
+        var plan = await PlanAsync("SELECT window_start FROM hop(follow(), shop, '1 hour', '2 hours')");
+        _orders.Run($"CREATE TABLE \"{ContinuousPlan.SourceTable}\" AS FROM (VALUES ('1969-12-31T12:00:00+02:00'), (NULL)) AS t(shop)");
+
+        Assert.Equal(["1969-12-31 09:00:00", "1969-12-31 10:00:00", "NULL"], _orders.Lines(plan.Partial));
+    }
+
+    [LongFact]
+    public async Task JoinedFile_BeyondTheLimit_IsRefused_UnlessASubqueryReducesIt()
+    {
+        _orders.Run($"COPY (SELECT range AS n, n || repeat('x', 9000) FROM range(2000)) TO '{_orders.Folder.File("big.parquet")}'");
+
+        var refusal = await Assert.ThrowsAsync<TableException>(() => PlanAsync("FROM follow() JOIN 'big.parquet' ON n = id"));
+
+        Assert.Contains("more than 16 MiB", refusal.Message, StringComparison.Ordinal);
+        await CheckAsync("FROM follow() JOIN (SELECT n FROM 'big.parquet') ON n = id");
+    }
+
+    private Task CheckSeedsAsync(int first, int count) => Assert.AllAsync(
+        Enumerable.Range(first, count).Select(seed => (Seed: seed, Query: new RandomStreamQuery(seed).Write())),
+        async random =>
+        {
+            if (await Record.ExceptionAsync(() => CheckAsync(random.Query, random.Seed)) is { } failure)
+            {
+                Assert.Fail($"{random.Query}\n{failure.Message}");
+            }
+        });
+
+    private async Task<(ContinuousPlan Plan, SteppedPlan Steps)> CheckAsync(string query, int seed = 1)
+    {
+        var plan = ContinuousPlan.Read((await PlanAsync(query)).ToBytes());
+        var steps = new SteppedPlan(_orders, plan, seed);
+        steps.Check(query);
+        return (plan, steps);
+    }
+
+    private Task<ContinuousPlan> PlanAsync(string query) => silos.Silos[0].Services.GetRequiredService<StreamPlanner>().PlanAsync(
+        new SqlQuestion(query, [], _orders.Folder.Path, 0),
+        ["follow"],
+        _ => Task.FromResult(_orders.Columns),
+        TestContext.Current.CancellationToken);
+}
