@@ -57,5 +57,6 @@ void AnswerNext()
         frame.Write(output);
         return requests.Take();
     });
-    MemoryShortage.Watched(() => QueryRun.Answer(request, spillFolder)).Write(output);
+    MemoryShortage.Watched(() => request.IsScript ? ScriptRun.Answer(request, spillFolder) : QueryRun.Answer(request, spillFolder))
+        .Write(output);
 }

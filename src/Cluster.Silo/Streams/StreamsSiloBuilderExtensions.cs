@@ -2,12 +2,15 @@ using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Sql;
 using Cluster.Silo.Sql.Statements;
+using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Streams.Driving;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Outputs;
+using Cluster.Silo.Streams.Sql;
 using Cluster.Silo.Streams.Sql.Sinks;
 using Cluster.Silo.Streams.Sql.Sources;
 using Cluster.Silo.Streams.Sql.Statements;
+using Cluster.Streams.Pipelines;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Silo.Streams;
@@ -20,6 +23,9 @@ internal static class StreamsSiloBuilderExtensions
         builder.Services.AddSingleton<SiloCalls<IStreamHost>>();
         builder.Services.AddSingleton<StreamServices>();
         builder.Services.AddSingleton<StreamFinder>();
+        builder.Services.AddSingleton<ScriptWorkers>();
+        builder.Services.AddSingleton<SqlPipelines>();
+        builder.Services.AddSingleton<ISqlMerger>(provider => provider.GetRequiredService<SqlPipelines>());
         builder.Services.AddSingleton<SourceColumns>();
         builder.Services.AddSingleton<SinkCheck>();
         builder.Services.AddSingleton<StreamCatalog>();

@@ -103,7 +103,7 @@ public sealed class ClusterStreams
         return new StreamJob(_grains, plan.Name);
     }
 
-    private static StreamPlan PlanOf(string name, IReadOnlyList<Node> outputs, out IReadOnlyList<Assembly> assemblies)
+    internal static StreamPlan PlanOf(string name, IReadOnlyList<Node> outputs, out IReadOnlyList<Assembly> assemblies)
     {
         ThrowIfInvalid(name);
         var plan = StreamCode.Write(outputs, out assemblies);

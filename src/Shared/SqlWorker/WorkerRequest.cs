@@ -18,6 +18,9 @@ internal sealed record WorkerRequest
     /// <summary>Whether <see cref="Text"/> is a tree. Such a query takes the parameters that it uses and leaves the others.</summary>
     public bool IsTree { get; init; }
 
+    /// <summary>Whether <see cref="Text"/> is a JSON list of <see cref="ScriptStep"/>s.</summary>
+    public bool IsScript { get; init; }
+
     /// <summary>
     /// A query that reads a table of at least so many bytes is not run but analysed (<see cref="WorkerFrameKind.Analysis"/>). None is by
     /// default. A tree is never run when this is given.
@@ -110,6 +113,7 @@ internal sealed record WorkerRequest
         using var writer = new BinaryWriter(stream);
         writer.Write(Text);
         writer.Write(IsTree);
+        writer.Write(IsScript);
         writer.Write(AnalyseFrom);
         writer.Write(Slice);
         Write(writer, StoreAs);
@@ -151,6 +155,7 @@ internal sealed record WorkerRequest
         {
             Text = reader.ReadString(),
             IsTree = reader.ReadBoolean(),
+            IsScript = reader.ReadBoolean(),
             AnalyseFrom = reader.ReadInt64(),
             Slice = reader.ReadString(),
             StoreAs = ReadTexts(reader),

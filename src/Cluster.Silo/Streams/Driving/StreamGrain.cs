@@ -178,9 +178,10 @@ internal sealed class StreamGrain(StreamServices services, BuildStore builds, Ta
         {
             // The record goes first: its ETag shows that no other activation needs the documents.
             await _driving;
+            var documents = record.Documents.Concat(record.Abandoned).Concat(_stream!.Plan.Documents ?? []);
             await _storage.ClearAsync();
             (_stream, _cluster) = (null, null);
-            await services.Documents(Name, _stopping.Token).DeleteAsync(record.Documents.Concat(record.Abandoned));
+            await services.Documents(Name, _stopping.Token).DeleteAsync(documents);
         }
     }
 

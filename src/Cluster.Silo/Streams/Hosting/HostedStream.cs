@@ -16,6 +16,7 @@ internal sealed class HostedStream : IAsyncDisposable
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(500);
     private readonly StreamServices _services;
+    private readonly StreamCode _code;
     private readonly StreamMember _member;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Dictionary<string, Task> _senders = [];
@@ -27,6 +28,7 @@ internal sealed class HostedStream : IAsyncDisposable
     {
         Plan = plan;
         _services = services;
+        _code = code;
         _member = new StreamMember(
             code, services.Connections(plan), services.Documents(plan.Name, _stopping.Token),
             () => services.Time.GetUtcNow().UtcTicks, StreamRules.Standard)
@@ -82,7 +84,20 @@ internal sealed class HostedStream : IAsyncDisposable
         return next;
     }
 
-    public Task<ViewRows?> ReadViewAsync(int view, long run, long epoch) => Task.Run(() => _member.ReadView(view, run, epoch));
+    public Task<ViewRows?> ReadViewAsync(int view, long run, long epoch) => Task.Run(async () =>
+    {
+        try
+        {
+            return _member.ReadView(view, run, epoch) is { } rows
+                ? await _services.SqlPipelines.CompleteAsync(_code, rows, _stopping.Token)
+                : null;
+        }
+        catch (OperationCanceledException)
+        {
+            // The stream or the silo is stopping, so the reader asks again.
+            return null;
+        }
+    });
 
     public async ValueTask DisposeAsync()
     {

@@ -6,6 +6,7 @@ using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Uploads;
+using Cluster.Silo.Streams.Sql;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
@@ -37,6 +38,8 @@ internal sealed class StreamServices(
 
     /// <summary>Looked up when a stream needs it: a silo without storage says at its start what to do, and has to get that far.</summary>
     public IGrainStorage Storage => provider.GetRequiredKeyedService<IGrainStorage>("Default");
+
+    public SqlPipelines SqlPipelines => provider.GetRequiredService<SqlPipelines>();
 
     public StreamDocuments Documents(string stream, CancellationToken stopping) => new(stream, Storage, Time, Logger, stopping);
 
@@ -114,6 +117,9 @@ internal sealed class StreamServices(
             (opened as Inputs.IFileSource)?.StreamStartedAt = plan.StartedAt ?? DateTimeOffset.MaxValue;
             return opened;
         }
+
+        public PartInput? PartOf<T>(IStreamSource<T> source, AssignedPart part, StreamCode code) =>
+            source is IStreamSource<SqlEvent> events ? services.GetRequiredService<SqlPipelines>().PartOf(events, part, code) : null;
 
         public IStreamSink<T> Open<T>(StreamSink<T> sink, int output) => StreamConnectors.Create(
             sink, new StreamOutput(plan.Name, plan.Of(PieceKind.Sink).ElementAt(output).Slot, plan.Life, plan.Format), services);

@@ -62,7 +62,7 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
         List<ViewRows> parts = [code.Views[view].Read(code, [])];
         foreach (var (stored, task) in stream.State.SelectMany(_ => code.TasksOfView(view), ValueTuple.Create))
         {
-            var state = new WindowState(code.NodeOf(task), stream.Epoch);
+            var state = KeyedState.Of(code.NodeOf(task), stream.Epoch);
             try
             {
                 var closed = stream.Closed ?? new Watermarks(stream.Watermark, null);
@@ -81,6 +81,6 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
             parts.Add(code.Views[view].Read(code, [(task, state.Snapshot(null))]));
         }
 
-        return parts;
+        return [.. await Task.WhenAll(parts.Select(part => services.SqlPipelines.CompleteAsync(code, part, cancellationToken)))];
     }
 }

@@ -29,7 +29,7 @@ internal abstract class EventInput
 }
 
 /// <inheritdoc cref="EventInput"/>
-internal sealed class EventInput<T>(EventNode<T> node, IStreamSource<T> source) : EventInput
+internal sealed class EventInput<T>(EventNode<T> node, IStreamSource<T> source, IConnections connections) : EventInput
 {
     public override ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) =>
         source.FindPartsAsync(cancellationToken);
@@ -37,6 +37,6 @@ internal sealed class EventInput<T>(EventNode<T> node, IStreamSource<T> source) 
     public override ValueTask ForgetAsync(string part, string position, CancellationToken cancellationToken) =>
         (source as IForgettingSource)?.ForgetAsync(part, position, cancellationToken) ?? default;
 
-    public override PartInput PartOf(AssignedPart part, StreamCode code) =>
-        new PartInput<T>(part, new PartClocks(code, part, source.HasSharedProducers), node, source);
+    public override PartInput PartOf(AssignedPart part, StreamCode code) => connections.PartOf(source, part, code)
+        ?? new PartInput<T>(part, new PartClocks(code, part, source.HasSharedProducers), node, source);
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cluster.Data.Pipelines;
+using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
@@ -13,6 +14,9 @@ internal interface IConnections
     long? TimerClock => null;
 
     IStreamSource<T> Open<T>(StreamSource<T> source);
+
+    /// <summary>A part that the silo reads in its own way; null for an ordinary one.</summary>
+    PartInput? PartOf<T>(IStreamSource<T> source, AssignedPart part, StreamCode code) => null;
 
     IStreamSink<T> Open<T>(StreamSink<T> sink, int output);
 }
@@ -55,7 +59,7 @@ internal sealed class EventNode<T, TSource>(NodeParts parts) : EventNode<T>(part
 {
     public override object Source => JsonSerializer.Deserialize<TSource>(Parts.Settings!)!;
 
-    public override EventInput Open(IConnections connections) => new EventInput<T>(this, connections.Open((TSource)Source));
+    public override EventInput Open(IConnections connections) => new EventInput<T>(this, connections.Open((TSource)Source), connections);
 }
 
 /// <summary>What the pipelines of streams are made of.</summary>
@@ -65,6 +69,9 @@ internal static class StreamNames
         new Dictionary<string, Type>(PlanNames.Datasets.Operators, StringComparer.Ordinal)
         {
             ["events"] = typeof(EventNode<,>),
+            ["sql"] = typeof(SqlNode),
+            ["sqlTime"] = typeof(SqlTimeNode),
+            ["sqlView"] = typeof(SqlViewNode),
             ["time"] = typeof(TimeNode<,>),
             ["window"] = typeof(WindowNode<>),
             ["distinct"] = typeof(WindowDistinctNode<>),

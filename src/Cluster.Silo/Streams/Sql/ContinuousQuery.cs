@@ -1,0 +1,245 @@
+using Cluster.Silo.Sql.Planning;
+using Cluster.Silo.Sql.Workers;
+using Cluster.Sql;
+using Cluster.Sql.Protocol;
+using Cluster.Streams;
+using Cluster.Streams.Pipelines;
+using Cluster.Streams.Protocol;
+using static System.FormattableString;
+
+namespace Cluster.Silo.Streams.Sql;
+
+/// <summary>What the partial step made of some events.</summary>
+/// <param name="Bytes">Partial rows, or JSON lines if the query has no final step.</param>
+/// <param name="Filtered">How many of the events it filtered out.</param>
+/// <param name="Time">Their highest event time, in ticks; null without windows.</param>
+internal sealed record PartialBlock(byte[] Bytes, long Filtered, long? Time);
+
+/// <summary>Runs the steps of a SQL stream. It has no state of its own, so any step can run again, on any silo.</summary>
+internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, ContinuousPlan plan, bool hasSink, ScriptWorkers workers)
+{
+    /// <summary>How far an event's time may be ahead of the silo's clock, in ticks.</summary>
+    public const long Ahead = TimeSpan.TicksPerDay;
+
+    /// <summary>A block travels in one message.</summary>
+    private const long MostBlockBytes = 16 << 20;
+
+    private const long MostMergedBytes = 256 << 20;
+    private const long MostStateBytes = 128 << 20;
+    private const int MostSegments = 16;
+    private const string Parts = ContinuousPlan.PartsTable, End = $"\"{ContinuousPlan.WindowEnd}\"";
+
+    private readonly KeptRows _kept = new(settings, hasSink);
+    private readonly string _result = ResultLines.Select(plan.Final ?? plan.Partial, plan.Columns);
+    private readonly WeakReference<Tuple<byte[], byte[]>?> _lastView = new(null);
+
+    /// <summary>
+    /// Whether the rows that the sink has for a key can be computed again. A sum of doubles may round differently the second time.
+    /// </summary>
+    private readonly bool _isByKeys = plan.StateKeys.Count > 0 && !plan.PartialColumns.Any(
+        column => new SqlType(column.Type).Leaves("").Any(leaf => leaf.Leaf.Text is "FLOAT" or "DOUBLE"));
+
+    /// <summary>Runs the partial step over some JSON lines.</summary>
+    /// <exception cref="SqlFailedException">It failed.</exception>
+    public async Task<PartialBlock> ReadAsync(ReadOnlyMemory<byte> lines, int count, long now, CancellationToken cancellationToken)
+    {
+        var script = Script(MostBlockBytes, plan.Partial + plan.Used);
+        var events = $"FROM read_json('{script.Input(lines)}', format = 'newline_delimited', records = true, hive_partitioning = false, "
+            + $"compression = 'uncompressed', columns = {source.ReadJsonColumns})";
+        Action<string, string> define = plan is { Used: null, Windows: null } ? script.View : script.Table;
+        define(ContinuousPlan.SourceTable, events);
+        var time = plan.Windows is null ? null : script.Number(Invariant($"""
+            SELECT max(CASE WHEN t IS NULL THEN error('The event has no time')
+                WHEN t > {MicrosOf(now + Ahead)} THEN error('The event''s time is more than a day in the future') ELSE t END)
+            FROM (SELECT {plan.Windows.Time} AS t FROM "{ContinuousPlan.SourceTable}")
+            """));
+        var used = plan.Used is null ? null : script.Number(plan.Used);
+        var rows = plan.Final is null ? script.Lines(_result) : script.Rows(plan.Partial);
+        await workers.RunAsync(script, cancellationToken);
+        return new PartialBlock(rows.Bytes, count - used?.Number ?? 0, time?.Number is { } micros ? TicksOf(micros) : null);
+    }
+
+    /// <exception cref="ClusterException">A step failed, or the state is too large.</exception>
+    public async Task<MergedEpoch> MergeAsync(SqlEpoch epoch, CancellationToken cancellationToken)
+    {
+        if (plan.Final is null)
+        {
+            return Append(epoch, [], ResultLines.Join(epoch.Blocks), epoch.Now);
+        }
+
+        var before = PartialsOf(epoch.State);
+        var (state, late) = epoch.Blocks.Count == 0 ? (before, 0) : await AddAsync(before, epoch, cancellationToken);
+        if (plan.Windows is not null)
+        {
+            return await CloseWindowsAsync(state, epoch, cancellationToken) with { Late = late };
+        }
+
+        if (!hasSink)
+        {
+            return new MergedEpoch(state, [], []);
+        }
+
+        var published = Array.Find(epoch.State, segment => segment.Kind == SegmentKind.Published);
+        if (epoch.Blocks.Count == 0 && (_isByKeys || published is not null))
+        {
+            return new MergedEpoch(epoch.State, [], []);
+        }
+
+        var (old, current) = _isByKeys
+            ? await TouchedRowsAsync(before, epoch.Blocks, cancellationToken)
+            : (published?.Bytes ?? [], await FinalAsync(state, cancellationToken));
+        var (removed, added) = ResultLines.Difference(old, current);
+        published = published is null || removed.Count + added.Count > 0 ? new SqlSegment(SegmentKind.Published, current) : published;
+        return new MergedEpoch(_isByKeys ? state : [.. state, published], removed, added);
+    }
+
+    /// <summary>The view's rows in a snapshot. It is empty on the silos that do not own the state.</summary>
+    /// <exception cref="ClusterException">The final step failed, or the rows are too many.</exception>
+    public async Task<ViewRows> ViewAsync(byte[] snapshot, CancellationToken cancellationToken)
+    {
+        var types = plan.Columns.Select(column => $"{SqlText.Quoted(column.Name)}: {SqlText.Quoted(column.Type)}");
+        var empty = new ViewRows($"{{{string.Join(", ", types)}}}", []);
+        if (snapshot.Length == 0)
+        {
+            return empty;
+        }
+
+        if (!_lastView.TryGetTarget(out var last) || !last.Item1.AsSpan().SequenceEqual(snapshot))
+        {
+            var state = SqlSegment.Read(snapshot, []);
+            var changing = Array.Find(state, segment => segment.Kind == SegmentKind.Published)?.Bytes
+                ?? (plan.Final is null ? [] : await FinalAsync(PartialsOf(state), cancellationToken));
+            _lastView.SetTarget(last = Tuple.Create(snapshot, ResultLines.Join(_kept.Read(state).Append(changing))));
+        }
+
+        ViewRows.ThrowIfTooLarge(settings.Stream, last.Item2.Length);
+        return empty with { Lines = last.Item2 };
+    }
+
+    private static SqlSegment[] PartialsOf(SqlSegment[] state) => Array.FindAll(state, segment => segment.Kind == SegmentKind.Partial);
+
+    private static long MicrosOf(long ticks) => (ticks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerMicrosecond;
+
+    private static long TicksOf(long micros) => (Math.Max(micros, MicrosOf(0)) * TimeSpan.TicksPerMicrosecond) + DateTime.UnixEpoch.Ticks;
+
+    /// <summary>
+    /// How many of the oldest segments an epoch leaves as they are. All are combined once the later ones outweigh the first, so that an
+    /// epoch costs, on average, in proportion to its own rows.
+    /// </summary>
+    private static int Untouched(SqlSegment[] state, long added)
+    {
+        var count = state.Length;
+        if (count == 0 || added + state.Skip(1).Sum(segment => (long)segment.Bytes.Length) >= state[0].Bytes.Length)
+        {
+            return 0;
+        }
+
+        while (state.Length == MostSegments && count > 1 && (count == MostSegments || state[count - 1].Bytes.Length <= 2 * added))
+        {
+            added += state[--count].Bytes.Length;
+        }
+
+        return count;
+    }
+
+    private MergedEpoch Append(SqlEpoch epoch, SqlSegment[] partials, byte[] lines, long now) =>
+        new([.. partials, .. _kept.Add(epoch.State, lines, now)], [], hasSink ? ResultLines.Split(lines) : []);
+
+    private async Task<(SqlSegment[] State, long Late)> AddAsync(SqlSegment[] state, SqlEpoch epoch, CancellationToken cancellationToken)
+    {
+        var untouched = Untouched(state, epoch.Blocks.Sum(block => (long)block.Length));
+        var script = Script(MostMergedBytes, "");
+        Define(script, "cluster all", state[untouched..].Select(segment => segment.Bytes).Concat(epoch.Blocks));
+        var isOpen = plan.Windows is null ? "true" : Invariant($"{End} > {MicrosOf(epoch.Closed)}");
+        var late = plan.Windows is null
+            ? null
+            : script.Number($"SELECT sum(\"{ContinuousPlan.WindowRows}\") FROM \"cluster all\" WHERE ({isOpen}) IS NOT TRUE");
+        script.View(Parts, $"FROM \"cluster all\" WHERE {isOpen}");
+        return ([.. state[..untouched], .. await CombineAsync(script, cancellationToken)], late?.Number ?? 0);
+    }
+
+    private async Task<MergedEpoch> CloseWindowsAsync(SqlSegment[] state, SqlEpoch epoch, CancellationToken cancellationToken)
+    {
+        var watermark = MicrosOf(epoch.Watermark);
+        if (Array.TrueForAll(state, segment => segment.Time > watermark))
+        {
+            return Append(epoch, state, [], epoch.Watermark);
+        }
+
+        var script = Script(MostMergedBytes, _result);
+        Define(script, "cluster all", state.Select(segment => segment.Bytes));
+        script.View(Parts, Invariant($"FROM \"cluster all\" WHERE {End} <= {watermark}"));
+        var closed = script.Lines(_result);
+        script.View(Parts, Invariant($"FROM \"cluster all\" WHERE {End} > {watermark}"));
+        var open = await CombineAsync(script, cancellationToken);
+        return Append(epoch, open, closed.Bytes, epoch.Watermark);
+    }
+
+    /// <summary>Completes and runs a script that has defined the partial rows. Returns them as one segment, or none.</summary>
+    private async Task<SqlSegment[]> CombineAsync(SqlScript script, CancellationToken cancellationToken)
+    {
+        var rows = script.Rows(plan.Combine ?? $"FROM \"{Parts}\"");
+        script.Files("cluster combined", [rows.Step.Name]);
+        var count = script.Number("SELECT count(*) FROM \"cluster combined\"");
+        var firstEnd = plan.Windows is null ? null : script.Number($"SELECT min({End}) FROM \"cluster combined\"");
+        await workers.RunAsync(script, cancellationToken);
+        if (rows.Bytes.Length > MostStateBytes)
+        {
+            throw new ClusterException($"The state of the stream {settings.Stream} has more than {MostStateBytes >> 20} MiB. "
+                + "Group by fewer keys, or use windows with a lateness, which leave the state when they close.");
+        }
+
+        return count.Number > 0 ? [new(SegmentKind.Partial, rows.Bytes, count.Number.Value, firstEnd?.Number ?? long.MaxValue)] : [];
+    }
+
+    /// <summary>The result's rows for the keys of some blocks, before and after these are added.</summary>
+    private async Task<(byte[] Before, byte[] After)> TouchedRowsAsync(
+        SqlSegment[] state, IReadOnlyList<byte[]> blocks, CancellationToken cancellationToken)
+    {
+        var script = Script(MostMergedBytes, _result);
+        Define(script, "cluster old", state.Select(segment => segment.Bytes));
+        Define(script, "cluster new", blocks);
+        var same = plan.StateKeys.Select(SqlText.Identifier).Select(key => $"a.{key} IS NOT DISTINCT FROM b.{key}");
+        script.Table("cluster touched", $"FROM \"cluster old\" a SEMI JOIN \"cluster new\" b ON {string.Join(" AND ", same)}");
+        script.View(Parts, "FROM \"cluster touched\"");
+        var before = script.Lines(_result);
+        script.View(Parts, "FROM \"cluster touched\" UNION ALL FROM \"cluster new\"");
+        var after = script.Lines(_result);
+        await workers.RunAsync(script, cancellationToken);
+        return (before.Bytes, after.Bytes);
+    }
+
+    private async Task<byte[]> FinalAsync(SqlSegment[] state, CancellationToken cancellationToken)
+    {
+        var script = Script(MostMergedBytes, _result);
+        Define(script, Parts, state.Select(segment => segment.Bytes));
+        var rows = script.Lines(_result);
+        await workers.RunAsync(script, cancellationToken);
+        return rows.Bytes;
+    }
+
+    /// <summary>Begins a script with the joined tables that some queries name.</summary>
+    private SqlScript Script(long mostBytes, string queries)
+    {
+        var script = new SqlScript(mostBytes);
+        foreach (var table in plan.Tables.Where(table => queries.Contains(table.Name, StringComparison.Ordinal)))
+        {
+            script.Files(table.Name, [script.Input(table.Rows)]);
+        }
+
+        return script;
+    }
+
+    /// <summary>Defines a table of partial rows.</summary>
+    private void Define(SqlScript script, string name, IEnumerable<byte[]> files)
+    {
+        if (files.Select(file => script.Input(file)).ToList() is { Count: > 0 } names)
+        {
+            script.Files(name, names);
+            return;
+        }
+
+        var columns = plan.PartialColumns.Select(column => $"CAST(NULL AS {column.Type}) AS {SqlText.Identifier(column.Name)}");
+        script.View(name, $"SELECT {string.Join(", ", columns)} LIMIT 0");
+    }
+}
