@@ -6,10 +6,13 @@ using Orleans.Hosting;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>Two silos in this process that run the functions of these tests, with SQL and Kafka.</summary>
+/// <summary>Two silos in this process that run the functions of these tests, with SQL, Kafka and a store.</summary>
 public sealed class StreamSilos : IAsyncLifetime
 {
+    private const string StoreUrl = "Cluster:Stores:main:Url";
+
     private readonly EmbeddedCluster _cluster = new();
+    private readonly TemporaryFolder _store = new();
 
     public ClusterClient Client { get; private set; } = null!;
 
@@ -19,13 +22,17 @@ public sealed class StreamSilos : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var settings = new Dictionary<string, string?> { ["Cluster:Sql:Worker"] = QueryFiles.Worker };
+        var settings = new Dictionary<string, string?> { ["Cluster:Sql:Worker"] = QueryFiles.Worker, [StoreUrl] = _store.Path };
         Silos = await Task.WhenAll(
             Enumerable.Range(1, 2).Select(number => _cluster.StartSiloAsync($"silo-{number}", silo => silo.AddKafkaStreams(), settings)));
         Client = await _cluster.StartClientAsync();
     }
 
-    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await _cluster.DisposeAsync();
+        _store.Dispose();
+    }
 
     /// <summary>Waits until a view has these rows and no others.</summary>
     public Task ShowsAsync<T>(string view, params T[] rows) =>

@@ -39,7 +39,9 @@ internal static class StreamPieces
 
     private static StreamPiece Source(Node node, int slot) => new(
         PieceKind.Source, $"source {TitleOf(node)}", Hash(KindOf(node), node.Parts.Settings), "", slot,
-        KindOf(node) == nameof(PushedEvents<>) ? NameOf(node) : null);
+        KindOf(node) == nameof(PushedEvents<>) || node is IEventNode { Source: SqlSource { Kind: SqlSourceKind.Pushed } }
+            ? NameOf(node)
+            : null);
 
     private static StreamPiece Sink(Node node, int slot)
     {

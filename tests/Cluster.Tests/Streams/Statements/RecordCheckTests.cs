@@ -72,7 +72,9 @@ public sealed class RecordCheckTests
     {
         using var folder = new TemporaryFolder();
         var file = folder.Write("records", string.Join('\n', events.Select(one => Encoding.UTF8.GetString(one.Json.Span))));
-        using var database = new DuckDBConnection("Data Source=:memory:");
+
+        // With one thread, the list has the order of the records.
+        using var database = new DuckDBConnection("Data Source=:memory:;threads=1");
         database.Open();
         using var command = database.CreateCommand();
         command.CommandText = $"SELECT list(coalesce({value}::VARCHAR, '')) FROM read_json('{file}', format = 'newline_delimited', "

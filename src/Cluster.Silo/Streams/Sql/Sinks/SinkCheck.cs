@@ -83,7 +83,11 @@ internal sealed class SinkCheck(
                 break;
             default:
                 CheckFile(sink.Name, attempt);
-                FileLoops.ThrowIfOutputIsRead([new TextFiles(source.Name)], [new TextOutput(sink.Name)]);
+                if (source.Kind is SqlSourceKind.Json or SqlSourceKind.Csv or SqlSourceKind.Text)
+                {
+                    FileLoops.ThrowIfOutputIsRead([new TextFiles(source.Name)], [new TextOutput(sink.Name)]);
+                }
+
                 break;
         }
     }

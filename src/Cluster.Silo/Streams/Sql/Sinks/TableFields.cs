@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Numerics;
 using Cluster.Formats;
 using Cluster.Silo.Tables;
 using Cluster.Streams;
@@ -24,8 +25,8 @@ internal static class TableFields
             "BIGINT" or "UINTEGER" => Parsed<long>("long"),
             "UBIGINT" => Field("decimal(20,0)", Exact),
             "HUGEINT" or "UHUGEINT" => Field("decimal(38,0)", Exact),
-            "FLOAT" => Parsed<float>("float"),
-            "DOUBLE" => Parsed<double>("double"),
+            "FLOAT" => Field("float", Floating<float>),
+            "DOUBLE" => Field("double", Floating<double>),
             "DATE" => Field("date", text => DateOnly.ParseExact(text, "O", Invariant)),
             "TIMESTAMP" or "TIMESTAMP_S" or "TIMESTAMP_MS" => Field("timestamp_ntz", Time),
             "TIMESTAMP WITH TIME ZONE" => Field("timestamp", Time),
@@ -53,6 +54,10 @@ internal static class TableFields
                 }
             });
     }
+
+    /// <summary>The NaN of .NET has a sign, and DuckDB would show it as -nan.</summary>
+    private static T Floating<T>(string text)
+        where T : IFloatingPointIeee754<T> => text == "NaN" ? T.CopySign(T.NaN, T.One) : T.Parse(text, Invariant);
 
     private static DateTime Time(string text) =>
         DateTime.ParseExact(text, "yyyy-MM-dd'T'HH:mm:ss.FFFFFFK", Invariant, DateTimeStyles.RoundtripKind);
