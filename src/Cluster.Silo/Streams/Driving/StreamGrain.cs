@@ -32,6 +32,8 @@ internal sealed class StreamGrain(
 
     private string Name => this.GetPrimaryKeyString();
 
+    private IStreamIndexGrain Names => GrainFactory.GetGrain<IStreamIndexGrain>(0);
+
     private StoredStream? Current => _cluster is null ? _stream : _stream! with { Record = _cluster.Record };
 
     private bool IsRunning => Current?.Record.Phase == StreamPhase.Running;
@@ -74,10 +76,7 @@ internal sealed class StreamGrain(
             var stream = Current ?? new StoredStream(plan, services.Time.GetUtcNow(), new StreamRecord());
             var before = stream.Plan;
             stream = stream.Plan.IsSameBuild(plan) ? stream : await UpgradeAsync(plan, mayDrop);
-            await _driving;
-            await SaveAsync(
-                stream with { Record = stream.Record with { Phase = StreamPhase.Running, Failures = 0, Error = null, Held = null } });
-            Drive(_stream!);
+            await RunAsync(stream);
             await cleanup.RunAsync(before, stream.Plan, _stopping.Token);
         },
         cancellationToken);
@@ -127,25 +126,74 @@ internal sealed class StreamGrain(
         return _stream is not null;
     }
 
-    public Task ForgetAsync(CancellationToken cancellationToken) => ChangeAsync(
-        async () =>
-        {
-            if (Current?.Record is { } record && !IsRunning)
+    public Task ForgetAsync(CancellationToken cancellationToken) => ChangeAsync(DeleteAsync, cancellationToken);
+
+    public async Task<StreamPlan> CreateAsync(StreamPlan plan, CancellationToken cancellationToken)
+    {
+        await ChangeAsync(
+            async () =>
             {
-                // The record's ETag shows that no other activation runs the stream. Slots go before it, so that a crash leaves none.
-                await _driving;
-                await SaveAsync(Current);
-                var left = await cleanup.RunAsync(_stream!.Plan, null, _stopping.Token);
-                await _storage.ClearAsync();
-                (_stream, _cluster) = (null, null);
-                await services.Documents(Name, _stopping.Token).DeleteAsync(record.Documents.Concat(record.Abandoned));
-                if (left is not null && record.Parts.Values.Any(part => part.Position.Length > 0))
+                if (_stream is null)
                 {
-                    throw new ClusterException($"The stream {Name} is forgotten. {left}");
+                    await CheckAsync(plan);
+                    await Names.AddAsync(Name, cancellationToken);
+                    await RunAsync(new StoredStream(plan with { Format = 1 }, services.Time.GetUtcNow(), new StreamRecord()));
                 }
+
+                plan = _stream!.Plan;
+            },
+            cancellationToken);
+        return plan;
+    }
+
+    public async Task<bool> ResumeAsync(Guid life, CancellationToken cancellationToken)
+    {
+        await ChangeAsync(() => _stream?.Plan.Life == life && !IsRunning ? RunAsync(Current!) : Task.CompletedTask, cancellationToken);
+        return _stream?.Plan.Life == life;
+    }
+
+    public async Task<bool> DropAsync(Guid life, CancellationToken cancellationToken)
+    {
+        await ChangeAsync(
+            async () =>
+            {
+                if (_stream?.Plan.Life == life)
+                {
+                    await TryStopAsync();
+                    await DeleteAsync();
+                    await (_stream is null ? Names.RemoveAsync(Name, cancellationToken) : Task.CompletedTask);
+                }
+            },
+            cancellationToken);
+        return _stream?.Plan.Life != life;
+    }
+
+    private async Task RunAsync(StoredStream stream)
+    {
+        await _driving;
+        await SaveAsync(
+            stream with { Record = stream.Record with { Phase = StreamPhase.Running, Failures = 0, Error = null, Held = null } });
+        Drive(_stream!);
+    }
+
+    private async Task DeleteAsync()
+    {
+        if (Current?.Record is { } record && !IsRunning)
+        {
+            // The record's ETag shows that no other activation runs the stream. Slots go before it, so that a crash leaves none.
+            await _driving;
+            await SaveAsync(Current);
+            var left = await cleanup.RunAsync(_stream!.Plan, null, _stopping.Token);
+            var documents = record.Documents.Concat(record.Abandoned).Concat(_stream!.Plan.Documents ?? []);
+            await _storage.ClearAsync();
+            (_stream, _cluster) = (null, null);
+            await services.Documents(Name, _stopping.Token).DeleteAsync(documents);
+            if (left is not null && record.Parts.Values.Any(part => part.Position.Length > 0))
+            {
+                throw new ClusterException($"The stream {Name} is forgotten. {left}");
             }
-        },
-        cancellationToken);
+        }
+    }
 
     private async Task ChangeAsync(Func<Task> change, CancellationToken cancellationToken)
     {
@@ -261,7 +309,8 @@ internal sealed class StreamGrain(
                 await output.Open(connections, number).DisposeAsync();
             }
 
-            await tables.RunAsync(code.Outputs.Select(output => output.Sink), _stopping.Token);
+            await tables.RunAsync(
+                code.Sources.Select(source => source.Source), code.Outputs.Select(output => output.Sink), _stopping.Token);
         }
         catch (Exception e) when (e is not AccessDeniedException)
         {

@@ -6,6 +6,7 @@ using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Uploads;
+using Cluster.Silo.Streams.Sql;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
@@ -38,6 +39,8 @@ internal sealed class StreamServices(
 
     /// <summary>Looked up when a stream needs it: a silo without storage says at its start what to do, and has to get that far.</summary>
     public IGrainStorage Storage => provider.GetRequiredKeyedService<IGrainStorage>("Default");
+
+    public SqlPipelines SqlPipelines => provider.GetRequiredService<SqlPipelines>();
 
     public StreamDocuments Documents(string stream, CancellationToken stopping) => new(stream, Storage, Time, Logger, stopping);
 
@@ -117,12 +120,19 @@ internal sealed class StreamServices(
             {
                 source = new PushedEvents<T>(plan.InboxOf(plan.Of(PieceKind.Source).First(input => input.Name == pushed.Name)));
             }
+            else if (source is SqlSource { Kind: SqlSourceKind.Pushed } followed)
+            {
+                source = (StreamSource<T>)(object)(followed with { Name = plan.InboxOf(plan.Of(PieceKind.Source).Single()) });
+            }
 
             var opened = StreamConnectors.Create(source, services);
             (opened as Inputs.IFileSource)?.StreamStartedAt = plan.StartedAt ?? DateTimeOffset.MaxValue;
             (opened as IOwningSource)?.Plan = plan;
             return opened;
         }
+
+        public PartInput? PartOf<T>(IStreamSource<T> source, AssignedPart part, StreamCode code) =>
+            source is IStreamSource<SqlEvent> events ? services.GetRequiredService<SqlPipelines>().PartOf(events, part, code) : null;
 
         public IStreamSink<T> Open<T>(StreamSink<T> sink, int output) => StreamConnectors.Create(
             sink, new StreamOutput(plan.Name, plan.Of(PieceKind.Sink).ElementAt(output).Slot, plan.Life, plan.Format), services);
