@@ -23,6 +23,9 @@ internal sealed class StreamFlow : Flow
     private ItemTime _markedTime;
     private ItemOrigin _resumed;
 
+    // A rebuild hands on the changed groups twice: for the sinks, and then among all groups for the operators.
+    private HashSet<DeadLetter>? _setAsideInRebuild;
+
     /// <summary>A flow that serves a view and nothing else: the view connects itself.</summary>
     public StreamFlow(StreamCode code, int task, Action<StreamFlow>? connect, BadEvents? policy = null)
     {
@@ -150,6 +153,7 @@ internal sealed class StreamFlow : Flow
     public void Drain(byte[] pairs, int sign = 1, int regroupSign = 1)
     {
         SetSign(sign, regroupSign);
+        _setAsideInRebuild = sign == 0 ? _setAsideInRebuild : regroupSign == 0 ? [] : null;
         Draining? draining = null;
         for (var pair = new PairBlockReader(pairs); pair.MoveNext();)
         {
@@ -239,8 +243,13 @@ internal sealed class StreamFlow : Flow
         }
 
         // What is taken back was set aside when it came.
-        if (Sign >= 0)
+        if (Sign > 0 || (Sign == 0 && _setAsideInRebuild?.Contains(letter) != true))
         {
+            if (Sign > 0)
+            {
+                _setAsideInRebuild?.Add(letter);
+            }
+
             SetAside(letter);
         }
     }

@@ -61,7 +61,7 @@ public sealed class TopTests
 
     [Fact]
     public void Sessions_HaveATopEach() => Assert.Equal(
-        ["b2:1=2", "a1:1=4", "a1:2=3", "a20:1=20"],
+        ["a1:1=4", "a1:2=3", "b2:1=2", "a20:1=20"],
         PipelineTest.Run(
             (EventStream<Score> all) => Timed(all).SessionWindow(TimeSpan.FromSeconds(5))
                 .Top(2, one => one.Points, one => one.Player, (one, rank, start) => $"{one.Player}{start.Second}:{rank}={one.Points}"),
