@@ -8,79 +8,115 @@ using Cluster.Streams.Testing;
 namespace Cluster.Simulation.Streams;
 
 /// <summary>All kinds of joins over inputs with ties, duplicates, null keys and late events, compared with nested loops.</summary>
-internal static class JoinScenario
+internal sealed class JoinScenario(World world, StreamRules rules)
 {
+    private const int StepsPerEvent = 150;
     private static readonly DateTime Noon = new(2024, 5, 1, 12, 0, 0, DateTimeKind.Utc);
     private static readonly string?[] Keys = ["a", "b", "c", "d", "e", null];
     private static readonly TimeSpan Lateness = TimeSpan.FromSeconds(2);
+    private readonly SeededRandom _random = world.Random;
+    private readonly SimulatedEvents _events = new();
+    private readonly List<Action> _producers = [];
 
     /// <exception cref="SimulationFailedException">A result is wrong, or the stream does not get on.</exception>
-    public static SeedSummary Run(World world, StreamRules rules)
+    public SeedSummary Run(string kind)
     {
-        var random = world.Random;
-        Item[][] orders = [Input(random), Input(random)], payments = [Input(random), Input(random)];
-        var (prices, changes, stock) = (OnTime(Input(random)).ToList(), Changes(random), Changes(random));
-        var from = TimeSpan.FromSeconds(random.Next(9) - 5);
-        var to = from + TimeSpan.FromSeconds(random.Next(6));
+        Item[][] orders = [Input(_random), Input(_random)];
+        var stream = Timed(Growing(orders));
+        var (joined, candidates, otherLate) = kind switch
+        {
+            "interval" => Interval(stream),
+            "as of upserts" => AsOfUpserts(stream),
+            "as of changes" => AsOfChanges(stream),
+            "latest" => Latest(stream),
+            _ => RunningGroups(stream),
+        };
 
-        var (simulated, newPrices, newChanges) = (new SimulatedEvents(), prices.ToList(), changes.ToList());
-        var outputs = Pipeline(
-            Timed(simulated.Add(orders)), Timed(simulated.Add(payments)), Timed(simulated.Add<Item>(newPrices)),
-            simulated.Add<RowChange<Item>>(newChanges), simulated.Add<RowChange<Item>>(stock), from, to);
-        var code = StreamCode.Read(StreamCode.Write(outputs, out var assemblies), assemblies);
-        var simulation = new StreamSimulation(code, simulated, random.Next, rules);
+        // A join with the latest rows passes late events on, and the window after it drops them.
+        var onTime = LeftJoin(orders.SelectMany(OnTime), candidates);
+        var passesLate = kind is "latest" or "running groups";
+        var pairs = passesLate ? LeftJoin(orders.SelectMany(part => part), candidates) : onTime;
+        var simulation = Simulate(joined);
+        Compare("pairs", pairs, _events.ResultsOf<Pair>(0));
+        Compare("in windows", [onTime.Count], [_events.ResultsOf<long>(1).Sum()]);
+        Compare("late", [passesLate ? pairs.Count - onTime.Count : CountLate(orders) + otherLate], [simulation.Record.Late]);
+        return new SeedSummary().With("deaths", simulation.Deaths).With("pairs", pairs.Count(pair => pair.Right is not null));
+    }
 
-        // The tables with a history change while the stream runs.
-        newPrices.Clear();
-        newChanges.Clear();
+    private Joined Interval(EventStream<Item> orders)
+    {
+        Item[][] payments = [Input(_random), Input(_random)];
+        var onTime = payments.SelectMany(OnTime).ToList();
+        var from = TimeSpan.FromSeconds(_random.Next(9) - 5);
+        var to = from + TimeSpan.FromSeconds(_random.Next(6));
+        return new(
+            orders.LeftJoin(Timed(Growing(payments)), KeyOf, KeyOf, from, to, PairOf),
+            order => onTime.Where(other => other.Time >= order.Time + from && other.Time <= order.Time + to), CountLate(payments));
+    }
+
+    private Joined AsOfUpserts(EventStream<Item> orders)
+    {
+        var prices = OnTime(Input(_random)).ToList();
+        return new(
+            orders.LeftJoinAsOf(Timed(Growing<Item>(prices)).AsTable(KeyOf, price => price.Value == 0), KeyOf, PairOf),
+            order => prices.Where(price => price.Key == order.Key && price.Time <= order.Time)
+                .OrderBy(price => price.Time).TakeLast(1).Where(price => price.Value > 0));
+    }
+
+    private Joined AsOfChanges(EventStream<Item> orders)
+    {
+        var changes = Changes(_random);
+        var table = Growing<RowChange<Item>>(changes).WithTime(row => row.Time, TimeSpan.Zero, Idleness.Never).AsTable(row => row.Key);
+        return new(orders.LeftJoinAsOf(table, KeyOf, PairOf), order => Replay(changes, order.Time));
+    }
+
+    private Joined Latest(EventStream<Item> orders)
+    {
+        var changes = Changes(_random);
+        var table = _events.Add<RowChange<Item>>(changes).AsTable(row => row.Key);
+        return new(orders.LeftJoin(table, KeyOf, PairOf), _ => Replay(changes, DateTime.MaxValue));
+    }
+
+    private Joined RunningGroups(EventStream<Item> orders)
+    {
+        var stock = Input(_random);
+        var table = _events.Add<Item>(stock).GroupBy(item => item.Key).Select(g => new Item(g.Key, g.Count(), default)).AsTable(KeyOf);
+        return new(orders.LeftJoin(table, KeyOf, PairOf), _ => stock.GroupBy(KeyOf).Select(g => new Item(g.Key, g.Count(), default)));
+    }
+
+    /// <summary>Adds a source whose events arrive over many epochs, so that silos die while the join has state.</summary>
+    private EventStream<T> Growing<T>(params IReadOnlyList<T>[] parts)
+    {
+        var copies = Array.ConvertAll(parts, part => part.ToList());
+        var source = _events.Add<T>(copies);
+        foreach (var (part, arrived) in parts.Zip(copies))
+        {
+            arrived.Clear();
+            arrived.AddRange(part.Take(3));
+            _producers.Add(() => arrived.AddRange(part.Skip(arrived.Count).Take(1)));
+        }
+
+        return source;
+    }
+
+    private StreamSimulation Simulate(EventStream<Pair> pairs)
+    {
+        var counts = pairs.TumblingWindow(TimeSpan.FromSeconds(1)).GroupBy(_ => 0).Select(g => g.Count());
+        var code = StreamCode.Read(StreamCode.Write([Output(pairs), Output(counts)], out var assemblies), assemblies);
+        var simulation = new StreamSimulation(code, _events, _random.Next, rules) { StepsPerTrouble = 2_000 };
         try
         {
-            simulation.Run(random.Next(10), () =>
-            {
-                newPrices.AddRange([.. prices.Skip(newPrices.Count).Take(random.Next(40) == 0 ? 1 : 0)]);
-                newChanges.AddRange([.. changes.Skip(newChanges.Count).Take(random.Next(40) == 0 ? 1 : 0)]);
-            });
+            simulation.Run(_random.Next(6), () => _producers.ElementAtOrDefault(_random.Next(StepsPerEvent))?.Invoke());
         }
         catch (InvalidOperationException e)
         {
             throw new SimulationFailedException(e.Message);
         }
 
-        List<Item> all = [.. orders[0], .. orders[1]], left = [.. orders.SelectMany(OnTime)], right = [.. payments.SelectMany(OnTime)];
-        var pairs = LeftJoin(left, order => right.Where(other => other.Time >= order.Time + from && other.Time <= order.Time + to));
-        var counts = stock.Where(change => change.After is not null).GroupBy(change => change.After!.Key)
-            .Select(g => new Item(g.Key, g.Count(), default));
-        Compare("interval join", pairs, simulated.ResultsOf<Pair>(0));
-        Compare("as of upserts", LeftJoin(left, PriceOf), simulated.ResultsOf<Pair>(1));
-        Compare("as of changes", LeftJoin(left, order => Replay(changes, order.Time)), simulated.ResultsOf<Pair>(2));
-        Compare("latest", LeftJoin(all, _ => Replay(stock, DateTime.MaxValue)), simulated.ResultsOf<Pair>(3));
-        Compare("running groups", LeftJoin(all, _ => counts), simulated.ResultsOf<Pair>(4));
-        Compare("pairs in windows", [pairs.Count], [simulated.ResultsOf<long>(5).Sum()]);
-        Compare("late", [orders.Concat(payments).Sum(part => part.Length - OnTime(part).Count())], [simulation.Record.Late]);
-        return new SeedSummary().With("deaths", simulation.Deaths).With("pairs", pairs.Count(pair => pair.Right is not null));
-
-        IEnumerable<Item> PriceOf(Item order) => prices.Where(price => price.Key == order.Key && price.Time <= order.Time)
-            .OrderBy(price => price.Time).TakeLast(1).Where(price => price.Value > 0);
+        return simulation;
     }
 
-    private static Node[] Pipeline(
-        EventStream<Item> orders, EventStream<Item> payments, EventStream<Item> prices, EventStream<RowChange<Item>> changes,
-        EventStream<RowChange<Item>> stock, TimeSpan from, TimeSpan to)
-    {
-        var pairs = orders.LeftJoin(payments, KeyOf, KeyOf, from, to, PairOf);
-        var history = changes.WithTime(change => change.Time, TimeSpan.Zero, Idleness.Never).AsTable(row => row.Key);
-        var counts = stock.Where(change => change.After != null).GroupBy(change => change.After!.Key)
-            .Select(g => new Item(g.Key, g.Count(), default));
-        return
-        [
-            Output(pairs),
-            Output(orders.LeftJoinAsOf(prices.AsTable(KeyOf, price => price.Value == 0), KeyOf, PairOf)),
-            Output(orders.LeftJoinAsOf(history, KeyOf, PairOf)),
-            Output(orders.LeftJoin(stock.AsTable(row => row.Key), KeyOf, PairOf)),
-            Output(orders.LeftJoin(counts.AsTable(KeyOf), KeyOf, PairOf)),
-            Output(pairs.TumblingWindow(TimeSpan.FromSeconds(1)).GroupBy(_ => 0).Select(g => g.Count())),
-        ];
-    }
+    private static int CountLate(Item[][] parts) => parts.Sum(part => part.Length - OnTime(part).Count());
 
     private static string? KeyOf(Item item) => item.Key;
 
@@ -147,4 +183,7 @@ internal static class JoinScenario
     internal sealed record Item(string? Key, long Value, DateTime Time);
 
     internal sealed record Pair(Item Left, Item? Right);
+
+    /// <summary>A join, the rows that an event may match whatever their keys, and the late events of the right side.</summary>
+    private sealed record Joined(EventStream<Pair> Pairs, Func<Item, IEnumerable<Item>> Candidates, int Late = 0);
 }

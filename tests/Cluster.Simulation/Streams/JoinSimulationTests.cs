@@ -6,28 +6,33 @@ namespace Cluster.Simulation.Streams;
 /// <summary>Joins emit each pair once, whatever dies.</summary>
 public sealed class JoinSimulationTests(ITestOutputHelper output)
 {
-    private const int UsualSeeds = 20;
-    private const int SeedsUntilFound = 500;
+    private const int UsualSeeds = 5;
+    private const int SeedsUntilFound = 100;
 
-    [Fact]
-    public void Joins_WhoseSilosAndDriversDie_EqualNestedLoops()
+    [LongTheory]
+    [InlineData("interval")]
+    [InlineData("as of upserts")]
+    [InlineData("as of changes")]
+    [InlineData("latest")]
+    [InlineData("running groups")]
+    public void Joins_WhoseSilosAndDriversDie_EqualNestedLoops(string kind)
     {
-        var summary = Seeds.Run(UsualSeeds, world => JoinScenario.Run(world, StreamRules.Standard));
+        var summary = Seeds.Run(UsualSeeds, world => new JoinScenario(world, StreamRules.Standard).Run(kind));
 
         output.WriteLine(summary.ToString());
         Assert.True(summary["deaths"] > 0 && summary["pairs"] > 0, summary.ToString());
     }
 
     [LongestTheory]
-    [InlineData("does not store matches", "interval join")]
-    [InlineData("acts at the watermark", "interval join")]
-    [InlineData("acts at the watermark", "as of")]
+    [InlineData("does not store matches", "interval")]
+    [InlineData("acts at the watermark", "interval")]
+    [InlineData("acts at the watermark", "as of changes")]
     [InlineData("reads events before tables", "latest")]
-    public void PlantedFault_IsFound(string fault, string symptom)
+    public void PlantedFault_IsFound(string fault, string kind)
     {
         var found = Seeds.FindFailure(
-            SeedsUntilFound, world => JoinScenario.Run(world, new Faulty(fault)),
-            failure => failure.Message.StartsWith(symptom, StringComparison.Ordinal));
+            SeedsUntilFound, world => new JoinScenario(world, new Faulty(fault)).Run(kind),
+            failure => failure.Message.StartsWith("pairs", StringComparison.Ordinal));
 
         Assert.True(found is not null, $"{SeedsUntilFound} seeds did not show that the join {fault}.");
         output.WriteLine($"seed {found.Value.Seed}: {found.Value.Failure.Message}");

@@ -37,6 +37,9 @@ internal sealed class StreamSimulation(
     private int _steps;
     private int _version;
 
+    /// <summary>The average number of steps between two troubles.</summary>
+    public int StepsPerTrouble { get; init; } = 60;
+
     /// <summary>The record as it is stored.</summary>
     public StreamRecord Record { get; private set; } = new();
 
@@ -68,7 +71,7 @@ internal sealed class StreamSimulation(
                 Step();
                 observe?.Invoke();
                 Pause();
-                if (troubles > 0 && _draw(60) == 0)
+                if (troubles > 0 && _draw(StepsPerTrouble) == 0)
                 {
                     troubles--;
                     MakeTrouble();
