@@ -90,7 +90,9 @@ internal static class Repeatable
         var isRanking = isWindow && node.Type() != "WINDOW_AGGREGATE";
         if (isRanking || SafeFunctions.Ordered.Contains(name))
         {
-            if (!(isWindow ? node : node["order_bys"]!).Items("orders").Any())
+            // DuckDB parses list(x ORDER BY x) as list_sort(list(x)).
+            var isSorted = !isWindow && name is "list" or "array_agg" && node.Parent!.Parent.Text("function_name") == "list_sort";
+            if (!isSorted && !(isWindow ? node : node["order_bys"]!).Items("orders").Any())
             {
                 throw Refusal.Of(
                     $"{name} depends on the order in which rows arrive",

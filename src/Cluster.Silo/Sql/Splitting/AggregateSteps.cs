@@ -281,8 +281,8 @@ internal sealed class AggregateSteps
         var name = call.Text("function_name")!;
         if (_givesValues)
         {
-            return SafeFunctions.IsSameInAnyOrder(name) || call["order_bys"]!.Items("orders").Any()
-                || (IsContinuous && SafeFunctions.Picking.Contains(name))
+            // A stream's planner has already refused the aggregates that lack an order.
+            return IsContinuous || SafeFunctions.IsSameInAnyOrder(name) || call["order_bys"]!.Items("orders").Any()
                 ? call.WithInner(Value)
                 : Refuse($"{name} may depend on the order of its rows");
         }

@@ -36,6 +36,8 @@ public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
             ("SELECT shop, sum(price) / sum(sum(price)) OVER () AS share FROM follow() GROUP BY shop", "shop", 6),
             ("WITH n(s, n) AS (SELECT user, count(*) FROM follow() GROUP BY 1) SELECT n, s AS who FROM n", "who", 30),
             ("WITH a AS (FROM follow()), b AS (SELECT shop, max(id) FROM a GROUP BY 1), unused AS (FROM a) FROM b", "shop", 6),
+            ("WITH g AS (SELECT shop, count(*) AS n FROM follow() GROUP BY shop) FROM g WHERE n > (SELECT median(n) FROM g)", null, 6),
+            ("SELECT shop, count(*) FROM follow() WHERE id = 1 GROUP BY CUBE (shop, paid)", null, 1),
             ("SELECT DISTINCT paid FROM follow()", "paid", 3),
             ("FROM follow() ORDER BY id DESC LIMIT 3 OFFSET 2", null, 5),
             ("FROM follow() QUALIFY row_number() OVER (PARTITION BY shop ORDER BY id DESC) = 1", "shop", 6),
@@ -94,6 +96,7 @@ public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
             ("FROM tumble(follow(), ts, INTERVAL 1 MONTH)", "without months"),
             ("FROM tumble(follow(), ts, 60)", "positive interval"),
             ("FROM hop(follow(), ts, INTERVAL 1 DAY, INTERVAL 1 HOUR)", "times its step"),
+            ($"SELECT list_sort(list(id)[:2]) FROM {Closing} GROUP BY window_end", "order in which rows arrive"),
             ($"FROM {Closing}", "remove lateness"),
             ($"SELECT count(*) FROM {Closing} GROUP BY shop", "aggregates across windows"),
             ($"SELECT count(*) FROM {Closing} GROUP BY ROLLUP (window_start)", "aggregates across windows"),
@@ -110,7 +113,8 @@ public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
     public Task PartialRows_OfClosingWindows_CountEveryInputRow() => Assert.AllAsync(
         [
             $"SELECT count(DISTINCT shop) FROM {Closing} GROUP BY window_start",
-            $"SELECT median(id) FROM {Closing} GROUP BY window_end",
+            $"SELECT median(id), list(id ORDER BY id DESC), list(shop ORDER BY id), stddev(id) FROM {Closing} GROUP BY window_end",
+            $"SELECT lag(id) OVER (PARTITION BY window_start ORDER BY id) FROM {Closing}",
             $"FROM {Closing} QUALIFY rank() OVER (PARTITION BY window_start ORDER BY items) = 1",
         ],
         async query =>
