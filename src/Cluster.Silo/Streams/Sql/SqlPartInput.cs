@@ -30,7 +30,7 @@ internal sealed partial class SqlPartInput(
     private int _count;
     private long? _restsSince;
 
-    /// <summary>A step has failed within so many events. They get a step for each read, since a reader names only its last events.</summary>
+    /// <summary>A step has failed within so many events. Each read gets its own step, since a reader names only its last events.</summary>
     private int _suspect;
 
     public override string Title => _reader?.Title ?? $"{StreamPieces.TitleOf(node)}, part {_name}";

@@ -15,7 +15,7 @@ internal sealed class SqlPipelines(StreamServices services, ScriptWorkers worker
 {
     private readonly ConditionalWeakTable<StreamCode, ContinuousQuery> _queries = [];
 
-    /// <summary>Describes the stream, and stores its joined tables: the plan is written again with each epoch, and they are large.</summary>
+    /// <summary>Describes the stream, and stores its joined tables: the plan is rewritten with each epoch, and they are large.</summary>
     /// <exception cref="ClusterException">A stream cannot keep a column of the result.</exception>
     /// <exception cref="ArgumentException">The name or the sink does not fit.</exception>
     public async Task<StreamPlan> PlanAsync(

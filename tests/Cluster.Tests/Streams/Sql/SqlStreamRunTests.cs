@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Cluster.Sql;
 using Cluster.Streams;
 
@@ -48,8 +49,9 @@ public sealed class SqlStreamRunTests(StreamSilos silos) : IAsyncDisposable
         Assert.Equal(expected, await RowsAsync(_name));
         Assert.Equal(4, (await silos.Streams.ReadViewAsync<JsonElement>(_name, Token)).Count);
 
-        Task<IReadOnlyList<string>> RowsAsync(string table) =>
-            silos.Client.Sql.QueryAsync<string>(SqlQuery.FromText($"SELECT r::VARCHAR || typeof(r) FROM {table} r ORDER BY 1"), Token);
+        // The sign of a NaN depends on the processor, and a stream does not keep it.
+        Task<IReadOnlyList<string>> RowsAsync(string table) => silos.Client.Sql.QueryAsync<string>(
+            SqlQuery.FromText($"SELECT replace(r::VARCHAR, '-nan', 'nan') || typeof(r) FROM {table} r ORDER BY 1"), Token);
     }
 
     [LongFact]
@@ -103,6 +105,27 @@ public sealed class SqlStreamRunTests(StreamSilos silos) : IAsyncDisposable
         await silos.ShowsAsync(_name, "0:2", "1:3", "9:1");
         await Job.StopAsync(Token);
         Assert.Equal(["""{"value":"0:2"}"""], File.ReadLines(Output));
+    }
+
+    [LongestFact]
+    public async Task MillionGroups_AfterARestart_SendOnlyTheChangedRow()
+    {
+        const int Groups = 1_000_000;
+        Append("a", [.. Enumerable.Range(0, Groups).Select(key => Event($"{key}"))]);
+        await ExecuteAsync($"CREATE STREAM {_name} INTO '{Output}' CHANGES AS op AS SELECT v, count(*) AS n FROM {Follow} GROUP BY v");
+        await StatusAsync(status => status.Events == Groups);
+        await Job.StopAsync(Token);
+
+        Append("a", Event("7"));
+        await ExecuteAsync($"ALTER STREAM {_name} START");
+        await StatusAsync(status => status.Events == Groups + 1);
+
+        var totals = SqlQuery.FromText($"SELECT unnest([count(*), sum(n)::BIGINT]) FROM {_name}");
+        Assert.Equal([Groups, Groups + 1], await silos.Client.Sql.QueryAsync<long>(totals, Token));
+        await Job.StopAsync(Token);
+        Assert.Equal(
+            ["7 1 -1", "7 2 1"],
+            File.ReadLines(Output).Skip(Groups).Select(line => JsonNode.Parse(line)!).Select(row => $"{row["v"]} {row["n"]} {row["op"]}"));
     }
 
     private static string Event(string value, string time = "00:00") => $$"""{"v": "{{value}}", "t": "2024-03-01 12:{{time}}"}""";
