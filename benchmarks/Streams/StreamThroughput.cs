@@ -56,7 +56,8 @@ internal static class StreamThroughput
         }
     }
 
-    private static async Task<Counts> CountAsync(ClusterStreams streams, StreamOutputs counts, long events, CancellationToken cancellationToken)
+    private static async Task<Counts> CountAsync(
+        ClusterStreams streams, StreamOutputs counts, long events, CancellationToken cancellationToken)
     {
         await using var stream = await MeasuredStream.StartAsync(counts, cancellationToken);
         await stream.WaitAsync(status => status.Events == events);

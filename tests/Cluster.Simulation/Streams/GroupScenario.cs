@@ -74,7 +74,10 @@ internal static class GroupScenario
             rows.OutputOf(new SimulatedSink<string>()), ViewNode<string>.Of(rows.Node, new ViewSettings($"view{i}", false), null),
         });
         var code = StreamCode.Read(StreamCode.Write(outputs, out var assemblies), assemblies);
-        var simulation = new StreamSimulation(code, events, world.Random.Next, rules);
+        var simulation = new StreamSimulation(code, events, world.Random.Next, rules)
+        {
+            StepsPerTrouble = 400,
+        };
         var views = 0;
         try
         {

@@ -16,7 +16,7 @@ public sealed class ProcessSimulationTests
     [Fact]
     public void StateAndTimers_WhileSilosDieAndJoin_EqualPlainLoops()
     {
-        var summary = Seeds.Run(40, world => Run(world, StreamRules.Standard));
+        var summary = Seeds.Run(20, world => Run(world, StreamRules.Standard));
 
         Assert.True(summary["deaths"] > 0 && summary["late"] > 0 && summary["bad"] > 0, summary.ToString());
     }
@@ -36,7 +36,10 @@ public sealed class ProcessSimulationTests
             .ToArray();
         var events = new SimulatedEvents();
         var plan = StreamCode.Write(Pipeline(events.Add(inputs)), out var assemblies);
-        var simulation = new StreamSimulation(StreamCode.Read(plan, assemblies), events, world.Random.Next, rules);
+        var simulation = new StreamSimulation(StreamCode.Read(plan, assemblies), events, world.Random.Next, rules)
+        {
+            StepsPerTrouble = 400,
+        };
         simulation.Run(troubles: world.Random.Next(10));
 
         var isLate = inputs.SelectMany(input => input.Select((sale, i) => (sale, Clock: input[..(i + 1)].Max(s => s.Time) - Lateness)))

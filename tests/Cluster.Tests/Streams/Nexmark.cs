@@ -241,7 +241,8 @@ internal static partial class Nexmark
     /// A new person, a new auction, or a bid. <paramref name="Id"/> is the auction's; <paramref name="Class"/> is a person's state or an
     /// auction's category.
     /// </summary>
-    internal sealed record Event(string Kind, long Second, long Id, long Person, long Class, long Price, string Channel = "", string Url = "");
+    internal sealed record Event(
+        string Kind, long Second, long Id, long Person, long Class, long Price, string Channel = "", string Url = "");
 
     /// <summary>Three columns, and any others with spaces between them.</summary>
     internal sealed record Row(long A, long B, long C, string Rest = "");

@@ -88,7 +88,7 @@ internal sealed class PredictNode<T, TRow>(NodeParts parts) : CallNode<T, Predic
             ? model.Inputs.ToDictionary(input => input.Name, input => Find(input.Name)!)
             : throw new ClusterException(
                 $"Version {model.Version} of the model {Model} needs columns that {TypeNames.Of(typeof(TRow))} has no property for: "
-                + $"{string.Join(", ", missing)}. Give Predict a function that returns an object with all columns, or use another version.");
+                + $"{string.Join(", ", missing)}. Give Predict a function with all columns, or use another version.");
 
         // Names that differ only in case or underscores must match exactly.
         JsonPropertyInfo? Find(string name) => properties[Plain(name)].ToList() is [var only] && names[Plain(name)].Count() == 1

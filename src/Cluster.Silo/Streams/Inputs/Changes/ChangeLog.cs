@@ -95,7 +95,7 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
         // A session that is cancelled or broken throws as it ends. The reader has reported the cause, or has no use for it.
         await _closed.CancelAsync();
         await (_next ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await (_messages?.DisposeAsync() ?? default).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (_messages?.DisposeAsync().AsTask() ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _connection.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _closed.Dispose();
     }
