@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Cluster.Benchmarks.Measuring;
 using Cluster.Benchmarks.Pipelines;
 using Cluster.Benchmarks.WordCount;
+using Cluster.Sql;
 using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Lake;
