@@ -31,6 +31,12 @@ internal static class AllowedFunctions
     /// <exception cref="QueryException">A query may not have this function in its FROM.</exception>
     public static void CheckTable(string name)
     {
+        if (name is "follow" or "follow_kafka" or "follow_pushed" or "follow_table" or "tumble" or "hop")
+        {
+            throw new QueryException($"{name} works only in a stream. Put CREATE STREAM name [INTO sink] AS before the SELECT, "
+                + "and read the result with SELECT * FROM name.");
+        }
+
         if (!Tables.Contains(name))
         {
             throw new QueryException($"{name} is not a table function that only reads, and only queries are answered. "

@@ -107,6 +107,20 @@ public sealed class SqlApiTests(RunningCluster cluster)
         Assert.Equal("{\"n\":7}\n", await rows.Content.ReadAsStringAsync(Cancel));
     }
 
+    [LongFact]
+    public async Task Stream_WithWrite_SumsPushedEvents()
+    {
+        await RunAsync(new { query = "CREATE STREAM summed AS SELECT sum(n) AS n FROM follow_pushed(columns = {n: 'INT'})", write = true });
+        await ProblemAsync("""{"query":"DROP STREAM summed"}""");
+        object[] events = [new { n = 3 }, new { n = 4 }];
+        (await cluster.Http.PostAsJsonAsync("api/streams/summed/events", events, Cancel)).EnsureSuccessStatusCode();
+
+        await Eventually.GivesAsync(
+            async () => await (await RunAsync(new { query = "FROM summed" })).Content.ReadAsStringAsync(Cancel),
+            rows => rows == "{\"n\":7}\n");
+        await RunAsync(new { query = "DROP STREAM summed", write = true });
+    }
+
     [Fact]
     public async Task Format_ThatThereIsNot_IsRefused() =>
         Assert.Contains(

@@ -202,19 +202,23 @@ internal sealed class SqlCommand : CliCommand
 
     private static void WriteTable(CommandContext context, SqlTable table)
     {
+        const int WrapAbove = 40, Gap = 2;
         var rows = table.Rows.ToList();
-        var shown = PlainTable.Create();
+        var cells = rows.ConvertAll(row => row.Select(value => value is null ? "NULL" : CellText.OneLine(CellText.Of(value))).ToArray());
+        var (shown, console, needed) = (PlainTable.Create(), context.Terminal.OutputConsole(), 0);
         for (var i = 0; i < table.Columns.Count; i++)
         {
-            shown.AddColumn(
-                PlainTable.Column(CellText.OneLine(table.Columns[i].Name), right: rows.Exists(row => CellText.IsNumber(row[i]))));
+            var name = CellText.OneLine(table.Columns[i].Name);
+            var width = cells.Select(row => row[i]).Append(name).Max(text => text.GetCellWidth());
+            var column = PlainTable.Column(name, right: rows.Exists(row => CellText.IsNumber(row[i])));
+            column.NoWrap = width <= WrapAbove;
+            needed += Math.Min(width, WrapAbove) + Gap;
+            shown.AddColumn(column);
         }
 
-        foreach (var row in rows)
-        {
-            shown.AddRow(row.Select(value => new Text(value is null ? "NULL" : CellText.OneLine(CellText.Of(value)))));
-        }
-
-        context.Terminal.OutputConsole().Write(shown);
+        // If wrapping does not make the table fit, Spectre narrows all columns alike, and the short ones disappear.
+        console.Profile.Width = Math.Max(console.Profile.Width, needed);
+        cells.ForEach(row => shown.AddTexts(row));
+        console.Write(shown);
     }
 }

@@ -9,4 +9,8 @@ internal interface INamedTables
 }
 
 /// <summary>A table as JSON lines, with its columns as <c>read_json</c> takes them.</summary>
-internal sealed record NamedTable(string Name, string Columns, byte[] Lines);
+internal sealed record NamedTable(string Name, string Columns, byte[] Lines)
+{
+    /// <summary>Why the rows may be out of date, or null.</summary>
+    public string? Warning { get; init; }
+}

@@ -32,6 +32,7 @@ internal static class StreamsSiloBuilderExtensions
         builder.Services.AddSingleton<SinkCheck>();
         builder.Services.AddSingleton<StreamCatalog>();
         builder.Services.AddSingleton<StreamCreation>();
+        builder.Services.AddSingleton<TableRefresh>();
         builder.Services.AddSingleton<IStreamStatements, StreamStatements>();
         builder.Services.AddSingleton<TableOutputCheck>();
         builder.Services.AddSingleton<ViewReader>();

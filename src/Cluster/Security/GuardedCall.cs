@@ -71,6 +71,7 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
             [Of<IStreamGrain>(nameof(IStreamGrain.StartAsync))] = new("start streams", Developers, "streams"),
             [Of<IStreamGrain>(nameof(IStreamGrain.CreateAsync))] = new("start streams", Developers, "streams"),
             [Of<IStreamGrain>(nameof(IStreamGrain.ResumeAsync))] = new("start streams", Developers, "streams"),
+            [Of<IStreamGrain>(nameof(IStreamGrain.ReviseAsync))] = new("start streams", Developers, "streams"),
             [Of<IStreamGrain>(nameof(IStreamGrain.DropAsync))] = new("forget streams", Both, "streams"),
             [Of<IStreamGrain>(nameof(IStreamGrain.StopAsync))] = new("stop streams", Both, "streams"),
             [Of<IStreamGrain>(nameof(IStreamGrain.SkipAsync))] = new("skip events", Both, "streams"),

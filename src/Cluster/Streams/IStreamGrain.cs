@@ -20,6 +20,10 @@ internal interface IStreamGrain : IGrainWithStringKey
     [Alias("Resume"), Idempotent, ResponseTimeout("00:00:30")]
     Task<bool> ResumeAsync(Guid life, CancellationToken cancellationToken);
 
+    /// <summary>Replaces a revision of the plan by one with the same pieces. False when the stream has neither revision.</summary>
+    [Alias("Revise"), Idempotent, ResponseTimeout("00:00:30")]
+    Task<bool> ReviseAsync(Guid revision, StreamPlan plan, CancellationToken cancellationToken);
+
     /// <summary>Stops and forgets the stream, if it has this life. False when it has not stopped yet: ask again.</summary>
     [Alias("Drop"), Idempotent, ResponseTimeout("00:00:30")]
     Task<bool> DropAsync(Guid life, CancellationToken cancellationToken);

@@ -34,6 +34,24 @@ public sealed class PostgresClientTests(PostgresCluster postgres) : IClassFixtur
     public Task Session_DoesWhatItIsAsked_OrSaysWhyNot(string check) => CheckAsync(check);
 
     [LongFact]
+    public async Task Stream_IsCreatedReadAndDropped()
+    {
+        var file = Path.Combine(postgres.Cluster.Folder, "wire.log");
+        await File.WriteAllTextAsync(file, "a\nb\n", Cancel);
+        await using var connection = await postgres.ConnectAsync();
+        await using var create = new NpgsqlCommand("CREATE STREAM wired AS SELECT count(*) FROM follow(@file)", connection);
+        await using var read = new NpgsqlCommand("SELECT * FROM wired", connection);
+        await using var drop = new NpgsqlCommand("DROP STREAM wired", connection);
+        create.Parameters.AddWithValue("file", file);
+
+        await create.ExecuteNonQueryAsync(Cancel);
+        await Eventually.GivesAsync(() => read.ExecuteScalarAsync(Cancel), count => count is 2L);
+        await drop.ExecuteNonQueryAsync(Cancel);
+
+        Assert.Equal("42P01", (await Assert.ThrowsAsync<PostgresException>(() => read.ExecuteScalarAsync(Cancel))).SqlState);
+    }
+
+    [LongFact]
     public Task Query_SplitOverSilos_KeepsItsParametersAndTypes() => CheckAsync("split", postgres.Cluster.Url);
 
     [LongFact]

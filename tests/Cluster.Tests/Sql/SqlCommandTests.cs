@@ -41,6 +41,17 @@ public sealed class SqlCommandTests(SqlCluster cluster) : IAsyncLifetime
         Assert.StartsWith("Showing only the first 2 rows. Use --limit ROWS for more", run.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(12)]
+    public async Task Table_WithLongValues_LosesNoColumn(int columns)
+    {
+        var run = await RunAsync("sql", $"SELECT 'short' AS s{string.Concat(Enumerable.Repeat(", repeat('zzz ', 100) AS t", columns))}");
+
+        Assert.Contains("short", run.Output, StringComparison.Ordinal);
+        Assert.Equal(columns * 300, run.Output.Count(letter => letter == 'z'));
+    }
+
     [Fact]
     public async Task Warning_GoesToStandardError_AlsoBesideJson()
     {

@@ -1,6 +1,7 @@
 using Cluster.Cli;
 using Cluster.Cli.Connection;
 using Cluster.Tests.Cli;
+using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Sql;
 
@@ -81,6 +82,26 @@ public sealed class SqlSessionTests(SqlCluster cluster) : IAsyncLifetime
         console.Type("\\q\n");
         Assert.Equal(ExitCode.Ok, await running);
         Assert.Contains("42", output.ToString(), StringComparison.Ordinal);
+    }
+
+    [LongFact]
+    public async Task Stream_IsCreatedReadAndDropped()
+    {
+        await using var silos = new EmbeddedCluster();
+        await silos.StartSiloAsync("one", settings: new() { ["Cluster:Sql:Worker"] = QueryFiles.Worker });
+        var client = await silos.StartClientAsync();
+        var file = _user.Write("app.log", "a\nb\n");
+
+        var created = await TypeAsync($"create stream lines as -- all; of them\n  select count(*) as n from follow('{file}');");
+        Assert.StartsWith("Created the stream lines.", created.Error, StringComparison.Ordinal);
+        await Eventually.GivesAsync(() => TypeAsync("FROM lines;"), run => run.Output == "n\n2\n");
+        var last = await TypeAsync("SHOW STREAMS;\nDROP STREAM lines;");
+
+        Assert.Contains("\nlines,running,2,", last.Output, StringComparison.Ordinal);
+        Assert.Equal("Dropped the stream lines.", last.Error.Trim());
+
+        Task<CliRun> TypeAsync(string input) => CliRun.RunAsync(
+            _appHost.Folder, ["sql", "--csv"], (_, _, _) => Task.FromResult(new ClusterConnection(client)), input: input);
     }
 
     private Task<CliRun> RunAsync(string input) =>

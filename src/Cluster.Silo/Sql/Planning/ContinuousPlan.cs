@@ -52,6 +52,12 @@ internal sealed record ContinuousPlan
     /// <summary>The other tables that <see cref="Partial"/> and <see cref="Final"/> read.</summary>
     public IReadOnlyList<JoinedTable> Tables { get; init; } = [];
 
+    /// <summary>The folder of the relative paths in the queries of <see cref="Tables"/>.</summary>
+    public string Folder { get; init; } = "";
+
+    /// <summary>How often <see cref="Tables"/> were copied again.</summary>
+    public long Refreshes { get; init; }
+
     /// <summary>Warnings for the stream's creator. They are not stored.</summary>
     [JsonIgnore]
     public IReadOnlyList<string> Warnings { get; init; } = [];
@@ -71,7 +77,16 @@ internal sealed record ContinuousPlan
 /// <param name="Idle">After how long a silent input stops holding back the watermark; null for never.</param>
 internal sealed record ClosingWindows(string Time, TimeSpan Lateness, TimeSpan? Idle);
 
-/// <summary>A copy of a table, made when the stream was created.</summary>
+/// <summary>A copy of a table, made when the stream was created or refreshed.</summary>
 /// <param name="Name">Its name in the steps.</param>
 /// <param name="Rows">The content of a <see cref="RowsFile"/>.</param>
-internal sealed record JoinedTable(string Name, byte[] Rows);
+internal sealed record JoinedTable(string Name, byte[] Rows)
+{
+    /// <summary>The query that gave the rows.</summary>
+    public string Query { get; init; } = "";
+
+    public IReadOnlyList<ResultColumn> Columns { get; init; } = [];
+
+    /// <summary>The tables and files that the query reads, as the user named them.</summary>
+    public IReadOnlyList<string> Origins { get; init; } = [];
+}

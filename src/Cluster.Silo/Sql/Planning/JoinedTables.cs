@@ -13,6 +13,8 @@ internal sealed class JoinedTables(PlanningSession session)
 
     private readonly List<JoinedTable> _copies = [];
 
+    private int BytesLeft => MaxBytes - _copies.Sum(copy => copy.Rows.Length);
+
     /// <summary>Changes the query to read copies, and returns them.</summary>
     public async Task<IReadOnlyList<JoinedTable>> CopyAsync(JsonObject root)
     {
@@ -23,9 +25,7 @@ internal sealed class JoinedTables(PlanningSession session)
                 continue;
             }
 
-            var copy = await TryCopyAsync(Bare(table)).ConfigureAwait(false) ?? throw Refusal.Of(
-                $"with {AliasOf(table)}, the tables that it joins have more than {MaxBytes >> 20} MiB",
-                "Select only the rows and columns that you need in a subquery, or join the table when you query the view.");
+            var copy = await TryCopyAsync(Bare(table)).ConfigureAwait(false) ?? throw TooLarge(OriginOf(table));
             var key = KeyOf(table);
             foreach (var use in root.Nodes().Where(node => IsOutside(node) && KeyOf(node) == key).ToList())
             {
@@ -37,6 +37,34 @@ internal sealed class JoinedTables(PlanningSession session)
 
         return _copies;
     }
+
+    /// <summary>Copies the current rows of tables. The steps and the state depend on their columns, so these stay the same.</summary>
+    public async Task<IReadOnlyList<JoinedTable>> CopyAgainAsync(IEnumerable<JoinedTable> tables)
+    {
+        foreach (var table in tables)
+        {
+            var origins = string.Join(", ", table.Origins);
+            var query = $"SELECT {string.Join(", ", table.Columns.Select(old => SqlText.Identifier(old.Name)))} FROM ({table.Query})";
+            var (columns, rows) = await session.CopyAsync(query, BytesLeft).ConfigureAwait(false) ?? throw TooLarge(origins);
+            if (table.Columns.Zip(columns).FirstOrDefault(pair => pair.First.Type != pair.Second.Type) is ({ } before, { } now))
+            {
+                throw new TableException($"The column {before.Name} of {origins} is now {now.Type}, but the stream needs {before.Type}. "
+                    + "Restore the type, or drop the stream and create it again.");
+            }
+
+            _copies.Add(table with { Rows = rows });
+        }
+
+        return _copies;
+    }
+
+    private static TableException TooLarge(string origin) => Refusal.Of(
+        $"with {origin}, the tables that it joins have more than {MaxBytes >> 20} MiB",
+        "Select only the rows and columns that you need in a subquery, or join the table when you query the view.");
+
+    private static string OriginOf(JsonObject table) => table.Text("table_name") is { } name
+        ? table.Text("schema_name") is { Length: > 0 } schema ? $"{schema}.{name}" : name
+        : table.Nodes().Select(node => node.Text("value")).FirstOrDefault(path => path is not null) ?? AliasOf(table);
 
     private static bool IsOutside(JsonObject table) => table.Type() switch
     {
@@ -100,14 +128,18 @@ internal sealed class JoinedTables(PlanningSession session)
 
     private async Task<JsonObject?> TryCopyAsync(JsonObject table)
     {
-        var left = MaxBytes - _copies.Sum(copy => copy.Rows.Length);
         var text = await session.TextAsync(QueryTree.SelectAll(table)).ConfigureAwait(false);
-        if (await session.CopyAsync(text, left).ConfigureAwait(false) is not var (columns, rows) || rows.Length > left)
+        if (await session.CopyAsync(text, BytesLeft).ConfigureAwait(false) is not var (columns, rows))
         {
             return null;
         }
 
-        _copies.Add(new JoinedTable(string.Create(CultureInfo.InvariantCulture, $"cluster table {_copies.Count}"), rows));
+        _copies.Add(new JoinedTable(string.Create(CultureInfo.InvariantCulture, $"cluster table {_copies.Count}"), rows)
+        {
+            Query = text,
+            Columns = columns,
+            Origins = [.. table.Nodes().Where(IsOutside).Select(OriginOf)],
+        });
         return session.Declare(_copies[^1].Name, columns);
     }
 }

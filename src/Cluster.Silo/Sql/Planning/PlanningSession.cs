@@ -111,7 +111,8 @@ internal sealed class PlanningSession(QueryWorkers workers, Func<QueryBinder> ne
                 // The types come from the copy: reading all rows of a text file can widen those that its sample had.
                 var describe = request with { Text = "DESCRIBE FROM \"cluster copy\"", Stored = [new RowsFile("cluster copy", path)] };
                 var stored = await worker.AskAsync(describe, stop).ConfigureAwait(false);
-                return (Columns(SqlTable.Read(Checked(stored).Content)), await File.ReadAllBytesAsync(path, stop).ConfigureAwait(false));
+                var rows = await File.ReadAllBytesAsync(path, stop).ConfigureAwait(false);
+                return rows.Length > maxBytes ? null : (Columns(SqlTable.Read(Checked(stored).Content)), rows);
             }
             finally
             {

@@ -136,6 +136,7 @@ internal sealed class QueryLevel
         "CONJUNCTION_AND" => condition.Items("children").Min(part => Bound(part, isRank)),
         "COMPARE_EQUAL" or "COMPARE_LESSTHANOREQUALTO" when isRank(condition["left"]!.AsObject()) => condition["right"]!.WholeNumber(),
         "COMPARE_LESSTHAN" when isRank(condition["left"]!.AsObject()) => condition["right"]!.WholeNumber() - 1,
+        "COMPARE_BETWEEN" when isRank(condition["input"]!.AsObject()) => condition["upper"]!.WholeNumber(),
         _ => null,
     };
 

@@ -26,6 +26,7 @@ internal static class Repeatable
         {
             throw Refusal.Of($"it {obstacle}", obstacle.Contains("DISTINCT ON", StringComparison.Ordinal)
                 ? "Use QUALIFY row_number() OVER (PARTITION BY ... ORDER BY ...) = 1."
+                : obstacle.StartsWith("nests joins", StringComparison.Ordinal) ? "Write CROSS JOIN as JOIN ... ON true, or use a subquery."
                 : "Write it another way, or leave that to a query over the stream's view.");
         }
 
@@ -84,6 +85,11 @@ internal static class Repeatable
         if (name is null || node.Parent!.Type() == "TABLE_FUNCTION")
         {
             return;
+        }
+
+        if (name is "tumble" or "hop" or "tumble_start" or "tumble_end" or "hop_start" or "hop_end")
+        {
+            throw Refusal.Of($"it calls {name} outside FROM", $"{TimeWindows.Usage} Then group by window_start.");
         }
 
         var isWindow = node.Class() == "WINDOW";

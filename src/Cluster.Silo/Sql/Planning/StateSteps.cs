@@ -106,7 +106,7 @@ internal sealed record StateSteps(JsonObject Partial, JsonObject Combine, JsonOb
     {
         const string Ranks = "Keep the first rows of each key with QUALIFY row_number() OVER (PARTITION BY ... ORDER BY ...) <= 3, "
             + "or aggregate first, or partition by a window that has lateness.";
-        var steps = new WindowSteps(level.Query).Split(out var obstacle) ?? throw Refusal.Of(obstacle!, Ranks);
+        var steps = new WindowSteps(level.Query) { IsContinuous = true }.Split(out var obstacle) ?? throw Refusal.Of(obstacle!, Ranks);
         var (combine, first) = (AllOf(steps), level.WindowCalls[0]);
         if (first.Type() is "WINDOW_ROW_NUMBER" or "WINDOW_RANK" or "WINDOW_RANK_DENSE"
             && level.WindowCalls.DistinctBy(new ColumnNames(level.Query).Key).Count() == 1 && level.HighestRank(first) is { } highest)

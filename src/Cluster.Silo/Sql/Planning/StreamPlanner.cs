@@ -46,7 +46,16 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
 
         var tables = await new JoinedTables(session).CopyAsync(root).ConfigureAwait(false);
         var plan = await SplitAsync(root, new SourceRoute(root, rows), names, windows, session).ConfigureAwait(false);
-        return plan with { Tables = tables, Warnings = [.. session.Warnings.Distinct()] };
+        return plan with { Tables = tables, Folder = select.Folder, Warnings = [.. session.Warnings.Distinct()] };
+    }
+
+    /// <summary>Returns the same steps with new copies of the tables that they join.</summary>
+    /// <exception cref="TableException">A table is gone, is too large, or has other columns.</exception>
+    public async Task<ContinuousPlan> RefreshAsync(ContinuousPlan plan, CancellationToken cancellationToken)
+    {
+        var session = new PlanningSession(workers, newBinder, plan.Folder, cancellationToken);
+        var tables = await new JoinedTables(session).CopyAgainAsync(plan.Tables).ConfigureAwait(false);
+        return plan with { Tables = tables, Refreshes = plan.Refreshes + 1, Warnings = [.. session.Warnings.Distinct()] };
     }
 
     /// <summary>Finds the source, and takes its arguments out of the query.</summary>
@@ -204,7 +213,10 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
         }
         catch (TableException e)
         {
-            throw Refusal.Of($"one of its steps fails ({e.Message.Split('\n')[0]})", $"Average only numbers. {StateSteps.Remedy}");
+            var remedy = e.Message.Contains("'sum(", StringComparison.Ordinal) ? "Average only numbers, such as epoch(time)."
+                : e.Message.Contains("syntax error", StringComparison.Ordinal) ? "Write a row such as (a, b) with names: {a: a, b: b}."
+                : StateSteps.Remedy;
+            throw Refusal.Of($"one of its steps fails ({e.Message.Split('\n')[0]})", remedy);
         }
 
         return expected is null || found.SequenceEqual(expected) ? found : throw Refusal.Of(

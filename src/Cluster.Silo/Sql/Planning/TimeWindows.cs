@@ -67,6 +67,9 @@ internal sealed record TimeWindows(JsonObject Rows, long Size, ClosingWindows? C
         var text = await session.ExpressionAsync(time).ConfigureAwait(false);
         return type switch
         {
+            _ when !time.Nodes().Any(node => node.Class() == "COLUMN_REF") =>
+                throw Refusal.Of($"the event time {text} is a constant", "Name a column, without single quotes."),
+
             // A cast to TIMESTAMP would ignore the offset in the text.
             "VARCHAR" => $"epoch_us(CAST({text} AS TIMESTAMPTZ))",
             "DATE" or "TIMESTAMP" or "TIMESTAMP WITH TIME ZONE" => $"epoch_us({text})",

@@ -34,6 +34,9 @@ internal sealed class WindowSteps
     /// <summary>Whether the query has window functions.</summary>
     public bool IsNeeded => _windows.Count > 0;
 
+    /// <summary>Whether the steps are a stream's. One silo runs its last step, so the windows need no PARTITION BY.</summary>
+    public bool IsContinuous { get; init; }
+
     public IReadOnlyList<JsonObject> Windows => _windows;
 
     public Steps? Split(out string? obstacle)
@@ -42,7 +45,8 @@ internal sealed class WindowSteps
         var keys = _windows[0].Items("partitions")
             .Where(key => _windows.TrueForAll(window => window.Items("partitions").Any(other => _names.Key(other) == _names.Key(key))))
             .ToList();
-        _obstacle = Limits.Obstacle(_root) ?? (keys.Count == 0 ? "its window functions have no PARTITION BY in common" : null);
+        _obstacle = Limits.Obstacle(_root)
+            ?? (keys.Count == 0 && !IsContinuous ? "its window functions have no PARTITION BY in common" : null);
         var items = Items().ToList();
         if (items.Count != _query.Columns.Count)
         {

@@ -42,10 +42,11 @@ internal sealed class StatementRunner(
     private async Task<SqlStatementResult> ExecuteAsync(StatementAttempt attempt, CancellationToken cancellationToken)
     {
         var statement = StatementParser.Parse(attempt.Order.Question);
-        var created = (statement as CreateTable)?.Name ?? (statement as AttachTable)?.Name ?? (statement as CreateView)?.Name;
-        if (created is not null && streams is not null)
+        var name = (statement as CreateTable)?.Name ?? (statement as AttachTable)?.Name ?? (statement as CreateView)?.Name
+            ?? (statement is DropName { IsView: true } dropped ? dropped.Name : null);
+        if (name is not null && streams is not null)
         {
-            await streams.ThrowIfStreamAsync(created, cancellationToken).ConfigureAwait(false);
+            await streams.ThrowIfStreamAsync(name, cancellationToken).ConfigureAwait(false);
         }
 
         var running = statement switch

@@ -152,6 +152,21 @@ internal sealed class StreamGrain(
         return _stream?.Plan.Life == life;
     }
 
+    public async Task<bool> ReviseAsync(Guid revision, StreamPlan plan, CancellationToken cancellationToken)
+    {
+        await ChangeAsync(
+            async () =>
+            {
+                if (_stream?.Plan is { } before && before.Revision == revision)
+                {
+                    await AlterAsync(stream => stream.Plan.Revision == revision ? stream with { Plan = plan } : throw Conflict());
+                    await services.Documents(Name, _stopping.Token).DeleteAsync((before.Documents ?? []).Except(plan.Documents ?? []));
+                }
+            },
+            cancellationToken);
+        return _stream?.Plan.Revision == plan.Revision;
+    }
+
     public async Task<bool> DropAsync(Guid life, CancellationToken cancellationToken)
     {
         await ChangeAsync(
@@ -208,18 +223,20 @@ internal sealed class StreamGrain(
         }
     }
 
+    private Task AlterAsync(Func<StreamRecord, StreamRecord> alter, bool runs) =>
+        AlterAsync(stream => stream with { Record = alter(runs ? stream.Record with { Phase = StreamPhase.Running } : stream.Record) });
+
     /// <summary>
-    /// Changes the record between two drivers. The first is ended as a crash would end it, so the stream is never stored as stopped.
+    /// Changes the stream between two drivers. The first is ended as a crash would end it, so the stream is never stored as stopped.
     /// </summary>
-    private async Task AlterAsync(Func<StreamRecord, StreamRecord> alter, bool runs)
+    private async Task AlterAsync(Func<StoredStream, StoredStream> alter)
     {
         await (_aborting?.CancelAsync() ?? Task.CompletedTask);
         await _driving;
         try
         {
             // The driver may have been ended in the middle of a write.
-            var stream = await _storage.ReadAsync() ?? throw Conflict();
-            await SaveAsync(stream with { Record = alter(runs ? stream.Record with { Phase = StreamPhase.Running } : stream.Record) });
+            await SaveAsync(alter(await _storage.ReadAsync() ?? throw Conflict()));
         }
         catch
         {
@@ -299,6 +316,7 @@ internal sealed class StreamGrain(
             var (code, connections) = (await Task.Run(() => services.LoadAsync(plan)), services.Connections(plan));
             FileLoops.ThrowIfOutputIsRead(code.Sources.Select(source => source.Source), code.Outputs.Select(output => output.Sink));
             await services.CheckCallsAsync(code, _stopping.Token);
+            await Task.Run(() => TableSources.ThrowIfMissingAsync(code, connections, _stopping.Token));
             foreach (var source in code.Sources)
             {
                 source.Open(connections);

@@ -14,8 +14,10 @@ internal static class StreamStatuses
         var (plan, startedAt, record) = stream;
         var reports = driver?.Reports ?? [];
         var stages = reports.Count == 0 ? [] : plan.Of(PieceKind.State).Select(piece => piece.Title).Prepend("Read");
+        var problem = driver?.Held is null ? record.Error ?? driver?.Problem : driver.Problem;
         var silence = reports.Select(report => report.Silence).OfType<string>().Take(1)
-            .Select(input => $"{input}. Windows stay open until it has a later event or is idle by the rule of WithTime.");
+            .Select(input => $"{input}. Windows stay open until it has a later event or is idle by the rule of "
+                + (plan.Sql is null ? "WithTime." : "idle => INTERVAL ... in tumble or hop."));
         return new StreamStatus
         {
             Name = plan.Name,
@@ -26,9 +28,9 @@ internal static class StreamStatuses
                 StreamPhase.Stopped => StreamState.Stopped,
                 _ => StreamState.Failed,
             },
-            Problem = driver?.Held is null ? record.Error ?? driver?.Problem : driver.Problem,
+            Problem = plan.Sql is null ? problem : HeldException.InSql(problem, plan.Name),
             HeldAt = (driver?.Held ?? record.Held)?.Letter,
-            Warnings = Losses(record.Counts).Concat(silence).ToArray(),
+            Warnings = Losses(record.Counts).Concat(silence).Append(plan.Warning).OfType<string>().ToArray(),
             LateByIdleness = record.Counts.LateByIdleness,
             Filtered = record.Counts.Filtered,
             SetAside = record.Counts.SetAside,
@@ -40,14 +42,14 @@ internal static class StreamStatuses
             Silos = record.Phase == StreamPhase.Running ? record.Silos.Length : 0,
             Inputs = record.Parts.Count,
             Lag = new TimeSpan(reports.Select(report => report.Reading.Lag).DefaultIfEmpty().Max()),
-            BackPressure = reports.Select(report => Math.Clamp((double)report.Reading.Blocked / report.Reading.Length, 0, 1))
-                .DefaultIfEmpty().Max(),
+            BackPressure = reports.Select(report => report.Reading.BackPressure).DefaultIfEmpty().Max(),
             EpochTime = driver?.EpochTime ?? default,
             Stages = stages.Select((name, task) => new StreamStage(
                 name,
-                reports.Sum(report => report.Stages[task].Items / new TimeSpan(report.Reading.Length).TotalSeconds),
+                reports.Sum(report => report.Reading.PerSecond(report.Stages[task].Items)),
                 reports.Sum(report => report.Stages[task].Entries),
                 new TimeSpan(reports.Max(report => report.Stages[task].Delay)))).ToArray(),
+            Operators = driver?.Operators ?? [],
             Views = plan.Of(PieceKind.View).Select(view => view.Name!).ToArray(),
         };
     }

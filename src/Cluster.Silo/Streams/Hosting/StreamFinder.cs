@@ -17,6 +17,9 @@ internal sealed class StreamFinder(IGrainFactory grains, TimeProvider time)
     public Task<StreamLocation?> LocateAsync(string stream, CancellationToken cancellationToken) =>
         RepeatAsync(() => grains.GetGrain<IStreamGrain>(stream).LocateAsync(cancellationToken), cancellationToken);
 
+    public Task<StreamStatus?> StatusAsync(string stream, CancellationToken cancellationToken) =>
+        RepeatAsync(() => grains.GetGrain<IStreamGrain>(stream).GetStatusAsync(cancellationToken), cancellationToken);
+
     /// <summary>The stream that has a view, and the view's number there; null when there is none.</summary>
     public async Task<(StreamLocation Stream, int View)?> FindViewAsync(string view, CancellationToken cancellationToken)
     {

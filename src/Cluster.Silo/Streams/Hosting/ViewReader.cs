@@ -1,4 +1,5 @@
 using Cluster.Silo.Sql;
+using Cluster.Streams;
 using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Hosting;
@@ -35,8 +36,23 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
         return null;
     }
 
-    async Task<NamedTable?> INamedTables.ReadAsync(string name, CancellationToken cancellationToken) =>
-        await ReadAsync(name, cancellationToken) is { } rows ? new NamedTable(name, rows.Columns, rows.Lines) : null;
+    async Task<NamedTable?> INamedTables.ReadAsync(string name, CancellationToken cancellationToken)
+    {
+        if (await finder.FindViewAsync(name, cancellationToken) is not { Stream.Plan: var plan })
+        {
+            return null;
+        }
+
+        // No program watches a SQL stream, so its readers must learn that it makes no progress.
+        var warning = (plan.Sql is null ? null : await finder.StatusAsync(plan.Name, cancellationToken)) switch
+        {
+            { Problem: { } problem } => $"The view {name} may be out of date, because its stream has a problem: {problem}",
+            { State: not StreamState.Running } => $"The stream {name} is stopped. ALTER STREAM {name} START brings its view up to date.",
+            { Events: 0 } => $"The stream {name} had not processed an event when this query began.",
+            _ => null,
+        };
+        return await ReadAsync(name, cancellationToken) is { } rows ? new(name, rows.Columns, rows.Lines) { Warning = warning } : null;
+    }
 
     private async Task<List<ViewRows>?> AskSilosAsync(StreamLocation stream, int view)
     {

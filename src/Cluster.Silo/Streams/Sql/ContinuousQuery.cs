@@ -39,24 +39,34 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     private readonly bool _isByKeys = plan.StateKeys.Count > 0 && !plan.PartialColumns.Any(
         column => new SqlType(column.Type).Leaves("").Any(leaf => leaf.Leaf.Text is "FLOAT" or "DOUBLE"));
 
+    /// <summary>Null if DuckDB needs the whole events.</summary>
+    private NamedColumns? _named = NamedColumns.Of(source.Columns, $"{plan.Partial} {plan.Used} {plan.Windows?.Time}");
+
     /// <summary>Runs the partial step over some JSON lines.</summary>
     /// <exception cref="SqlFailedException">It failed.</exception>
     public async Task<PartialBlock> ReadAsync(ReadOnlyMemory<byte> lines, int count, long now, CancellationToken cancellationToken)
     {
+        if (_named is { } named)
+        {
+            try
+            {
+                using var file = named.Cut(lines.Span, count);
+                var narrow = Script(MostBlockBytes, plan.Partial + plan.Used);
+                narrow.View(ContinuousPlan.SourceTable, named.Select(() => narrow.Input(file.Complete()), count));
+                return await PartialAsync(narrow, count, now, cancellationToken);
+            }
+            catch (SqlFailedException e) when (e.Message.Contains(NamedColumns.Unnamed, StringComparison.Ordinal))
+            {
+                _named = null;
+            }
+        }
+
         var script = Script(MostBlockBytes, plan.Partial + plan.Used);
         var events = $"FROM read_json('{script.Input(lines)}', format = 'newline_delimited', records = true, hive_partitioning = false, "
             + $"compression = 'uncompressed', columns = {source.ReadJsonColumns})";
         Action<string, string> define = plan is { Used: null, Windows: null } ? script.View : script.Table;
         define(ContinuousPlan.SourceTable, events);
-        var time = plan.Windows is null ? null : script.Number(Invariant($"""
-            SELECT max(CASE WHEN t IS NULL THEN error('The event has no time')
-                WHEN t > {MicrosOf(now + Ahead)} THEN error('The event''s time is more than a day in the future') ELSE t END)
-            FROM (SELECT {plan.Windows.Time} AS t FROM "{ContinuousPlan.SourceTable}")
-            """));
-        var used = plan.Used is null ? null : script.Number(plan.Used);
-        var rows = plan.Final is null ? script.Lines(_result) : script.Rows(plan.Partial);
-        await workers.RunAsync(script, cancellationToken);
-        return new PartialBlock(rows.Bytes, count - used?.Number ?? 0, time?.Number is { } micros ? TicksOf(micros) : null);
+        return await PartialAsync(script, count, now, cancellationToken);
     }
 
     /// <exception cref="ClusterException">A step failed, or the state is too large.</exception>
@@ -80,7 +90,8 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         }
 
         var published = Array.Find(epoch.State, segment => segment.Kind == SegmentKind.Published);
-        if (epoch.Blocks.Count == 0 && (_isByKeys || published is not null))
+        var hasSameTables = published?.Time == plan.Refreshes;
+        if (epoch.Blocks.Count == 0 && (_isByKeys || hasSameTables))
         {
             return new MergedEpoch(epoch.State, [], []);
         }
@@ -89,7 +100,9 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
             ? await TouchedRowsAsync(before, epoch.Blocks, cancellationToken)
             : (published?.Bytes ?? [], await FinalAsync(state, cancellationToken));
         var (removed, added) = ResultLines.Difference(old, current);
-        published = published is null || removed.Count + added.Count > 0 ? new SqlSegment(SegmentKind.Published, current) : published;
+        published = published is null || !hasSameTables || removed.Count + added.Count > 0
+            ? new SqlSegment(SegmentKind.Published, current, Time: plan.Refreshes)
+            : published;
         return new MergedEpoch(_isByKeys ? state : [.. state, published], removed, added);
     }
 
@@ -140,6 +153,20 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         }
 
         return count;
+    }
+
+    /// <summary>Completes and runs a script that has defined the source's rows.</summary>
+    private async Task<PartialBlock> PartialAsync(SqlScript script, int count, long now, CancellationToken cancellationToken)
+    {
+        var time = plan.Windows is null ? null : script.Number(Invariant($"""
+            SELECT max(CASE WHEN t IS NULL THEN error('The event has no time')
+                WHEN t > {MicrosOf(now + Ahead)} THEN error('The event''s time is more than a day in the future') ELSE t END)
+            FROM (SELECT {plan.Windows.Time} AS t FROM "{ContinuousPlan.SourceTable}")
+            """));
+        var used = plan.Used is null ? null : script.Number(plan.Used);
+        var rows = plan.Final is null ? script.Lines(_result) : script.Rows(plan.Partial);
+        await workers.RunAsync(script, cancellationToken);
+        return new PartialBlock(rows.Bytes, count - used?.Number ?? 0, time?.Number is { } micros ? TicksOf(micros) : null);
     }
 
     private MergedEpoch Append(SqlEpoch epoch, SqlSegment[] partials, byte[] lines, long now) =>

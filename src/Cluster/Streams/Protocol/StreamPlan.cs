@@ -31,9 +31,13 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     [Id(8)]
     public string? Sql { get; init; }
 
-    /// <summary>The documents that the stream needs for its whole life, or null.</summary>
+    /// <summary>The documents with the tables that a SQL stream joins, or null.</summary>
     [Id(20)]
     public string[]? Documents { get; init; }
+
+    /// <summary>A warning that the status shows as long as the stream has this plan, or null.</summary>
+    [Id(21)]
+    public string? Warning { get; init; }
 
     /// <summary>Whether both run the same code. An edit of a referenced assembly changes the upload, and not the pipeline.</summary>
     public bool IsSameBuild(StreamPlan other) => Pipeline == other.Pipeline && Assembly == other.Assembly;

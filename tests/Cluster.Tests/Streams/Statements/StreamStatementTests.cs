@@ -1,3 +1,6 @@
+using System.Text;
+using Cluster.Silo.Sql.Planning;
+using Cluster.Silo.Streams.Sql.Sinks;
 using Cluster.Silo.Streams.Sql.Statements;
 using Cluster.Sql;
 using Cluster.Streams;
@@ -12,6 +15,7 @@ namespace Cluster.Tests.Streams.Statements;
 public sealed class StreamStatementTests(StreamSilos cluster)
 {
     private const string Numbers = "FROM follow_pushed(columns = {n: 'INT'})";
+    private const string Days = "tumble(follow_pushed(columns = {n: 'INT', d: 'DATE'}), d, '1 day', lateness => '1 day')";
 
     private ClusterSql Sql => cluster.Client.Sql;
 
@@ -29,7 +33,11 @@ public sealed class StreamStatementTests(StreamSilos cluster)
     [InlineData("CREATE STREAM s INTO POSTGRES('Password=x', 't') AS SELECT 1", "ConnectionStrings:NAME")]
     [InlineData("CREATE STREAM s INTO TABLE t KEY (a) AS SELECT 1", "KEY names")]
     [InlineData("CREATE STREAM s KEEP 1 YEAR AS SELECT 1", "HOURS or DAYS")]
-    [InlineData("ALTER STREAM s RESUME", "START, STOP or SKIP")]
+    [InlineData("CREATE STREAM s AS FROM TABLE(TUMBLE(TABLE t, DESCRIPTOR(ts), INTERVAL '1' DAY))", "Write tumble(")]
+    [InlineData("CREATE STREAM s AS FROM session(follow('a.csv'), ts, INTERVAL 1 DAY)", "no session windows")]
+    [InlineData("CREATE STREAM s AS FROM follow('a.csv') EMIT CHANGES;", "Remove EMIT")]
+    [InlineData("CREATE STREAM s AS FROM follow('a.csv') INTO 'b.csv'", "before the query")]
+    [InlineData("ALTER STREAM s RESUME", "START, STOP, SKIP or REFRESH")]
     public void Statement_Malformed_SaysWhatIsRight(string text, string remedy) => Assert.Contains(
         remedy, Assert.Throws<SqlFailedException>(() => StreamParser.Parse(Question(text))).Message, StringComparison.Ordinal);
 
@@ -44,9 +52,12 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         await Sql.RunAsync("ALTER STREAM life STOP");
         await File.AppendAllTextAsync(file, "\"ms\":4}\n{\"page\":\"b\",\"ms\":0.5}\n{\"Page\":\"c\",\"ms\":8,\"new\":1}\n", Token);
         await Sql.ReportsAsync("Life,stopped,2,0,0,");
+        Assert.Contains("is stopped", Assert.Single((await Sql.QueryAsync($"FROM life", Token)).Warnings), StringComparison.Ordinal);
 
         await Sql.RunAsync("ALTER STREAM life START");
         await Sql.ReportsAsync("a.jsonl, line 5");
+        await Eventually.GivesAsync(
+            () => Sql.QueryAsync($"FROM life", Token), rows => rows.Warnings.Any(one => one.Contains("line 5", StringComparison.Ordinal)));
         Assert.Contains("ms is BIGINT, and cannot hold 0.5", await Sql.RunAsync("ALTER STREAM life SKIP"), StringComparison.Ordinal);
         await Sql.BecomesAsync("FROM life", "a,5; b,2; c,8");
         await Sql.RunAsync("DROP STREAM life");
@@ -55,6 +66,57 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         Assert.Equal("There is no stream life.", await Sql.RunAsync("DROP STREAM IF EXISTS life"));
         await Sql.RefusesAsync("DROP STREAM life", "SHOW STREAMS");
         await Assert.ThrowsAsync<SqlFailedException>(() => Sql.TextAsync("FROM life"));
+    }
+
+    [LongFact]
+    public async Task Refresh_JoinsLaterEventsWithTheNewRows_AndKeepsTheState()
+    {
+        using var folder = new TemporaryFolder();
+        folder.Write("1.log", "a\nb\n");
+        await Sql.RunAsync("CREATE TABLE places AS SELECT 'a' AS line, 'north' AS region");
+        var created = await Sql.ExecuteAsync(
+            $"CREATE STREAM placed AS SELECT region, count(*) FROM follow({folder.File("*.log")}) LEFT JOIN places USING (line) GROUP BY 1",
+            Token);
+        Assert.Matches("copy of places from .* ALTER STREAM placed REFRESH", Assert.Single(created.Warnings));
+        await Sql.ReportsAsync(created.Warnings[0]);
+        await Sql.BecomesAsync("FROM placed", "NULL,1; north,1");
+        Assert.Empty((await Sql.QueryAsync($"FROM placed", Token)).Warnings);
+
+        await Sql.RunAsync("CREATE OR REPLACE TABLE places AS SELECT 'b' AS line, 7 AS region");
+        await Sql.RefusesAsync("ALTER STREAM placed REFRESH", "region of places is now INTEGER, but the stream needs VARCHAR");
+        await Sql.RunAsync("CREATE OR REPLACE TABLE places AS SELECT 1 AS added, 'south' AS region, 'b' AS line");
+        await Sql.RunAsync("ALTER STREAM placed REFRESH");
+        folder.Write("2.log", "b\nb\nb\na\n");
+
+        await Sql.BecomesAsync("FROM placed", "NULL,2; north,1; south,3");
+        await Sql.RunAsync("DROP STREAM placed");
+    }
+
+    [LongFact]
+    public async Task Refresh_OfAFileJoinedAfterGrouping_CorrectsTheSinkWithoutAnEvent()
+    {
+        using var folder = new TemporaryFolder();
+        var (names, output) = (folder.Write("names.csv", "line,rank\na,1\n"), folder.File("out.csv"));
+        await Sql.RunAsync($"""
+            CREATE STREAM ranked INTO '{output}' CHANGES AS change DEAD LETTERS INTO '{folder.File("bad.jsonl")}' AS
+            FROM (SELECT line, count(*) AS n FROM follow('{folder.Write("1.log", "a\n")}') GROUP BY 1) JOIN read_csv('{names}') USING (line)
+            """);
+        await Sql.BecomesAsync("FROM ranked", "a,1,1");
+
+        folder.Write("names.csv", "line,rank\na,20\n");
+        Assert.Contains(names, await Sql.RunAsync("ALTER STREAM ranked REFRESH"), StringComparison.Ordinal);
+        await Sql.BecomesAsync("FROM ranked", "a,1,20");
+        await Sql.RunAsync("ALTER STREAM ranked STOP");
+        folder.Write("names.csv", "line,rank\na,300\n");
+        await Sql.RunAsync("ALTER STREAM ranked REFRESH");
+        await Sql.ReportsAsync("ranked,stopped");
+        await Sql.RunAsync("ALTER STREAM ranked START");
+        await Sql.BecomesAsync("FROM ranked", "a,1,300");
+        await Sql.RunAsync("DROP STREAM ranked");
+
+        Assert.Equal(
+            ["line,n,rank,change", "a,1,1,1", "a,1,1,-1", "a,1,20,1", "a,1,20,-1", "a,1,300,1"],
+            await File.ReadAllLinesAsync(output, Token));
     }
 
     [LongFact]
@@ -75,6 +137,9 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         await Sql.RunAsync(create.Question.Text);
         await lateDrop();
         Assert.Equal("again already exists, and was not changed.", await Sql.RunAsync($"CREATE STREAM IF NOT EXISTS AGAIN AS {Numbers}"));
+        await Sql.RefusesAsync("ALTER STREAM again REFRESH", "nothing to refresh");
+        Assert.Contains("not processed", Assert.Single((await Sql.QueryAsync($"FROM again", Token)).Warnings), StringComparison.Ordinal);
+        await Sql.RefusesAsync("DROP VIEW IF EXISTS again", "DROP STREAM");
         await Sql.RefusesAsync("CREATE VIEW Again AS SELECT 1", "again is a stream");
         await Sql.RefusesAsync("CREATE TABLE again (n INT)", "again is a stream");
         await Sql.RefusesAsync($"CREATE STREAM other INTO TABLE again AS {Numbers}", "view of the stream again");
@@ -102,6 +167,9 @@ public sealed class StreamStatementTests(StreamSilos cluster)
             ($"INTO '{output}' AS SELECT count(*) AS n {Numbers}", "CHANGES AS"),
             ($"INTO '{output}' CHANGES AS N AS {Numbers}", "already has a column"),
             ($"INTO POSTGRES('none', 't') KEY (c) AS SELECT n, count(*) AS c {Numbers} GROUP BY n", "Use KEY (n)"),
+            ($"INTO POSTGRES('none', 't') KEY (n) AS SELECT n, window_end, count(*) FROM {Days} GROUP BY ALL", "Use KEY (n, window_end)"),
+            ($"KEEP NOTHING AS {Numbers}", "discard every row"),
+            ("AS\nFROM follow(\n'a.log') x y", "LINE 3: 'a.log') x y\n                   ^"),
             ($"INTO POSTGRES('none', 't') AS {Numbers}", "ConnectionStrings:none"),
             ($"INTO '{input}' AS {Numbers}", "already exists"),
             ($"INTO 'store://main/a.csv' AS {Numbers}", "INTO TABLE"),
@@ -121,9 +189,52 @@ public sealed class StreamStatementTests(StreamSilos cluster)
             await Sql.RefusesAsync($"CREATE STREAM unfit {text}", reason);
         }
 
+        await Sql.RefusesAsync($"INSERT INTO occupied FROM follow('{input}')", "Put CREATE STREAM");
         await Sql.RefusesAsync($"CREATE STREAM IF NOT EXISTS occupied AS {Numbers}", "The table occupied already exists");
         await Assert.ThrowsAsync<StreamNotFoundException>(() => cluster.Streams.Get("unfit").GetStatusAsync(Token));
         Assert.Equal([input], Directory.GetFiles(folder.Path));
+    }
+
+    [LongFact]
+    public async Task Examples_OfTheManual_Run()
+    {
+        using var folder = new TemporaryFolder();
+        folder.Write("a.jsonl", """{"page":"a","ts":"2026-01-01T00:00:00Z","shop":"b","price":2}""" + "\n");
+        await Sql.RunAsync("CREATE VIEW shops AS SELECT 'b' AS shop, 'north' AS region");
+        var manual = new StringBuilder(await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "stream-sql.md"), Token))
+            .Replace("clicks/*", "a").Replace("sales/*", "a").Replace("/data", folder.Path).ToString();
+
+        foreach (var statement in manual.Split("```sql").Skip(1).SelectMany(block => block.Split("```")[0].Split(';').SkipLast(1)))
+        {
+            await (statement.TrimStart().StartsWith("SELECT", StringComparison.Ordinal)
+                ? Sql.BecomesAsync(statement, "a,1")
+                : Sql.RunAsync(statement));
+        }
+
+        await Sql.BecomesAsync("FROM regions, minutes", "north,2,2026-01-01 00:00:00,a,1");
+        await Assert.AllAsync(["STREAM busy_pages", "STREAM regions", "STREAM minutes", "VIEW shops"], one => Sql.RunAsync($"DROP {one}"));
+    }
+
+    [Fact]
+    public void Key_OfRowsThatNoKeyIdentifies_Warns()
+    {
+        var plan = new ContinuousPlan { Columns = [new("id", "BIGINT")], PartialColumns = [], Partial = "" };
+        var warnings = new List<string>();
+
+        SinkCheck.Fit(new SqlSink(SqlSinkKind.Kafka, "t") { Keys = ["id"] }, plan, warnings);
+        SinkCheck.Fit(new SqlSink(SqlSinkKind.Postgres, "t") { Keys = ["ID"] }, plan, warnings);
+
+        Assert.Contains("PARTITION BY id", Assert.Single(warnings), StringComparison.Ordinal);
+    }
+
+    [LongFact]
+    public async Task Create_IntoATableWithRows_Warns()
+    {
+        await Sql.RunAsync("CREATE TABLE filled AS SELECT 1 AS n");
+        var created = await Sql.ExecuteAsync(SqlQuery.FromText($"CREATE STREAM filling INTO TABLE filled AS {Numbers}"), Token);
+        await Sql.RunAsync("DROP STREAM filling");
+
+        Assert.Contains("already has rows", Assert.Single(created.Warnings), StringComparison.Ordinal);
     }
 
     [LongFact]
@@ -149,7 +260,8 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         open.Write("a.jsonl", "{\"n\":1}\n");
         var secret = closed.Write("b.jsonl", "{\"n\":2}\n");
         await billing.RunAsync($"CREATE STREAM s INTO TABLE bills AS FROM follow('{open.File("*.jsonl")}')");
-        string[] statements = [$"CREATE STREAM t AS {Numbers}", "DROP STREAM s", "ALTER STREAM s STOP", "ALTER STREAM s START"];
+        string[] statements =
+            [$"CREATE STREAM t AS {Numbers}", "DROP STREAM s", "ALTER STREAM s STOP", "ALTER STREAM s START", "ALTER STREAM s REFRESH"];
         string[] sinks = ["INTO TABLE orders", "DEAD LETTERS INTO TABLE orders", $"INTO '{open.File("out.csv")}'"];
 
         await Assert.AllAsync(statements, text => DeniesAsync(reports, text));

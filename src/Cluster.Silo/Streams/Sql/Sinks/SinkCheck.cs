@@ -16,7 +16,7 @@ internal sealed class SinkCheck(
 {
     /// <summary>Returns the sink with the columns of the result.</summary>
     /// <exception cref="SqlFailedException">The sink would come to differ from the result.</exception>
-    public static SqlSink Fit(SqlSink sink, ContinuousPlan plan)
+    public static SqlSink Fit(SqlSink sink, ContinuousPlan plan, List<string> warnings)
     {
         var columns = plan.Columns.Select(column => new SqlField(column.Name, column.Type)).ToList();
         var keys = Array.ConvertAll(sink.Keys, key => Find(key) ?? throw new SqlFailedException(
@@ -31,9 +31,15 @@ internal sealed class SinkCheck(
         {
             throw new SqlFailedException(
                 $"The rows of this result change, and the stream can only append to {sink.Name}. Add CHANGES AS change after the sink "
-                + "to log each row that enters (1) or leaves (-1) the result, or write to PostgreSQL with a KEY.");
+                + "to log each row that enters (1) or leaves (-1) the result, or write to PostgreSQL with a KEY. "
+                + "Windows with a lateness need neither, because each is written once.");
         }
-        else if (!plan.IsAppendOnly && plan.Key?.All(keys.Contains) != true)
+        else if (sink.TakesRemovals && plan.Final is null)
+        {
+            warnings.Add("Of rows with the same KEY, the table keeps one, which may not be the latest. To choose it, add "
+                + $"QUALIFY row_number() OVER (PARTITION BY {string.Join(", ", keys)} ORDER BY time DESC) = 1.");
+        }
+        else if (sink.TakesRemovals && plan.Key?.All(keys.Contains) != true)
         {
             throw new SqlFailedException("Several rows of the result could have the same KEY, and would overwrite each other. "
                 + (plan.Key is null
@@ -59,6 +65,13 @@ internal sealed class SinkCheck(
                 if (source.Kind == SqlSourceKind.Table && (await catalog.FindAsync(source.Name, stop))?.Location == write.Location)
                 {
                     throw new SqlFailedException($"The stream would read its own results from {source.Name}. Write to another table.");
+                }
+
+                if (await catalog.FindAsync(sink.Name, stop) is not null
+                    && (await catalog.ReadAsync(sink.Name, null, stop)).Files.Count > 0)
+                {
+                    attempt.Warnings.Add($"The table {sink.Name} already has rows. The stream reads its source from the beginning, "
+                        + "so it repeats those that an earlier stream wrote.");
                 }
 
                 break;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Cluster.Shared;
+using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Statements;
 using Cluster.Sql;
 using Cluster.Streams;
@@ -9,7 +10,7 @@ namespace Cluster.Silo.Streams.Sql.Statements;
 /// <summary>A parsed statement about a stream.</summary>
 internal abstract record StreamOrder(string Name);
 
-/// <summary>In the query, spaces have replaced the arguments of the source's call.</summary>
+/// <summary>The query is the statement with spaces in place of its head and of the source's arguments.</summary>
 internal sealed record CreateStream(string Name, bool MayExist, SqlSource Source, SqlQuestion Query) : StreamOrder(Name)
 {
     public SqlSink? Sink { get; init; }
@@ -24,6 +25,8 @@ internal sealed record DropStream(string Name, bool MayBeAbsent) : StreamOrder(N
 internal sealed record StartStream(string Name) : StreamOrder(Name);
 
 internal sealed record StopStream(string Name) : StreamOrder(Name);
+
+internal sealed record RefreshTables(string Name) : StreamOrder(Name);
 
 internal sealed record SkipEvent(string Name) : StreamOrder(Name);
 
@@ -74,7 +77,8 @@ internal static class StreamParser
     private static StreamOrder Alter(StatementReader reader, string name) => reader.Take("START") ? new StartStream(name)
         : reader.Take("STOP") ? new StopStream(name)
         : reader.Take("SKIP") ? new SkipEvent(name)
-        : throw reader.Expected("START, STOP or SKIP");
+        : reader.Take("REFRESH") ? new RefreshTables(name)
+        : throw reader.Expected("START, STOP, SKIP or REFRESH");
 
     private static CreateStream Create(StatementReader reader, SqlQuestion question)
     {
@@ -98,7 +102,8 @@ internal static class StreamParser
 
     private static (SqlSource Source, SqlQuestion Query) Query(StatementReader reader, SqlQuestion question)
     {
-        var (text, start) = (question.Text.ToCharArray(), reader.Next.Start);
+        var text = question.Text.ToCharArray();
+        text.AsSpan(..reader.Next.Start).Fill(' ');
         SqlSource? source = null;
         while (!reader.IsAtEnd)
         {
@@ -108,6 +113,10 @@ internal static class StreamParser
                 source = source is null ? FollowCall.Parse(reader, question.Folder) : throw reader.Error(
                     "A stream follows one source, once. Join it with tables and files, or let several streams write to one table.");
                 text.AsSpan(arguments..reader.Peek(-1).Start).Fill(' ');
+            }
+            else if (OtherDialect(reader) is { } remedy)
+            {
+                throw reader.Error(remedy);
             }
             else
             {
@@ -119,8 +128,18 @@ internal static class StreamParser
         return source is null
             ? throw new SqlFailedException(
                 "The query follows no source. Read one with follow('/data/*.jsonl'), follow_kafka, follow_pushed or follow_table.")
-            : (source, reader.Query(new string(text.AsSpan(start..reader.Peek(-1).End))));
+            : (source, reader.Query(new string(text.AsSpan(..reader.Peek(-1).End))));
     }
+
+    /// <summary>The remedy if syntax of another stream processor comes next; otherwise null.</summary>
+    private static string? OtherDialect(StatementReader reader) =>
+        reader.Sees("session", "(") && (reader.Peek(2).Is("TABLE") || reader.Peek(3).Is("("))
+            ? "SQL streams have no session windows. Use tumble or hop, or write the stream in C#."
+        : reader.Sees(",", "DESCRIPTOR", "(") ? $"Windows take neither TABLE nor DESCRIPTOR. {TimeWindows.Usage}"
+        : reader.Sees("EMIT", "CHANGES", "") ? "Remove EMIT CHANGES. A stream always keeps its view up to date."
+        : reader.Sees("INTO") && !reader.Peek(-1).Is(".") && !reader.Peek(-1).Is("AS")
+            ? "Name the sink before the query: CREATE STREAM name INTO sink AS SELECT ..."
+        : null;
 
     private static SqlSink Sink(StatementReader reader, string folder)
     {

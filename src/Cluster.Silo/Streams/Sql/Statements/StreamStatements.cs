@@ -12,7 +12,8 @@ namespace Cluster.Silo.Streams.Sql.Statements;
 
 /// <inheritdoc cref="IStreamStatements"/>
 internal sealed class StreamStatements(
-    StreamCatalog catalog, StreamCreation creation, StreamFinder finder, WriteRules rules, IGrainFactory grains) : IStreamStatements
+    StreamCatalog catalog, StreamCreation creation, TableRefresh refresh, StreamFinder finder, WriteRules rules, IGrainFactory grains)
+    : IStreamStatements
 {
     public async Task<SqlStatementResult> RunAsync(StatementAttempt attempt, CancellationToken stop)
     {
@@ -45,12 +46,13 @@ internal sealed class StreamStatements(
             late = stream.Late,
             set_aside = stream.SetAside,
             problem = stream.Problem,
+            warnings = stream.Warnings.Count == 0 ? null : string.Join(' ', stream.Warnings),
             statement = stream.Query,
         }));
         return $"""
             SELECT unnest({rows}::JSON::STRUCT(
-                name VARCHAR, state VARCHAR, events BIGINT, late BIGINT, set_aside BIGINT, problem VARCHAR, statement VARCHAR)[],
-                recursive := true)
+                name VARCHAR, state VARCHAR, events BIGINT, late BIGINT, set_aside BIGINT, problem VARCHAR, warnings VARCHAR,
+                statement VARCHAR)[], recursive := true)
             """;
     }
 
@@ -66,6 +68,11 @@ internal sealed class StreamStatements(
 
     private async Task<string> ChangeAsync(StreamOrder order, StreamPlan plan, StatementAttempt attempt, CancellationToken stop)
     {
+        if (order is RefreshTables)
+        {
+            return await refresh.RunAsync(plan, attempt, stop);
+        }
+
         var (name, grain) = (plan.Name, grains.GetGrain<IStreamGrain>(plan.Name));
         if (order is StartStream && plan.Sql is null)
         {
