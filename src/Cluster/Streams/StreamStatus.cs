@@ -19,6 +19,10 @@ public enum StreamState
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamStatus")]
 public sealed record StreamStatus
 {
+    // As an array, the field is sent without the name of its type, which earlier clients do not know.
+    [Id(20)]
+    private readonly StreamOperator[]? _operators;
+
     /// <summary>Gets the stream's name.</summary>
     [Id(0)]
     public required string Name { get; init; }
@@ -115,6 +119,63 @@ public sealed record StreamStatus
     /// <summary>Gets warnings that explain why events are missing from results or why windows stay open, each with a remedy.</summary>
     [Id(19)]
     public IReadOnlyList<string> Warnings { get => field ?? []; init; }
+
+    /// <summary>
+    /// Gets the stream's graph: its sources, stages, sinks and views, each after its inputs. Empty while the stream is not running, or runs
+    /// on a silo of a release without these statistics.
+    /// </summary>
+    public IReadOnlyList<StreamOperator> Operators { get => _operators ?? []; init => _operators = value?.ToArray(); }
+}
+
+/// <summary>The role of an operator in a stream.</summary>
+public enum StreamOperatorKind
+{
+    /// <summary>The operator reads events.</summary>
+    Source,
+
+    /// <summary>The operator keeps state or makes calls. Filters and projections are part of the operator before them.</summary>
+    Stage,
+
+    /// <summary>The operator writes results. A sink without inputs writes dead letters.</summary>
+    Sink,
+
+    /// <summary>The operator shows the state of its inputs as a table. It has no statistics.</summary>
+    View,
+}
+
+/// <summary>A node of a stream's graph, with its statistics across all silos.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamOperator")]
+public sealed record StreamOperator
+{
+    /// <summary>Gets the operator's role.</summary>
+    [Id(0)]
+    public required StreamOperatorKind Kind { get; init; }
+
+    /// <summary>Gets a description of the operator.</summary>
+    [Id(1)]
+    public required string Name { get; init; }
+
+    /// <summary>Gets the indexes, in <see cref="StreamStatus.Operators"/>, of the operators that feed this one.</summary>
+    [Id(2)]
+    public required IReadOnlyList<int> Inputs { get; init; }
+
+    /// <summary>
+    /// Gets the number of events that a source has read, values that a stage has received, or results that a sink has written. A group
+    /// receives a value for each aggregate. The count is not stored: a start, a skip, a rewind or the loss of a silo can reset it.
+    /// </summary>
+    [Id(3)]
+    public long? Count { get; init; }
+
+    /// <summary>Gets how fast <see cref="Count"/> grew in the last epoch. Null before the first one, and while one is overdue.</summary>
+    [Id(4)]
+    public double? PerSecond { get; init; }
+
+    /// <summary>
+    /// Gets the fraction of the last epoch, from 0 to 1, during which the stream waited for this stage or sink, on the silo that waited
+    /// longest. While an epoch is overdue, it is 1 for the operators that hold it up and 0 for the others.
+    /// </summary>
+    [Id(5)]
+    public double? BackPressure { get; init; }
 }
 
 /// <summary>The statistics of a stream stage in the last epoch, across all silos.</summary>

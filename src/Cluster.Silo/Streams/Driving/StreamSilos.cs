@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Streams.Hosting;
+using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Cluster.Streams.Protocol;
 
@@ -20,8 +21,9 @@ internal sealed class StreamSilos(
     private readonly StreamDocuments _documents = services.Documents(stream.Plan.Name, stopping);
     private readonly TaskCompletionSource _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly LossLog _losses = new(stream, services);
-    private readonly ConcurrentDictionary<string, OperatorTrouble?> _troubles = [];
+    private readonly ConcurrentDictionary<string, HostAnswer> _overdue = [];
     private StreamSinks? _sinks;
+    private StreamGraph? _graph;
     private StreamDriver? _driver;
     private List<EventInput> _inputs = [];
     private Task _left = Task.CompletedTask;
@@ -46,14 +48,18 @@ internal sealed class StreamSilos(
     /// <inheritdoc cref="StreamDriver.Reports"/>
     public IReadOnlyList<EpochReport> Reports => _driver?.Reports ?? [];
 
-    /// <inheritdoc cref="Cluster.Streams.StreamStatus.EpochTime"/>
+    /// <inheritdoc cref="StreamStatus.EpochTime"/>
     public TimeSpan EpochTime { get; private set; }
+
+    /// <inheritdoc cref="StreamStatus.Operators"/>
+    public StreamOperator[] Operators => _graph?.Describe([.. _overdue.Values.SelectMany(answer => answer.Awaited ?? [])]) ?? [];
 
     public bool IsStopping => _stop.Task.IsCompleted;
 
     public IReadOnlyList<string> Active => [.. services.Hosts.Active.Select(silo => silo.ToParsableString()).Order(StringComparer.Ordinal)];
 
-    private OperatorTrouble? Trouble => _troubles.Values.OfType<OperatorTrouble>().MaxBy(trouble => trouble.Held is not null);
+    private OperatorTrouble? Trouble =>
+        _overdue.Values.Select(answer => answer.Trouble).OfType<OperatorTrouble>().MaxBy(trouble => trouble.Held is not null);
 
     private EpochReport? Troubled => Reports.Where(report => report.Problem is not null).MaxBy(report => report.Held is not null);
 
@@ -67,7 +73,7 @@ internal sealed class StreamSilos(
         var code = await RepeatAsync(() => services.CodeOfAsync(stream.Plan));
         var connections = services.Connections(_plan);
         await using var sinks = new StreamSinks(code, connections);
-        _sinks = sinks;
+        (_sinks, _graph) = (sinks, new StreamGraph(code, sinks, services.Time));
         _inputs = await RepeatAsync(() => Task.FromResult(code.Sources.Select(source => source.Open(connections)).ToList()));
         await _driver.RunAsync();
         if (Record.Phase != StreamPhase.Running)
@@ -107,6 +113,7 @@ internal sealed class StreamSilos(
 
     public async Task<(bool IsReplaced, Refusal? Refusal)> PublishAsync(StreamRecord record, bool letters)
     {
+        _graph!.Commit(Reports);
         var results = new List<byte[]>();
         foreach (var name in record.Results)
         {
@@ -121,7 +128,10 @@ internal sealed class StreamSilos(
 
         foreach (var output in _sinks!.Outputs(letters))
         {
-            if (await RepeatAsync(() => _sinks.PublishAsync(output, record, results, stopping)) is { } refusal)
+            _graph.NoteSink(output, isAwaited: true);
+            var refusal = await RepeatAsync(() => _sinks.PublishAsync(output, record, results, stopping));
+            _graph.NoteSink(output, isAwaited: false);
+            if (refusal is not null)
             {
                 return (false, refusal);
             }
@@ -145,6 +155,7 @@ internal sealed class StreamSilos(
     public async Task PaceAsync()
     {
         _losses.Note(Record);
+        _graph!.EndEpoch(Reports);
         EpochTime = _isNewRun || _ending == 0 ? EpochTime : services.Time.GetElapsedTime(_ending);
 
         // The first epoch of a run is short, so that results go on soon after a silo has died.
@@ -174,14 +185,16 @@ internal sealed class StreamSilos(
         var retries = new CallRetries { OnFailure = e => services.Logger.SiloDoesNotAnswer(e, stream.Plan.Name, silo) };
         while (services.Hosts.IsActive(address) && await services.Hosts.AskAsync(address, call, retries, stopping) is { Value: var answer })
         {
-            _troubles[silo] = answer.Trouble;
             if (answer.IsOver)
             {
+                _overdue.TryRemove(silo, out _);
                 return answer;
             }
+
+            _overdue[silo] = answer;
         }
 
-        _troubles.TryRemove(silo, out _);
+        _overdue.TryRemove(silo, out _);
         return null;
     }
 

@@ -44,6 +44,9 @@ internal sealed class HostedStream : IAsyncDisposable
 
     public long? Run => _member.Share?.Run;
 
+    /// <inheritdoc cref="StreamMember.Awaited"/>
+    public int[] Awaited => _member.Awaited;
+
     public Task<ShareAnswer> OpenAsync(StreamShare share) => Task.Run(async () =>
     {
         try

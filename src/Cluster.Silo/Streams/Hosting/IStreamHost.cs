@@ -37,7 +37,9 @@ internal interface IStreamHost : IGrainService
 /// <param name="Opened">Whether the run has begun.</param>
 /// <param name="Report">The epoch's report, or null when the silo is not in the run.</param>
 /// <param name="Trouble">What keeps the epoch from ending, if the silo knows.</param>
+/// <param name="Awaited">The tasks that keep the epoch from ending.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.HostAnswer")]
 internal sealed record HostAnswer(
     [property: Id(0)] bool IsOver, [property: Id(1)] ShareAnswer? Opened = null, [property: Id(2)] EpochReport? Report = null,
-    [property: Id(3)] OperatorTrouble? Trouble = null);
+    [property: Id(3)] OperatorTrouble? Trouble = null,
+    [property: Id(4)] int[]? Awaited = null);

@@ -66,7 +66,7 @@ internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerF
         }
 
         var answer = await WaitAsync(hosted.EndAsync(end), report => new HostAnswer(true, Report: report));
-        return answer.IsOver ? answer : answer with { Trouble = await hosted.FindTroubleAsync() };
+        return answer.IsOver ? answer : answer with { Trouble = await hosted.FindTroubleAsync(), Awaited = hosted.Awaited };
     }
 
     public Task<Dictionary<int, long>> DeliverAsync(string stream, IReadOnlyList<StreamMessage> messages) =>

@@ -61,6 +61,9 @@ internal sealed class StreamMember(
         }
     }
 
+    /// <summary>The tasks that the silo waits for. Read without the gate, which a slow function of the user's may hold.</summary>
+    public int[] Awaited => _attempt?.Worker?.Awaited ?? [];
+
     /// <summary>What an operator waits for. Null if none does, or if the tasks are too busy to be asked.</summary>
     public OperatorTrouble? FindTrouble()
     {
@@ -355,7 +358,7 @@ internal sealed class StreamMember(
             Clock = all,
             Clocks = slots,
             Reading = attempt.Meter.Last,
-            Loading = attempt.Tables.Loading(attempt.Parts),
+            Loading = attempt.Tables.Loading(attempt.Parts, end.NewParts),
             Problem = troubled?.ProblemAt(now) ?? attempt.Tables.ProblemAt(now, attempt.Parts)
                 ?? attempt.Worker!.States.OfType<OperatorState>().Select(state => state.Problem).FirstOrDefault(text => text is not null),
             Held = troubled?.Held,
@@ -411,6 +414,7 @@ internal sealed class StreamMember(
             IsWhole = ended.IsWhole,
             Results = results,
             Events = ended.Events,
+            SourceEvents = ended.SourceEvents,
             Late = ended.Counts.Late,
             Counts = ended.Counts with { LastSetAside = ended.Counts.LastSetAside is { } last ? BadEvents.Shorten(last) : null },
             Stages = ended.Stages,
@@ -419,6 +423,13 @@ internal sealed class StreamMember(
 
     private void Wake(Attempt attempt)
     {
+        if (_gate.IsHeldByCurrentThread)
+        {
+            // A function has completed a task that a call awaited. A thread that waits for the gate may hold the turnstile.
+            _ = Task.Run(() => Wake(attempt));
+            return;
+        }
+
         Work(attempt, worker => worker.Work());
         Woken?.Invoke();
     }

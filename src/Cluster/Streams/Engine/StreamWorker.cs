@@ -36,8 +36,8 @@ internal sealed class StreamWorker
     private readonly long[,] _sent;
     private readonly SortedDictionary<long, SealedEpoch> _sealed = [];
     private readonly Func<long> _clock;
-    private bool _isWorking;
-    private bool _isWoken;
+    private readonly ReadingMeter[] _meters;
+    private long[] _sourceEvents;
     private long _events;
     private long _sentBytes;
 
@@ -58,6 +58,8 @@ internal sealed class StreamWorker
         var share = _share = run.Share;
         _rules = run.Rules;
         States = states;
+        _meters = [.. Enumerable.Range(0, code.Tasks).Select(_ => new ReadingMeter(clock))];
+        _sourceEvents = new long[code.Sources.Count];
 
         // A silo whose groups are others than before begins with all that it has.
         var own = share.Owners.Index().Where(group => group.Item == share.Index).Select(group => group.Index);
@@ -106,6 +108,9 @@ internal sealed class StreamWorker
     /// <summary>The epoch that is being read.</summary>
     public long Epoch => _epochs[0];
 
+    /// <summary>The tasks that the silo waits for right now. Any thread may ask.</summary>
+    public int[] Awaited => [.. Enumerable.Range(0, _meters.Length).Where(task => _meters[task].IsBlocked)];
+
     /// <summary>Whether others take pairs as fast as this silo reads. If not, it should wait with reading.</summary>
     public bool HasRoom
     {
@@ -143,6 +148,7 @@ internal sealed class StreamWorker
     {
         var taken = part.Take(_flows[0], now);
         _events += taken;
+        _sourceEvents[part.Source] += taken;
         SendPairs(0, FoldedBytes);
         Work();
         return taken;
@@ -158,22 +164,13 @@ internal sealed class StreamWorker
         }
     }
 
-    /// <summary>Lets the tasks do what they can. An operator whose asynchronous work ends at once calls this from within.</summary>
+    /// <summary>Lets the tasks do what they can.</summary>
     public void Work()
     {
-        _isWoken = true;
-        if (_isWorking)
+        for (var hasWorked = true; hasWorked;)
         {
-            return;
+            hasWorked = WorkOnce();
         }
-
-        for (_isWorking = true; _isWoken;)
-        {
-            _isWoken = false;
-            _isWoken = WorkOnce() || _isWoken;
-        }
-
-        _isWorking = false;
     }
 
     /// <summary>Ends the epoch that is being read. A second time it does nothing.</summary>
@@ -189,6 +186,7 @@ internal sealed class StreamWorker
         ended.IsWhole = _isWholeNext || _changes >= MostChanges || _changedBytes > Math.Max(_wholeBytes, LeastChanges);
         ended.Began = _clock();
         ended.Items[0] = _events;
+        (ended.SourceEvents, _sourceEvents) = (_sourceEvents, new long[_sourceEvents.Length]);
         Pass(0);
         (_events, _sentBytes) = (0, 0);
         Work();
@@ -249,6 +247,8 @@ internal sealed class StreamWorker
         var hasWorked = DeliverToSelf();
         for (var task = 1; task < _code.Tasks; task++)
         {
+            // The tasks share one thread with reading, so the silo waits for a task while that works.
+            _meters[task].Note(isBlocked: true);
             var own = States[task - 1] as OperatorState;
             own?.Poll();
             var hasAllMarks = true;
@@ -266,8 +266,10 @@ internal sealed class StreamWorker
             if (hasAllMarks && own?.TryClose(CloseOf(task)) != false)
             {
                 Close(task);
-                hasWorked = true;
+                (hasWorked, hasAllMarks) = (true, false);
             }
+
+            _meters[task].Note(isBlocked: hasAllMarks || own?.ReadLimit(_events, isBehind: false) <= 0);
         }
 
         return hasWorked;
@@ -339,7 +341,8 @@ internal sealed class StreamWorker
         SendPairs(task, 1);
         foreach (var edge in _flows[task].Edges)
         {
-            ended.Items[edge.Edge.To] += edge.Emitted;
+            // A SQL query takes every event, but its edge carries whole batches.
+            ended.Items[edge.Edge.To] += _code.NodeOf(edge.Edge.To) is SqlNode ? ended.Events : edge.Emitted;
             edge.Emitted = 0;
             for (var silo = 0; silo < _share.Silos.Length; silo++)
             {
@@ -355,7 +358,9 @@ internal sealed class StreamWorker
             ended.States[task - 1] = States[task - 1].Seal(_epochs[task], ended.IsWhole);
         }
 
-        ended.Stages[task] = new StageReport(ended.Items[task], task > 0 ? States[task - 1].Count : 0, _clock() - ended.Began);
+        _meters[task].EndEpoch();
+        ended.Stages[task] = new StageReport(
+            ended.Items[task], task > 0 ? States[task - 1].Count : 0, _clock() - ended.Began, _meters[task].Last.BackPressure);
         ended.Tasks++;
         _epochs[task]++;
         if (ended.Tasks == _code.Tasks)
@@ -451,6 +456,8 @@ internal sealed class SealedEpoch(int states)
     public Watermarks Watermarks { get; set; } = new(0, null);
 
     public long Events { get; set; }
+
+    public long[] SourceEvents { get; set; } = [];
 
     public EventCounts Counts { get; set; }
 }

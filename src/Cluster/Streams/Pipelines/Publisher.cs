@@ -19,6 +19,9 @@ internal abstract class Publisher : IAsyncDisposable
     /// <summary>Begins a place that several results may share. None replaces another.</summary>
     public const byte Appended = 0xFE;
 
+    /// <summary>How many results the last published epoch had, without those that it took back.</summary>
+    public int Count { get; protected set; }
+
     /// <summary>The epoch that the sink has from an earlier stream of the name, or 0.</summary>
     public abstract ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken);
 
@@ -74,6 +77,7 @@ internal sealed class Publisher<T>(IStreamSink<T> sink) : Publisher
             }
         }
 
+        Count = indexes.Count;
         return [];
     }
 

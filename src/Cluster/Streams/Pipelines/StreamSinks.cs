@@ -11,6 +11,9 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
     // Kafka would get an epoch again when a later sink makes the driver repeat it.
     private readonly Dictionary<int, long> _published = [];
 
+    /// <summary>How many results each output has published.</summary>
+    public long[] Counts { get; } = new long[code.Outputs.Count];
+
     /// <summary>The outputs of results, or those of dead letters.</summary>
     public IEnumerable<int> Outputs(bool ofLetters) =>
         Enumerable.Range(0, code.Outputs.Count).Where(output => code.Outputs[output].TakesDeadLetters == ofLetters);
@@ -62,6 +65,7 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
         if (refused.Count == 0)
         {
             _published[output] = record.Epoch;
+            Counts[output] += PublisherOf(output).Count;
             return null;
         }
 

@@ -5,16 +5,23 @@ namespace Cluster.Streams.Protocol;
 /// <param name="Blocked">How long back-pressure kept the silo from reading.</param>
 /// <param name="Lag">For how long a part has had unread events.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.ReadingReport")]
-internal readonly record struct ReadingReport([property: Id(0)] long Length, [property: Id(1)] long Blocked, [property: Id(2)] long Lag);
+internal readonly record struct ReadingReport([property: Id(0)] long Length, [property: Id(1)] long Blocked, [property: Id(2)] long Lag)
+{
+    public double BackPressure => Math.Clamp((double)Blocked / Length, 0, 1);
+
+    public double PerSecond(long items) => items / new TimeSpan(Length).TotalSeconds;
+}
 
 /// <summary>What a task did during an epoch on one silo.</summary>
 /// <param name="Items">The events that the silo read, or the pairs that it made for the task.</param>
 /// <param name="Entries">The entries of the task's state.</param>
 /// <param name="Delay">The ticks from the end of the epoch until the task had sealed it.</param>
+/// <param name="BackPressure">The fraction of the epoch during which the silo waited for the task.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StageReport")]
-internal readonly record struct StageReport([property: Id(0)] long Items, [property: Id(1)] long Entries, [property: Id(2)] long Delay);
+internal readonly record struct StageReport(
+    [property: Id(0)] long Items, [property: Id(1)] long Entries, [property: Id(2)] long Delay, [property: Id(3)] double BackPressure);
 
-/// <summary>Measures a silo's reading from epoch to epoch.</summary>
+/// <summary>Measures from epoch to epoch how long a stream is blocked: in reading, or by one task or sink.</summary>
 internal sealed class ReadingMeter(Func<long> clock)
 {
     private long _began = clock();
@@ -23,6 +30,8 @@ internal sealed class ReadingMeter(Func<long> clock)
 
     public ReadingReport Last { get; private set; }
 
+    public bool IsBlocked => _blockedSince is not null;
+
     public void Note(bool isBlocked)
     {
         var now = clock();
@@ -30,9 +39,9 @@ internal sealed class ReadingMeter(Func<long> clock)
         _blockedSince = isBlocked ? now : null;
     }
 
-    public void EndEpoch(long? behindSince)
+    public void EndEpoch(long? behindSince = null)
     {
-        Note(_blockedSince is not null);
+        Note(IsBlocked);
         var now = clock();
         Last = new ReadingReport(Math.Max(1, now - _began), _blocked, now - (behindSince ?? now));
         (_began, _blocked) = (now, 0);

@@ -53,7 +53,7 @@ internal sealed class PlanChange
         {
             Slot = _continued.GetValueOrDefault(piece)?.Slot ?? RandomNumberGenerator.GetInt32(FirstAddedSlot, int.MaxValue),
         });
-        var plan = _next with { Life = _before.Life, Format = _before.Format, Pieces = [.. pieces] };
+        var plan = _next with { Life = _before.Life, Format = _before.Format, Documents = _before.Documents, Pieces = [.. pieces] };
         return (plan, record with { Parts = parts.ToDictionary(), IsRebuilt = false });
     }
 

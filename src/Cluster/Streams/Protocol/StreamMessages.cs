@@ -192,6 +192,10 @@ internal sealed record EpochReport
     [Id(20)]
     public int[]? Loading { get; init; }
 
+    /// <summary><see cref="Events"/> by source. Null from earlier releases.</summary>
+    [Id(21)]
+    public long[]? SourceEvents { get; init; }
+
     /// <summary>Whether nothing has happened that must be stored.</summary>
     public bool IsEmpty => State is null && Results is null && !IsWhole && Parts.Count == 0;
 }
