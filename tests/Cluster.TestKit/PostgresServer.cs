@@ -88,12 +88,23 @@ internal sealed class PostgresServer : IAsyncDisposable
             "PostgreSQL answers again");
     }
 
-    public async ValueTask DisposeAsync()
+    /// <summary>A fast shutdown. It waits for replication clients.</summary>
+    public async Task StopAsync()
     {
         NpgsqlConnection.ClearAllPools();
         await RunAsync("kill", "-INT", $"{_server.Id}");
         await _server.WaitForExitAsync();
         _server.Dispose();
+    }
+
+    /// <summary>Stops the server, copies all its files, and starts it again.</summary>
+    public Task SaveImageAsync() => CopyAsync("data", "image");
+
+    public Task RestoreImageAsync() => CopyAsync("image", "data");
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
         _folder.Dispose();
     }
 
@@ -119,6 +130,14 @@ internal sealed class PostgresServer : IAsyncDisposable
     /// <summary>The server refuses to run as root; its package brings a user along.</summary>
     private static Task OwnAsync(TemporaryFolder folder) =>
         Environment.UserName == "root" ? RunAsync("chown", "postgres", folder.Path) : Task.CompletedTask;
+
+    private async Task CopyAsync(string from, string to)
+    {
+        await StopAsync();
+        await RunAsync("rm", "-rf", _folder.File(to));
+        await RunAsync("cp", "-a", _folder.File(from), _folder.File(to));
+        await RestartAsync();
+    }
 
     private async Task<bool> AnswersAsync()
     {

@@ -57,7 +57,9 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
                 }
 
                 var reply = _values.Current;
-                var isNew = !IsLoading || Position.Length == 0 || reply.Version > RegisterVersion.Parse(Position);
+
+                // A register that was lost meanwhile has a lower version.
+                var isNew = !IsLoading || Position.Length == 0 || reply.Version != RegisterVersion.Parse(Position);
                 IsLoading = false;
                 if (!isNew)
                 {

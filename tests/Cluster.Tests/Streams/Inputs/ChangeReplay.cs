@@ -4,14 +4,16 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Tests.Streams.Inputs;
 
 /// <summary>Reads changes as a stream does, with commits and crashes, and applies them to a set of rows that tolerates no repeat.</summary>
-internal sealed class ChangeReplay<T>(IStreamSource<RowChange<T>> source) : IAsyncDisposable
+internal sealed class ChangeReplay<T>(IStreamSource<RowChange<T>> source, StreamPlan? plan = null) : IAsyncDisposable
 {
     private (string? Position, int Count, T[] Rows) _committed = (null, 0, []);
 
     public StreamPlan Plan { get; } = ((IOwningSource)source).Plan =
-        new("Re-play", "", null) { Life = Guid.NewGuid(), Pieces = [new(PieceKind.Source, "", "", "", 0)] };
+        plan ?? new("Re-play", "", null) { Life = Guid.NewGuid(), Pieces = [new(PieceKind.Source, "", "", "", 0)] };
 
     public IStreamReader<RowChange<T>>? Reader { get; private set; }
+
+    public int Limit { get; set; } = 4096;
 
     public List<RowChange<T>> Changes { get; } = [];
 
@@ -27,7 +29,7 @@ internal sealed class ChangeReplay<T>(IStreamSource<RowChange<T>> source) : IAsy
             limit.Token.ThrowIfCancellationRequested();
             await (Reader.Arrival ?? Task.CompletedTask).WaitAsync(limit.Token);
             List<RowChange<T>> read = [];
-            await Reader.ReadAsync(read, 4096, limit.Token);
+            await Reader.ReadAsync(read, Limit, limit.Token);
             read.ForEach(Apply);
         }
     }

@@ -3,6 +3,8 @@ using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Inputs.Changes;
 using Cluster.Streams;
 using Cluster.Streams.Protocol;
+using Cluster.Tests.Streams.Statements;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Streams.Inputs;
@@ -141,6 +143,53 @@ public sealed class ChangeStreamTests(StreamSilos silos, PostgresForStreams serv
             (await Eventually.GivesAsync(() => run.ReadAsync(), _ => !run.Readers.Single().IsLoading)).Select(change => change.Value);
     }
 
+    [LongFact]
+    public async Task Register_ThatWasLostWhileTheStreamWasStopped_IsAbsent()
+    {
+        var other = silos.Client.Registers.Get<int>("kept-rate");
+        await other.WriteAsync(1, cancellationToken: Ended);
+        var position = $"{(await other.ReadAsync(cancellationToken: Ended)).Version}";
+        var source = StreamConnectors.Create(new RegisterChanges<int>(["lost-rate"]), Services);
+        await using var reader = await source.OpenAsync("lost-rate", position, Ended);
+        List<ChangedRegister<int>> read = [];
+
+        await Eventually.GivesAsync(() => reader.ReadAsync(read, 1, Ended).AsTask(), _ => !reader.IsLoading);
+
+        Assert.Equal([new("lost-rate", 0, false)], read);
+    }
+
+    [LongFact]
+    public async Task TableRows_KeepBytes_AndInfiniteNumbers()
+    {
+        await silos.Client.Sql.RunAsync(
+            @"CREATE TABLE scans AS SELECT 'abcd'::BLOB AS head, ['\x00\xFF'::BLOB] AS pages, ['nan', '-inf', '0.1']::DOUBLE[] AS levels");
+        await using var run = new SourceRun<Scan>(() => StreamConnectors.Create(new TableRows<Scan>("scans"), Services));
+
+        var scan = Assert.Single(await run.ReadAsync());
+
+        Assert.Equal(["61626364", "00FF"], scan.Pages.Prepend(scan.Head).Select(bytes => Convert.ToHexString(bytes)));
+        Assert.Equal([double.NaN, double.NegativeInfinity, 0.1], scan.Levels);
+    }
+
+    [LongestFact]
+    public async Task TableRows_WhoseFilesAreDeleted_WaitAndSayWhy()
+    {
+        var sql = silos.Client.Sql;
+        await sql.RunAsync("CREATE TABLE swept AS SELECT 'a' AS shop, 1 AS total");
+        await using var run = new SourceRun<Takings>(() => StreamConnectors.Create(new TableRows<Takings>("swept"), Services));
+        Assert.Single(await run.ReadAsync());
+        await run.RestartAsync();
+        await sql.RunAsync("INSERT INTO swept VALUES ('b', 2)");
+        var store = Services.GetRequiredService<IConfiguration>()["Cluster:Stores:main:Url"]!;
+        var old = Directory.GetFiles(Path.Combine(store, "tables", "swept"), "*.parquet");
+        await sql.RunAsync("OPTIMIZE swept");
+
+        Array.ForEach(old, File.Delete);
+
+        Assert.Empty(await run.ReadAsync());
+        Assert.Contains(".parquet", run.Waiting, StringComparison.Ordinal);
+    }
+
     private ViewJournal JournalOf(StreamPlan plan) =>
         new(Services.GetRequiredService<StreamServices>().Documents(plan.Name, Ended), plan, plan.Pieces[0]);
 
@@ -150,4 +199,6 @@ public sealed class ChangeStreamTests(StreamSilos silos, PostgresForStreams serv
             + $"INSERT INTO {name} VALUES ('a', 1)");
         return new(As("postgres"), name);
     }
+
+    private sealed record Scan(byte[] Head, byte[][] Pages, double[] Levels);
 }

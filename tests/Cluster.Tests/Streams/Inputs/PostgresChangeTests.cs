@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Cluster.Silo.Streams.Inputs.Changes;
 using Cluster.Streams;
+using Cluster.Streams.Protocol;
 using NpgsqlTypes;
 
 namespace Cluster.Tests.Streams.Inputs;
@@ -171,6 +172,8 @@ public sealed class PostgresChangeTests(PostgresForStreams server) : PostgresTes
     [InlineData(true, "DROP TABLE #_a", "dropped")]
     [InlineData(true, "CREATE TABLE #_c (LIKE #); ALTER TABLE #_c REPLICA IDENTITY FULL; INSERT INTO #_c VALUES (21, 'c', 3); "
         + "ALTER TABLE # ATTACH PARTITION #_c DEFAULT", "attached")]
+    [InlineData(true, "CREATE UNLOGGED TABLE #_c PARTITION OF # DEFAULT; INSERT INTO # VALUES (21, 'c', 3)|"
+        + "ALTER TABLE #_c SET LOGGED, REPLICA IDENTITY FULL", "rewritten")]
     public async Task Gap_IsReported_AndSkippingTakesANewSnapshot(bool isPartitioned, string transactions, string reason)
     {
         await using var run = await StartAsync(isPartitioned ? Partitioned : Plain);
@@ -193,20 +196,154 @@ public sealed class PostgresChangeTests(PostgresForStreams server) : PostgresTes
         await AssertGapAsync(run, "enum");
     }
 
-    [LongFact]
-    public async Task Position_BeyondTheLog_StaysAGap_WhenTheLogHasGrown()
+    [LongestTheory]
+    [InlineData("UPDATE # SET n = 2", "")]
+    [InlineData("", "UPDATE # SET n = 3")]
+    [InlineData("UPDATE # SET n = 2", "UPDATE # SET n = 3")]
+    [InlineData("", "")]
+    public async Task DiskImage_RestoredWithItsSlot_IsAGap_IfTheRowsDiffer(string lost, string afterwards)
     {
         await using var run = await StartAsync(Plain);
-        var at = LogPosition.Parse(run.Reader!.Position);
-        await StopAsync(run);
-        run.Restore((at with { Lsn = at.Lsn + 2_000_000 }).Write());
+        await run.StopAsync();
+        await Server.SaveImageAsync();
+        await RunAsync(lost);
+        await FillLogAsync(1);
+        await ReadToEndAsync(run);
+
+        await RestoreAsync(2);
+        if (lost + afterwards is not "")
+        {
+            await AssertGapAsync(run, "restore of the database", thenWrites: false);
+
+            // The stream has read no change since its new snapshot, so the log has nothing to compare.
+            await RestoreAsync(3);
+            await AssertGapAsync(run, "restore of the database");
+        }
+
+        await AssertEqualsTableAsync(run);
+
+        Task FillLogAsync(int megabytes) => RunAsync($"SELECT pg_logical_emit_message(true, 'filler', repeat('x', {megabytes}000000))");
+
+        async Task RestoreAsync(int megabytes)
+        {
+            await run.StopAsync();
+            await Server.RestoreImageAsync();
+            await RunAsync(afterwards);
+            await FillLogAsync(megabytes);
+        }
+    }
+
+    [LongestFact]
+    public async Task Server_ShutsDown_WhileTheStreamIsBlocked()
+    {
+        await using var run = await StartAsync(Plain);
+        run.Commit();
+        var committed = LogPosition.Parse(run.Reader!.Position).Lsn;
+        await RunAsync("UPDATE # SET n = 2");
+        await run.ReadSomeAsync();
+        await ConfirmsAsync(run, committed);
+        await run.Reader.Arrival!;
+
+        var stopping = Server.StopAsync();
+        var first = await Task.WhenAny(stopping, Task.Delay(TimeSpan.FromMinutes(2), TestContext.Current.CancellationToken));
+        await run.Abandon().DisposeAsync();
+        await stopping;
+        await Server.RestartAsync();
+
+        Assert.Same(stopping, first);
+        await AssertEqualsTableAsync(run);
+    }
+
+    [LongFact]
+    public async Task Rewrite_ThatCommitsDuringACheck_IsAGap()
+    {
+        await using var run = await StartAsync(Plain);
+        await using var writer = await OpenAsync();
+        await ExecuteAsync(writer, $"BEGIN; ALTER TABLE {_table} ALTER n TYPE int USING n * 100; LOCK pg_enum");
+        var reading = run.ReadToBadAsync();
+        await Eventually.GivesAsync(() => QueryAsync("SELECT mode FROM pg_locks WHERE NOT granted"), waiting => waiting.Count > 0);
+
+        await ExecuteAsync(writer, "COMMIT");
+
+        Assert.Contains("rewritten", (await reading).Error, StringComparison.Ordinal);
+    }
+
+    [LongFact]
+    public async Task Partition_ThatWasUnlogged_StaysAGap()
+    {
+        await using var run = await StartAsync(Partitioned);
+        await RunAsync("ALTER TABLE #_a SET UNLOGGED; DELETE FROM #_a");
         await run.ReadToBadAsync();
         await run.StopAsync();
 
-        await RunAsync("SELECT pg_logical_emit_message(true, 'filler', repeat('x', 3000000))");
+        await RunAsync("ALTER TABLE #_a SET LOGGED");
 
-        await AssertGapAsync(run, "restore of the database");
+        await AssertGapAsync(run, "unlogged");
     }
+
+    [LongFact]
+    public async Task NewRowType_ThatOtherRowsFit_IsAGap()
+    {
+        await RunAsync($"{Plain} INSERT INTO # VALUES (2, 'b', NULL)");
+        await using var strict = Replay<Item>();
+        await using var loose = Replay<LooseItem>();
+        await strict.ReadToBadAsync();
+        strict.Reader!.PassBad();
+        await Task.WhenAll(strict.CatchUpAsync(), loose.CatchUpAsync());
+        await using var widened = Replay<LooseItem>(plan: strict.Plan);
+        await using var narrowed = Replay<Item>(plan: loose.Plan);
+        widened.Restore(strict.Reader.Position);
+        narrowed.Restore(loose.Reader!.Position);
+
+        await RunAsync("DELETE FROM # WHERE id = 2");
+
+        Assert.Contains("row type", (await widened.ReadToBadAsync()).Error, StringComparison.Ordinal);
+        Assert.Contains("row type", (await narrowed.ReadToBadAsync()).Error, StringComparison.Ordinal);
+    }
+
+    [LongFact]
+    public async Task Reads_ExceedTheirLimit_OnlyForATransaction()
+    {
+        await RunAsync($"{Plain} INSERT INTO # SELECT i, 'x', i FROM generate_series(2, 9) i");
+        await using var run = Replay<Item>();
+        run.Limit = 2;
+        await run.ReadSomeAsync();
+        Assert.Equal(2, run.Changes.Count);
+        await run.StopAsync();
+        await AssertEqualsTableAsync(run);
+        await run.StopAsync();
+
+        await RunAsync("UPDATE # SET n = 0 WHERE id <= 3");
+        await RunAsync("DELETE FROM # WHERE id = 1");
+        await run.ReadSomeAsync();
+
+        Assert.Equal(12, run.Changes.Count);
+        await run.StopAsync();
+        await AssertEqualsTableAsync(run);
+    }
+
+    [LongFact]
+    public async Task Key_WhoseOperatorsAreNotInTheSearchPath_IsRefused()
+    {
+        await RunAsync($"""
+            CREATE SCHEMA #; CREATE EXTENSION citext SCHEMA #; CREATE TABLE # (id int, name #.citext PRIMARY KEY, n int); {Full}
+            INSERT INTO # SELECT i, CASE WHEN i < 4500 THEN 'a' ELSE 'B' END || i, 0 FROM generate_series(1, 5000) i
+            """);
+        await using var refused = Replay<Item>();
+        await using var run = Replay<Item>($"{As("postgres")};Search Path=public,{_table}");
+
+        var error = await Assert.ThrowsAsync<ClusterException>(() => AssertEqualsTableAsync(refused));
+
+        Assert.Contains("Search Path", error.Message, StringComparison.Ordinal);
+        await AssertEqualsTableAsync(run);
+    }
+
+    [Theory]
+    [InlineData("postgres://me:secret@127.0.0.1/shop")]
+    [InlineData("postgres://me:secret@127.0.0.1/shop?sslmode=require")]
+    [InlineData("Password=a;secret;Host=127.0.0.1")]
+    public void ConnectionString_InAnotherFormat_IsRefused_AndNotShown(string database) =>
+        Assert.DoesNotContain("secret", $"{Assert.Throws<ClusterException>(() => Replay<Item>(database))}", StringComparison.Ordinal);
 
     [LongestFact]
     public async Task InvalidatedSlot_IsAGap()
@@ -333,7 +470,7 @@ public sealed class PostgresChangeTests(PostgresForStreams server) : PostgresTes
         Assert.DoesNotContain(run.Changes, change => change.Kind == ChangeKind.Clear);
     }
 
-    private async Task AssertGapAsync(ChangeReplay<Item> run, string reason)
+    private async Task AssertGapAsync(ChangeReplay<Item> run, string reason, bool thenWrites = true)
     {
         var gap = await run.ReadToBadAsync();
         Assert.Contains(reason, gap.Error, StringComparison.Ordinal);
@@ -343,7 +480,7 @@ public sealed class PostgresChangeTests(PostgresForStreams server) : PostgresTes
 
         run.Reader.PassBad();
         await run.CatchUpAsync();
-        await RunAsync("INSERT INTO # VALUES (12, NULL, 0)");
+        await RunAsync(thenWrites ? "INSERT INTO # VALUES (12, NULL, 0)" : "");
         await AssertEqualsTableAsync(run);
     }
 
@@ -384,12 +521,14 @@ public sealed class PostgresChangeTests(PostgresForStreams server) : PostgresTes
         return run;
     }
 
-    private ChangeReplay<T> Replay<T>(string database = "shop") =>
-        new(new PostgresChangeSource<T>(new(database, _table), Configuration, TimeProvider.System));
+    private ChangeReplay<T> Replay<T>(string database = "shop", StreamPlan? plan = null) =>
+        new(new PostgresChangeSource<T>(new(database, _table), Configuration, TimeProvider.System), plan);
 
     private Task RunAsync(string statements) => ExecuteAsync($"BEGIN; {statements.Replace("#", _table, StringComparison.Ordinal)}; COMMIT");
 
     private sealed record Item(int Id, string? Name, int N);
+
+    private sealed record LooseItem(int Id, string? Name, int? N);
 
     private sealed record Typed(
         string Code, DayOfWeek WeekDay, decimal Price, double Ratio, DateTime At, TimeSpan Span, byte[] Bytes, string?[] Tags, string Doc,

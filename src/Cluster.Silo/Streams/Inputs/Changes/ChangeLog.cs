@@ -22,7 +22,10 @@ internal sealed record LoggedChange(
     public long Size => (Before ?? []).Concat(After ?? []).Sum(value => value?.Length ?? 0L);
 }
 
-/// <summary>A replication session that decodes the changes after a position.</summary>
+/// <summary>
+/// A replication session that decodes the changes after a position. It begins at the position's last transaction, or at the slot if that
+/// is later, to check that the server still has the same history.
+/// </summary>
 internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosition start, TimeProvider time) : IAsyncDisposable
 {
     /// <summary>A transaction is split only if it has more changes than this, or more characters than <see cref="MostText"/>.</summary>
@@ -33,6 +36,9 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
     /// <summary>Each batch costs the server a few queries, so changes get this long to gather.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
+    private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(3);
+
+    private readonly SemaphoreSlim _reading = new(1);
     private readonly LogicalReplicationConnection _connection = slot.NewReplication();
     private readonly CancellationTokenSource _closed = new();
     private readonly Dictionary<string, int> _places = table.Columns.Index().ToDictionary(at => at.Item.Column.Name, at => at.Index);
@@ -41,9 +47,22 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
     private (ulong Lsn, DateTime Time)? _transaction;
     private long _steps;
     private bool _isPartial;
+    private LoggedCommit? _replayed;
+    private Task _watching = Task.CompletedTask;
+    private long _lastRead;
 
     /// <summary>All transactions that commit before this address have been returned.</summary>
     public ulong Reached { get; private set; }
+
+    /// <summary>Whether the session has replayed the log up to the position.</summary>
+    public bool HasReplayed { get; private set; }
+
+    /// <summary>
+    /// Whether the log has lost changes before the position, or gained some. A disk image holds the log up to its slot's confirmed
+    /// address, so only the rest can differ.
+    /// </summary>
+    public bool HasDiverged(ulong confirmed) =>
+        HasReplayed && (_replayed is null ? start.Last.Time is not null && start.Last.Lsn >= confirmed : _replayed != start.Last);
 
     /// <summary>Lets the server delete its log before an address.</summary>
     public void Confirm(ulong lsn) => _connection.SetReplicationStatus(new NpgsqlLogSequenceNumber(lsn));
@@ -51,13 +70,59 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
     /// <summary>Returns the changes that have arrived, after a short wait if there are none.</summary>
     public async Task<List<LoggedChange>> ReadAsync(CancellationToken cancellationToken)
     {
+        await _reading.WaitAsync(cancellationToken);
+        try
+        {
+            var changes = _closed.IsCancellationRequested ? throw Ended() : await ReceiveAsync(cancellationToken);
+            HasReplayed |= changes.Count > 0 || (Reached, 0L).CompareTo((start.Lsn, start.Steps)) >= 0;
+            return changes;
+        }
+        finally
+        {
+            _lastRead = time.GetTimestamp();
+            _reading.Release();
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _closed.CancelAsync();
+        await _watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await CloseAsync();
+        _closed.Dispose();
+        _reading.Dispose();
+    }
+
+    private static ClusterException Ended() => new("PostgreSQL has ended the replication session.");
+
+    /// <summary>
+    /// A server that shuts down waits until each session has confirmed the whole log, or has ended. A stream that is blocked, perhaps by
+    /// calls to that very server, would keep it waiting forever.
+    /// </summary>
+    private async Task WatchAsync()
+    {
+        do
+        {
+            await Task.Delay(WatchInterval, time, _closed.Token);
+        }
+        while (time.GetElapsedTime(_lastRead) < WatchInterval || !await slot.IsShuttingDownAsync(_closed.Token));
+
+        await _reading.WaitAsync(_closed.Token);
+        await _closed.CancelAsync();
+        await CloseAsync();
+        _reading.Release();
+    }
+
+    private async Task<List<LoggedChange>> ReceiveAsync(CancellationToken cancellationToken)
+    {
         await using var cancelling = cancellationToken.Register(_closed.Cancel);
         if (_messages is null)
         {
             await _connection.Open(cancellationToken);
             _messages = _connection.StartReplication(
                 new PgOutputReplicationSlot(slot.Name), new PgOutputReplicationOptions(slot.Name, PgOutputProtocolVersion.V1),
-                _closed.Token, new NpgsqlLogSequenceNumber(start.Lsn)).GetAsyncEnumerator(CancellationToken.None);
+                _closed.Token, new NpgsqlLogSequenceNumber(start.Last.Lsn)).GetAsyncEnumerator(CancellationToken.None);
+            _watching = WatchAsync();
         }
 
         var (changes, size, hasWaited) = (new List<LoggedChange>(), 0L, false);
@@ -78,9 +143,19 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
                 continue;
             }
 
-            var message = await _next ? _messages.Current : throw new ClusterException("PostgreSQL has ended the replication session.");
+            var message = await _next ? _messages.Current : throw Ended();
             _next = null;
-            if (await DecodeAsync(message) is { } change && (change.Lsn, change.Steps).CompareTo((start.Lsn, start.Steps)) > 0)
+            if (await DecodeAsync(message) is not { } change)
+            {
+                continue;
+            }
+
+            if ((change.Lsn, 0L).CompareTo((start.Lsn, start.Steps)) < 0)
+            {
+                _replayed = new(change.Lsn, change.Time);
+            }
+
+            if ((change.Lsn, change.Steps).CompareTo((start.Lsn, start.Steps)) > 0)
             {
                 changes.Add(change);
                 size += change.Size;
@@ -90,14 +165,13 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
         return changes;
     }
 
-    public async ValueTask DisposeAsync()
+    private async Task CloseAsync()
     {
         // A session that is cancelled or broken throws as it ends. The reader has reported the cause, or has no use for it.
-        await _closed.CancelAsync();
         await (_next ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await (_messages?.DisposeAsync().AsTask() ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _connection.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _closed.Dispose();
+        _messages = null;
     }
 
     private async ValueTask<LoggedChange?> DecodeAsync(PgOutputReplicationMessage message)

@@ -2,14 +2,21 @@ using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Inputs.Changes;
 
-/// <summary>Changes that belong to one epoch, or one bad event.</summary>
+/// <summary>Some changes, or one bad event.</summary>
 /// <param name="Changes">The changes.</param>
 /// <param name="Position">The position after them.</param>
 /// <param name="Waiting">Null if the source has caught up.</param>
 /// <param name="Bad">The bad event.</param>
 /// <param name="NeedsSkip">See <see cref="IStreamReader{T}.NeedsSkip"/>.</param>
 internal sealed record ChangeBatch<T>(
-    IReadOnlyList<RowChange<T>> Changes, string Position, string? Waiting = null, DeadLetter? Bad = null, bool NeedsSkip = false);
+    IReadOnlyList<RowChange<T>> Changes, string Position, string? Waiting = null, DeadLetter? Bad = null, bool NeedsSkip = false)
+{
+    /// <summary>Where else an epoch may end, in order.</summary>
+    public Queue<ChangeCut> Cuts { get; init; } = [];
+}
+
+/// <summary>The place after the first <paramref name="Count"/> changes of a batch. Few cuts are used, so positions are lazy.</summary>
+internal readonly record struct ChangeCut(int Count, Func<string> Position);
 
 /// <summary>The endless changes of a table, from a position on.</summary>
 internal interface IChangeFeed<T>
@@ -21,7 +28,7 @@ internal interface IChangeFeed<T>
     void Commit(string position);
 }
 
-/// <summary>Reads a feed one batch ahead, so that a read never waits. It does not split a batch, whatever the limit.</summary>
+/// <summary>Reads a feed one batch ahead, so that a read never waits. A read exceeds its limit up to the next cut.</summary>
 internal sealed class ChangeReader<T>(IChangeFeed<T> feed, string title, string? position, TimeProvider time) : IStreamReader<RowChange<T>>
 {
     private static readonly TimeSpan LongSilence = TimeSpan.FromSeconds(5);
@@ -30,6 +37,7 @@ internal sealed class ChangeReader<T>(IChangeFeed<T> feed, string title, string?
     private ChangeBatch<T> _last = new([], "", $"Opening {title}.");
     private Task<bool>? _next;
     private long _asked;
+    private int _given;
 
     public string Position { get; private set; } = position ?? "";
 
@@ -37,7 +45,8 @@ internal sealed class ChangeReader<T>(IChangeFeed<T> feed, string title, string?
 
     public Task? Arrival => _next;
 
-    public string? Waiting => _last.Waiting ?? (time.GetElapsedTime(_asked) > LongSilence ? $"Waiting for the changes of {title}." : null);
+    public string? Waiting =>
+        _last.Waiting ?? (_given == 0 && time.GetElapsedTime(_asked) > LongSilence ? $"Waiting for the changes of {title}." : null);
 
     public DeadLetter? Bad => _last.Bad;
 
@@ -55,17 +64,31 @@ internal sealed class ChangeReader<T>(IChangeFeed<T> feed, string title, string?
         }
 
         await _next;
-        (_last, _next) = (_batches!.Current, null);
-        if (Bad is null)
+        _last = _batches!.Current;
+        if (Bad is not null)
         {
-            foreach (var change in _last.Changes)
-            {
-                events.Add(change);
-            }
-
-            (Position, _next) = (_last.Position, AskAsync());
+            _next = null;
+            return false;
         }
 
+        ChangeCut cut;
+        while (_last.Cuts.TryPeek(out cut) && cut.Count - _given < limit)
+        {
+            _last.Cuts.Dequeue();
+        }
+
+        for (var end = _last.Cuts.Count > 0 ? cut.Count : _last.Changes.Count; _given < end; _given++)
+        {
+            events.Add(_last.Changes[_given]);
+        }
+
+        if (_given < _last.Changes.Count)
+        {
+            Position = cut.Position();
+            return true;
+        }
+
+        (Position, _given, _next) = (_last.Position, 0, AskAsync());
         return _last is { Changes.Count: > 0, Waiting: not null };
     }
 

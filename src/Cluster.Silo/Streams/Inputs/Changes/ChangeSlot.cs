@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Cluster.Silo.Streams.Inputs.Postgres;
 using Cluster.Streams.Protocol;
 using Npgsql;
@@ -11,7 +12,7 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
 {
     /// <summary>Values travel as text, which must be exact whatever the server's defaults. A snapshot may take hours.</summary>
     private const string Settings = "-c DateStyle=ISO -c IntervalStyle=postgres -c extra_float_digits=3 -c jit=off -c row_security=off "
-        + "-c statement_timeout=0 -c idle_in_transaction_session_timeout=0";
+        + "-c statement_timeout=0 -c idle_in_transaction_session_timeout=0 -c synchronous_commit=local";
 
     private const string FindState = """
         SELECT pg_current_wal_flush_lsn(),
@@ -105,6 +106,24 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
         await connection.ExecuteAsync("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", [], cancellationToken);
         await connection.ExecuteAsync($"SET TRANSACTION SNAPSHOT '{made.SnapshotName}'", [], cancellationToken);
         return (ulong)made.ConsistentPoint;
+    }
+
+    /// <summary>Gives the publication a new version, which no disk image from before the snapshot has.</summary>
+    public Task StampAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        connection.ExecuteAsync($"ALTER PUBLICATION {name} SET (publish_via_partition_root = false)", [], cancellationToken);
+
+    public async Task<bool> IsShuttingDownAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var connection = NewConnection();
+            await connection.OpenAsync(cancellationToken);
+            return false;
+        }
+        catch (Exception e) when (e is NpgsqlException or SocketException or TimeoutException)
+        {
+            return e is PostgresException { SqlState: PostgresErrorCodes.CannotConnectNow };
+        }
     }
 
     /// <summary>Ends the session that holds the slot. The server would keep that of a dead silo for a minute or more.</summary>

@@ -25,8 +25,14 @@ internal sealed record LogPosition
     /// <summary>Whether the rows of an earlier snapshot have yet to be cleared.</summary>
     public bool MustClear { get; init; }
 
-    /// <summary>Whether the server's log was once shorter than <see cref="Lsn"/>. That no longer shows when the log has grown.</summary>
-    public bool IsRestored { get; init; }
+    /// <summary>The last transaction that changed the table. Before the first, the snapshot's address without a time.</summary>
+    public LoggedCommit Last { get; init; }
+
+    /// <summary>Whether a partition was found unlogged. That no longer shows when it is logged again.</summary>
+    public bool WasUnlogged { get; init; }
+
+    /// <summary>A hash of the row type that rows of the table did not fit; null if all rows did.</summary>
+    public string? RejectedBy { get; init; }
 
     public DateTime Time { get; init; } = new(0, DateTimeKind.Utc);
 
@@ -37,6 +43,9 @@ internal sealed record LogPosition
 
     public string Write() => JsonSerializer.Serialize(this);
 }
+
+/// <summary>A commit record. Its time distinguishes it from a record that a restored server writes at the same address.</summary>
+internal readonly record struct LoggedCommit(ulong Lsn, DateTime? Time);
 
 /// <summary>Shows the statements that change a table's rows without logging them.</summary>
 /// <param name="Shape">A hash of the table's number, and the numbers, names and types of the columns that are read.</param>

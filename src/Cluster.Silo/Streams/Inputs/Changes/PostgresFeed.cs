@@ -13,8 +13,12 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape shape, LogPosition start, TimeProvider time)
     : IChangeFeed<T>
 {
+    private const string Restored = "The server's log differs from what the stream has read, as after a restore of the database.";
+    private const string Retyped = "The row type has changed, and some rows did not fit the old one, or do not fit the new one.";
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
-    private LogPosition _at = start;
+
+    /// <summary>A snapshot that has given no row starts over.</summary>
+    private LogPosition _at = start is { IsCopied: false, Key: null } ? new() { MustClear = start.MustClear, Time = start.Time } : start;
     private volatile string? _committed;
     private ReplicatedTable _table = null!;
     private TextRows<T> _rows = null!;
@@ -36,6 +40,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
         {
             await CheckAsync(connection, cancellationToken);
             _rows = new TextRows<T>(shape, _table);
+            _gap ??= _at.RejectedBy is { } form && form != _rows.Form ? Retyped : null;
             var batches = _gap is not null ? AsyncEnumerable.Empty<ChangeBatch<T>>()
                 : _at.IsCopied ? FollowAsync(connection, ulong.MaxValue, cancellationToken)
                 : CopyAsync(connection, cancellationToken);
@@ -64,7 +69,6 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
         if (_at.Mark is null)
         {
             await slot.CreateAsync(connection, _table.Table, cancellationToken);
-            _slot = await slot.FindAsync(connection, _table.Table, cancellationToken);
         }
 
         await using var snapshot = slot.NewConnection();
@@ -72,8 +76,10 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
         var point = await slot.BeginSnapshotAsync(snapshot, cancellationToken);
         if (_at.Key is null)
         {
+            await slot.StampAsync(connection, cancellationToken);
+            _slot = await slot.FindAsync(connection, _table.Table, cancellationToken);
             RowChange<T>[] clear = _at.MustClear ? [new(ChangeKind.Clear, default, default, _at.Time)] : [];
-            _at = _at with { Lsn = point, MustClear = false, Mark = _table.MarkWith(_slot) };
+            _at = _at with { Lsn = point, Last = new(point, null), MustClear = false, Mark = _table.MarkWith(_slot) };
             yield return new(clear, _at.Write(), Behind);
         }
         else
@@ -129,7 +135,14 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
                 yield break;
             }
 
-            if (LogPosition.Parse(_committed).Lsn is var committed && committed > _slot.Confirmed && committed <= _at.Lsn)
+            if (log.HasDiverged(_slot.Confirmed!.Value))
+            {
+                _gap = Restored;
+                yield break;
+            }
+
+            var committed = LogPosition.Parse(_committed).Lsn;
+            if (log.HasReplayed && committed > _slot.Confirmed && committed <= _at.Lsn)
             {
                 log.Confirm(committed);
             }
@@ -137,7 +150,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
             var batches = await ApplyAsync(connection, changes, _at.Key, cancellationToken);
             var reached = Math.Min(log.Reached, until);
             _at = _gap is null && reached > _at.Lsn ? _at with { Lsn = reached, Steps = 0 } : _at;
-            isBehind = !_at.IsCopied || _at.Lsn < goal || _gap is not null;
+            isBehind = !_at.IsCopied || !log.HasReplayed || _at.Lsn < goal || _gap is not null;
             if (isDue && !isBehind)
             {
                 (goal, nextGoal, goalSet) = (nextGoal, _slot.End, time.GetTimestamp());
@@ -162,19 +175,36 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
         var rows = await _rows.ParseAsync(
             connection, [.. changes.SelectMany(change => new[] { change.Before, change.After }).OfType<string?[]>()],
             lastKey, cancellationToken);
-        var (batches, events) = (new List<ChangeBatch<T>>(), new List<RowChange<T>>());
+        var (batches, events, cuts) = (new List<ChangeBatch<T>>(), new List<RowChange<T>>(), new Queue<ChangeCut>());
         foreach (var change in changes)
         {
-            var isCopy = change.Relations is null;
-            var next = isCopy
-                ? _at with { Key = _rows.KeyOf(change.After!) }
-                : _at with { Lsn = change.Lsn, Steps = change.Steps, Time = _at.IsCopied ? Latest(change.Time) : _at.Time };
-            var (before, after) = (Find(change.Before), Find(change.After));
+            var (before, after, isCopy) = (Find(change.Before), Find(change.After), change.Relations is null);
+            if (before.Error is not null && _at.RejectedBy is null)
+            {
+                // An earlier build has given this row, and this one cannot take it back.
+                _gap = Retyped;
+                break;
+            }
+
+            if (isCopy || change.Lsn != _at.Lsn)
+            {
+                cuts.Enqueue(new(events.Count, _at.Write));
+            }
+
+            var next = isCopy ? _at with { Key = _rows.KeyOf(change.After!) } : _at with
+            {
+                Lsn = change.Lsn,
+                Steps = change.Steps,
+                Last = new(change.Lsn, change.Time),
+                Time = _at.IsCopied ? Latest(change.Time) : _at.Time,
+            };
             if (after.Error is { } error && (isCopy || (_at.Lsn, _at.Steps) != (next.Lsn, next.Steps - 1)))
             {
+                next = next with { RejectedBy = _rows.Form };
                 var past = isCopy ? next : next with { Steps = next.Steps - 1 };
-                batches.AddRange([new(events, _at.Write(), Behind), new([], past.Write(), Behind, _rows.LetterOf(change.After!, error))]);
-                events = [];
+                batches.Add(new(events, _at.Write(), Behind) { Cuts = cuts });
+                batches.Add(new([], past.Write(), Behind, _rows.LetterOf(change.After!, error)));
+                (events, cuts) = ([], []);
             }
 
             if (before.Exists || after.Exists || change.IsTruncation)
@@ -189,7 +219,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
             _at = next;
         }
 
-        return [.. batches, new(events, _at.Write(), Behind)];
+        return [.. batches, new(events, _at.Write(), Behind) { Cuts = cuts }];
 
         (bool Exists, T? Row, string? Error) Find(string?[]? text) =>
             text is not null && rows.TryGetValue(text, out var found) ? (found.Error is null, found.Row, found.Error) : default;
@@ -209,15 +239,21 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
     {
         _table = await ReplicatedTable.FindAsync(connection, name, shape, cancellationToken);
         _slot = await slot.FindAsync(connection, _table.Table, cancellationToken);
+        if (_at.Mark is null && _table.Unlogged is { } unlogged)
+        {
+            throw new ClusterException(unlogged);
+        }
+
         if (_gap is null && _at.Mark is { } before)
         {
             var now = _table.MarkWith(_slot);
-            var isRestored = _at.IsRestored || (_slot.Confirmed is not null && _slot.End < _at.Lsn);
+            var wasUnlogged = _at.WasUnlogged || _table.Unlogged is not null;
             _gap = _slot.Confirmed is null ? $"The replication slot {slot.Name} was dropped, invalidated or lost in a failover."
                 : _slot.Confirmed > _at.Lsn ? $"The replication slot {slot.Name} is ahead of the stream, as after a restore of the cluster."
-                : isRestored ? "The server's log ended before the stream's position, as after a restore of the database."
+                : _slot.End < _at.Lsn ? Restored
+                : wasUnlogged ? "A partition was unlogged."
                 : await _table.FindGapAsync(connection, before, now, cancellationToken);
-            _at = _at with { IsRestored = isRestored, Mark = _gap is null ? now : before };
+            _at = _at with { WasUnlogged = wasUnlogged, Mark = _gap is null ? now : before };
         }
 
         return _gap is null;

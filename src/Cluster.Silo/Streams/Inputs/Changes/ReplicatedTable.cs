@@ -1,3 +1,4 @@
+using System.Data;
 using System.Security.Cryptography;
 using System.Text;
 using Cluster.Data.Pipelines;
@@ -10,7 +11,8 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 /// <param name="Table">The table.</param>
 /// <param name="Columns">The primary key's columns in its order, and then the other columns of the row type.</param>
 /// <param name="Relations">The table itself, and then its partitions.</param>
-internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] Columns, ReplicatedRelation[] Relations)
+/// <param name="Unlogged">A message about an unlogged relation, or null.</param>
+internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] Columns, ReplicatedRelation[] Relations, string? Unlogged)
 {
     private const string FindColumns = """
         SELECT attname, concat_ws('.', attnum, atttypid), a.xmin, attgenerated <> '',
@@ -34,11 +36,11 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
             WHERE attrelid = id AND s.attnum = -1 AND u.attnum > 0 AND u.attinhcount > 0 AND u.xmin = s.xmin AND u.cmin = s.cmin),
           format(CASE
             WHEN relkind NOT IN ('r', 'p') THEN '%s is a view or a foreign table. Read the table that stores the rows.'
-            WHEN relpersistence <> 'p' THEN '%1$s is unlogged. Run ALTER TABLE %1$s SET LOGGED.'
             WHEN depth > 0 AND NOT relispartition THEN '%s inherits from it. Use partitions, or read the child tables.'
             WHEN depth = 0 AND row_security_active(id) THEN 'Replication ignores the row security of %s. Use a role with BYPASSRLS.'
             WHEN relkind = 'r' AND relreplident <> 'f' THEN 'Old rows are not logged. Run ALTER TABLE %s REPLICA IDENTITY FULL.'
-          END, id::regclass)
+          END, id::regclass),
+          CASE WHEN relpersistence <> 'p' THEN format('%1$s is unlogged. Run ALTER TABLE %1$s SET LOGGED.', id::regclass) END
         FROM tree JOIN pg_class ON oid = id ORDER BY depth, id
         """;
 
@@ -48,6 +50,8 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
     public static async Task<ReplicatedTable> FindAsync(
         NpgsqlConnection connection, string name, RecordShape shape, CancellationToken cancellationToken)
     {
+        // An ALTER TABLE that commits between two queries would otherwise look like two harmless changes.
+        await using var moment = await connection.BeginTransactionAsync(IsolationLevel.RepeatableRead, cancellationToken);
         var table = await PostgresTable.FindAsync(connection, name, cancellationToken)
             ?? throw new ClusterException(
                 $"The database {connection.Database} has no table {name}. Create it, or name it with its schema.");
@@ -55,10 +59,15 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
         var relations = await connection.QueryAsync(FindRelations, [table.Quoted], cancellationToken);
         var columns = (await connection.QueryAsync(FindColumns, [table.Quoted], cancellationToken))
             .FindAll(row => row[4] is not null || wanted.Contains($"{row[0]}"));
+
+        // ORDER BY always finds a type's operators, but a comparison would silently treat a citext key as text.
+        var hidden = columns.Where(row => row[4] is not null && row[7] is false).Select(row => table.Column($"{row[0]}").Type)
+            .FirstOrDefault(type => type.Contains('.', StringComparison.Ordinal));
         var problem = relations.Select(row => row[5]).OfType<string>().FirstOrDefault()
             ?? (columns.TrueForAll(row => row[4] is null) ? "It has no primary key. Add one."
             : columns.Find(row => row[3] is true) is { } made ? $"The generated column {made[0]} is not logged. Compute it in the stream."
             : columns.Exists(row => row[8] is false) ? $"Run GRANT SELECT ON {table.Quoted} TO \"{connection.UserName}\"."
+            : hidden is not null ? $"Add the schema of the key's type {hidden} to Search Path in the connection string."
             : null);
         return problem is not null
             ? throw new ClusterException($"The changes of {table.Quoted} cannot be read. {problem}")
@@ -72,7 +81,8 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
                 [
                     .. relations.Select(row =>
                         new ReplicatedRelation((uint)row[0]!, $"{row[1]}", (uint)row[2]!, row[3] is true, row[4] is true)),
-                ]);
+                ],
+                relations.Select(row => row[6]).OfType<string>().FirstOrDefault());
     }
 
     public CatalogMark MarkWith(SlotState slot) => new(
@@ -88,19 +98,23 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
         NpgsqlConnection connection, CatalogMark before, CatalogMark now, CancellationToken cancellationToken)
     {
         var added = Relations.Skip(1).ExceptBy(before.Partitions, relation => relation.Link).ToList();
-        var hasGainedRows = added.Exists(relation => relation.WasAttached) && await connection.FindAsync(
+
+        // A new partition that no longer has its first file may have been loaded while it was unlogged.
+        var isSuspect = added.Exists(relation => relation.WasAttached || (relation.IsLeaf && relation.File != relation.Id));
+        var hasGainedRows = isSuspect && await connection.FindAsync(
             "SELECT bool_or(pg_relation_size(id::oid) > 0) FROM unnest($1) id",
             [added.ConvertAll(relation => (long)relation.Id)], cancellationToken) is true;
         return before.Shape != now.Shape ? "The table was replaced, or its key or the columns that the stream reads have changed."
-            : before.Publication != now.Publication ? "The stream's publication was altered or dropped."
+            : before.Publication != now.Publication
+                ? "The stream's publication was altered or dropped, or reset by a restore of the database."
             : before.Columns != now.Columns && before.Files != now.Files ? "A column was altered, and the table was rewritten."
             : before.Labels.Except(now.Labels).Any() ? "A value of an enum was renamed."
             : before.Partitions.Except(now.Partitions).Any() ? "A partition was detached or dropped."
-            : hasGainedRows ? "A partition was attached, and has rows."
+            : hasGainedRows ? "A new partition was attached or rewritten, and has rows."
             : null;
     }
 
-    private static string Hash<T>(IEnumerable<T> parts) =>
+    public static string Hash<T>(IEnumerable<T> parts) =>
         Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', parts))), 0, 8);
 }
 

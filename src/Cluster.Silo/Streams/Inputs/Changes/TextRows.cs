@@ -17,6 +17,10 @@ internal sealed class TextRows<T>(RecordShape shape, ReplicatedTable table)
     private readonly RowMaker<T> _maker = new(shape, table.Table);
     private readonly ReplicatedColumn[] _keys = Array.FindAll(table.Columns, read => read.IsKey);
 
+    /// <summary>A hash of the properties' types, which decide whether a row fits.</summary>
+    public string Form { get; } = ReplicatedTable.Hash(shape.Members.OrderBy(member => member.Name, StringComparer.Ordinal)
+        .Select(RecordShape.TypeOf).SelectMany(NamesOf));
+
     public string[] KeyOf(string?[] row) => Array.ConvertAll(row[.._keys.Length], value => value!);
 
     public DeadLetter LetterOf(string?[] row, string error) => new(
@@ -89,6 +93,9 @@ internal sealed class TextRows<T>(RecordShape shape, ReplicatedTable table)
 
         return parsed;
     }
+
+    private static string[] NamesOf(Type type) =>
+        (Nullable.GetUnderlyingType(type) ?? type) is { IsEnum: true } named ? [$"{type}", .. Enum.GetNames(named)] : [$"{type}"];
 
     private static string List(ReplicatedColumn[] columns, Func<ReplicatedColumn, int, string> write) =>
         string.Join(", ", columns.Select(write));

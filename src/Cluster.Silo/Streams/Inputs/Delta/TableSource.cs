@@ -21,6 +21,9 @@ internal sealed class TableSource<T>(
     /// <summary>The columns that every version must have. Null reads whichever it has.</summary>
     public IReadOnlyList<SqlField>? Columns { get; set; }
 
+    /// <summary>Whether a version may have no other columns than <see cref="Columns"/>.</summary>
+    public bool ReadsAll { get; set; }
+
     /// <summary>How many rows one query converts.</summary>
     public int PageRows { get; set; } = 500_000;
 
@@ -51,6 +54,12 @@ internal sealed class TableSource<T>(
                 $"Version {table.Version} of the table {Name} has no column {lost.Name} of type {lost.Type}. Create the stream again.");
         }
 
+        if (ReadsAll && table.Schema.Columns.Count > columns.Count)
+        {
+            throw new TableException($"The query uses all columns, but version {table.Version} of the table {Name} has new ones. "
+                + "Create the stream again. A query that names its columns ignores new ones.");
+        }
+
         var inputs = new QueryInputs();
         inputs.Tables.Add(await TableInputs.PinAsync(Name, table, files, new StoreListing(stores, inputs), cancellationToken));
         var text = $"SELECT {string.Join(", ", columns.Select(AsText))} "
@@ -65,10 +74,19 @@ internal sealed class TableSource<T>(
         return Path.Combine(folder, JsonSerializer.Deserialize<WrittenRows>(written)!.Files[0].Path);
     }
 
+    /// <summary>Spells a value as System.Text.Json does.</summary>
+    private static string ForDotNet(SqlType type, string value) => type.Text switch
+    {
+        "BLOB" => $"to_base64({value})",
+        "FLOAT" or "DOUBLE" => $"CASE WHEN isnan({value}) THEN 'NaN' ELSE replace({value}::VARCHAR, 'inf', 'Infinity') END",
+        _ => value,
+    };
+
     /// <summary>Numbers become strings, since DuckDB reads the fractions of JSON as doubles.</summary>
-    private static string AsText(SqlField column)
+    private string AsText(SqlField column)
     {
         var type = new SqlType(column.Type).With(leaf => leaf.Text == "BOOLEAN" ? leaf.Text : "VARCHAR", _ => "VARCHAR");
-        return $"{SqlText.Identifier(column.Name)}::{type} AS {SqlText.Identifier(column.Name)}";
+        var name = SqlText.Identifier(column.Name);
+        return $"({(Parse is null ? new SqlType(column.Type).Convert(name, ForDotNet) : name)})::{type} AS {name}";
     }
 }

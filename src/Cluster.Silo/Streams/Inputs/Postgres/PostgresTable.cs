@@ -35,12 +35,26 @@ internal sealed record PostgresTable(string Quoted, IReadOnlyList<PostgresColumn
         """;
 
     /// <summary>The connection string that a description of a source or sink means.</summary>
-    /// <exception cref="ClusterException">There is none of that name.</exception>
-    public static string ConnectionString(IConfiguration configuration, string database) => database.Contains('=', StringComparison.Ordinal)
-        ? database
-        : configuration.GetConnectionString(database)
-            ?? throw new ClusterException(
-                $"The silos have no connection string named '{database}'. Set ConnectionStrings:{database} on each of them.");
+    /// <exception cref="ClusterException">There is none of that name, or it is invalid.</exception>
+    public static string ConnectionString(IConfiguration configuration, string database)
+    {
+        var text = database.Contains('=', StringComparison.Ordinal) || database.Contains("://", StringComparison.Ordinal)
+            ? database
+            : configuration.GetConnectionString(database)
+                ?? throw new ClusterException(
+                    $"The silos have no connection string named '{database}'. Set ConnectionStrings:{database} on each of them.");
+        try
+        {
+            _ = new NpgsqlConnectionStringBuilder(text);
+            return text;
+        }
+        catch (ArgumentException)
+        {
+            // Npgsql's message quotes what it takes for a keyword, which may be a URL with its password.
+            throw new ClusterException("The PostgreSQL connection string is a URL, or has an unknown keyword or value. "
+                + "Write it as Host=...;Database=...;Username=...;Password=..., and quote values that contain a semicolon.");
+        }
+    }
 
     /// <summary>Looks a table up; null when there is none.</summary>
     public static async Task<PostgresTable?> FindAsync(NpgsqlConnection connection, string table, CancellationToken cancellationToken)
