@@ -6,7 +6,7 @@ using Orleans.Hosting;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>Two silos in this process that run the functions of these tests, with SQL, Kafka and a store.</summary>
+/// <summary>Two silos in this process that run the functions of these tests, with SQL, Kafka, ONNX and a store.</summary>
 public sealed class StreamSilos : IAsyncLifetime
 {
     private const string StoreUrl = "Cluster:Stores:main:Url";
@@ -24,7 +24,8 @@ public sealed class StreamSilos : IAsyncLifetime
     {
         var settings = new Dictionary<string, string?> { ["Cluster:Sql:Worker"] = QueryFiles.Worker, [StoreUrl] = _store.Path };
         Silos = await Task.WhenAll(
-            Enumerable.Range(1, 2).Select(number => _cluster.StartSiloAsync($"silo-{number}", silo => silo.AddKafkaStreams(), settings)));
+            Enumerable.Range(1, 2)
+                .Select(number => _cluster.StartSiloAsync($"silo-{number}", silo => silo.AddKafkaStreams().AddOnnxModels(), settings)));
         Client = await _cluster.StartClientAsync();
     }
 

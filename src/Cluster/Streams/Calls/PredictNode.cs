@@ -59,14 +59,17 @@ internal sealed class PredictNode<T, TRow>(NodeParts parts) : CallNode<T, Predic
 
     private static string Plain(string name) => name.Replace("_", "", StringComparison.Ordinal).ToUpperInvariant();
 
+    /// <summary>JSON would make one base64 string of pixels.</summary>
+    private static object? AsNumbers(object? value) => value is byte[] bytes ? bytes.ToList() : value;
+
     private Task<ModelDescription> DescribeAsync(StreamCall call) => call.Cluster.Models.DescribeAsync(Model, call.CancellationToken);
 
     private object RowOf(T item, Dictionary<string, JsonPropertyInfo>? columns)
     {
         var row = (Parts.Functions is [Func<T, TRow> selector] ? selector(item) : (object?)item)
             ?? throw new InvalidOperationException("The row for the model is null.");
-        var values = columns?.ToDictionary(column => column.Key, column => column.Value.Get!(row));
-        return JsonSerializer.SerializeToElement(values ?? row, _json);
+        var values = columns?.ToDictionary(column => column.Key, column => AsNumbers(column.Value.Get!(row)));
+        return JsonSerializer.SerializeToElement(values ?? AsNumbers(row), _json);
     }
 
     /// <summary>The property for each of the model's columns. Null if the model takes the row as it is.</summary>
@@ -76,7 +79,8 @@ internal sealed class PredictNode<T, TRow>(NodeParts parts) : CallNode<T, Predic
         _json.MakeReadOnly();
         var row = _json.GetTypeInfo(typeof(TRow));
         if (model.Report is null
-            && (row.Kind == JsonTypeInfoKind.Enumerable || (row.Kind, model.Inputs.Count) is (JsonTypeInfoKind.None, 1)))
+            && (row.Kind == JsonTypeInfoKind.Enumerable || typeof(TRow) == typeof(byte[])
+                || (row.Kind, model.Inputs.Count) is (JsonTypeInfoKind.None, 1)))
         {
             return null;
         }

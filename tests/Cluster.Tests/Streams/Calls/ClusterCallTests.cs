@@ -172,6 +172,37 @@ public sealed class ClusterCallTests(StreamSilos silos) : IDisposable
         await stream.StopAsync(Token);
     }
 
+    [LongTheory]
+    [InlineData("logreg_iris")]
+    [InlineData("torch_mlp_iris")]
+    public async Task Predict_WithAModelOfAnotherTool_TakesArraysAndColumns(string name)
+    {
+        var path = Path.Combine(Repository.Root, "tests", "data", "learning", "onnx", name);
+        var golden = JsonSerializer.Deserialize<Golden>(await File.ReadAllTextAsync($"{path}.json", Token), JsonSerializerOptions.Web)!;
+        var options = new OnnxOptions { Columns = ["a", "b", "c", "d"], Classes = ["0", "1", "2"] };
+        await silos.Client.Models.PublishAsync(name, $"{path}.onnx", options, Token);
+
+        AssertGolden(Run(rows => rows.Predict(name)));
+        AssertGolden(Run(rows => rows.Predict(name, row => new { D = row[3], C = row[2], B = row[1], A = row[0] })));
+        Assert.Equal(
+            Run(rows => rows.Predict(name, row => row.Select(x => (int)x))).SelectMany(made => made.Scores),
+            Run(rows => rows.Predict(name, row => Array.ConvertAll(row, x => (byte)x))).SelectMany(made => made.Scores),
+            IsClose);
+        Assert.Contains(
+            "takes 4", Assert.Throws<InvalidOperationException>(() => Run(rows => rows.Predict(name, row => row[1..]))).Message);
+
+        static bool IsClose(double one, double other) => Math.Abs(one - other) < 1e-5;
+
+        Predicted<float[]>[] Run(Func<EventStream<float[]>, EventStream<Predicted<float[]>>> pipeline) =>
+            [.. PipelineTest.Run(pipeline, golden.Rows, silos.Client, seeds: 1)];
+
+        void AssertGolden(Predicted<float[]>[] results)
+        {
+            Assert.Equal(golden.Labels.Select(label => $"{label}"), results.Select(made => $"{made.Label}"));
+            Assert.Equal(golden.Scores.SelectMany(scores => scores), results.SelectMany(made => made.Scores), IsClose);
+        }
+    }
+
     private static Task<StreamStatus> UntilAsync(StreamJob stream, Func<StreamStatus, bool> holds) =>
         Eventually.GivesAsync(() => stream.GetStatusAsync(Token), holds);
 
@@ -203,6 +234,8 @@ public sealed class ClusterCallTests(StreamSilos silos) : IDisposable
         return new AssemblyLoadContext("Quotes").LoadFromAssemblyPath(_folder.File("Quotes.dll")).GetType("Program")!.GetMethod("Make")!
             .CreateDelegate<Func<EventStream<long>, long, StreamOutputs>>();
     }
+
+    private sealed record Golden(float[][] Rows, int[] Labels, double[][] Scores);
 
     private sealed record Flat(int Id, double? FloorArea, string City);
 }
