@@ -101,7 +101,8 @@ public sealed class SqlSessionTests(SqlCluster cluster) : IAsyncLifetime
         Assert.Equal("Dropped the stream lines.", last.Error.Trim());
 
         Task<CliRun> TypeAsync(string input) => CliRun.RunAsync(
-            _appHost.Folder, ["sql", "--csv"], (_, _, _) => Task.FromResult(new ClusterConnection(client)), input: input);
+            _appHost.Folder, ["sql", "--csv"], (_, _, _) => Task.FromResult(new ClusterConnection(client)),
+            cancellationToken: Token, input: input);
     }
 
     private Task<CliRun> RunAsync(string input) =>

@@ -195,7 +195,7 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         Assert.Equal([input], Directory.GetFiles(folder.Path));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Examples_OfTheManual_Run()
     {
         using var folder = new TemporaryFolder();
