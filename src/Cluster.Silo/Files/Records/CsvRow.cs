@@ -31,6 +31,9 @@ internal sealed class CsvRow(CsvLayout layout, CsvOptions options, string?[] fol
     /// <summary>A row whose only property has a value that comes from a folder's name.</summary>
     public static CsvRow Of(string? value) => new(new CsvLayout(',', [-1], [], 0), new CsvOptions(), [value], _ => []);
 
+    /// <summary>The value that a folder of the path has for a property, even if the file has one too.</summary>
+    public string? Folder(int member) => folders[member];
+
     public CsvField Field(int member) =>
         layout.Columns[member] is >= 0 and var column ? new(Reader.Current[column].Span) : new(folders[member]);
 

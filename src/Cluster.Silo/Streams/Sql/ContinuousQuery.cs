@@ -137,12 +137,12 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
 
     /// <summary>
     /// How many of the oldest segments an epoch leaves as they are. All are combined once the later ones outweigh the first, so that an
-    /// epoch costs, on average, in proportion to its own rows.
+    /// epoch costs, on average, in proportion to its own rows. They are also combined once they exceed the limit together.
     /// </summary>
     private static int Untouched(SqlSegment[] state, long added)
     {
         var count = state.Length;
-        if (count == 0 || added + state.Skip(1).Sum(segment => (long)segment.Bytes.Length) >= state[0].Bytes.Length)
+        if (count == 0 || added + state.Sum(segment => (long)segment.Bytes.Length) >= Math.Min(2L * state[0].Bytes.Length, MostStateBytes))
         {
             return 0;
         }

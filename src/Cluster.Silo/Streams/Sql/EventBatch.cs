@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Collections;
 using Cluster.Streams;
 
@@ -7,16 +6,16 @@ namespace Cluster.Silo.Streams.Sql;
 /// <summary>Copies events into one buffer of JSON lines. As a collection, it has only the events of the current read.</summary>
 internal sealed class EventBatch : ICollection<SqlEvent>, IDisposable
 {
-    private byte[] _buffer = [];
+    private readonly PooledBytes _lines = new(16 << 20);
 
     public int Count { get; private set; }
 
     /// <summary>How many events all reads have added.</summary>
     public int Total { get; private set; }
 
-    public int Length { get; private set; }
+    public int Length => _lines.Length;
 
-    public ReadOnlyMemory<byte> Lines => _buffer.AsMemory(0, Length);
+    public ReadOnlyMemory<byte> Lines => _lines.Written;
 
     public bool IsReadOnly => false;
 
@@ -24,25 +23,13 @@ internal sealed class EventBatch : ICollection<SqlEvent>, IDisposable
 
     public void Add(SqlEvent item)
     {
-        var end = checked(Length + item.Json.Length);
-        if (end >= _buffer.Length)
-        {
-            var larger = ArrayPool<byte>.Shared.Rent(Math.Max(end + 1, 16 << 20));
-            Lines.CopyTo(larger);
-            ArrayPool<byte>.Shared.Return(_buffer);
-            _buffer = larger;
-        }
-
-        item.Json.Span.CopyTo(_buffer.AsSpan(Length));
-        _buffer[end] = (byte)'\n';
-        (Length, Count, Total) = (end + 1, Count + 1, Total + 1);
+        var line = _lines.Append(item.Json.Length + 1);
+        item.Json.Span.CopyTo(line);
+        line[^1] = (byte)'\n';
+        (Count, Total) = (Count + 1, Total + 1);
     }
 
-    public void Dispose()
-    {
-        ArrayPool<byte>.Shared.Return(_buffer);
-        _buffer = [];
-    }
+    public void Dispose() => _lines.Dispose();
 
     public void Clear() => throw new NotSupportedException();
 

@@ -17,6 +17,7 @@ internal sealed partial class SqlPartInput(
     Func<CancellationToken, Task<ContinuousQuery>> queryOf, TimeProvider time) : PartInput(part, clocks)
 {
     private const int BatchBytes = 14 << 20;
+    private const int ReadBytes = 1 << 20;
     private const int MostLetters = 1024;
 
     /// <summary>A step costs milliseconds however few events it has, so a trickle is left to gather.</summary>
@@ -32,6 +33,9 @@ internal sealed partial class SqlPartInput(
 
     /// <summary>A step has failed within so many events. Each read gets its own step, since a reader names only its last events.</summary>
     private int _suspect;
+
+    /// <summary>How many events have about <see cref="ReadBytes"/>, judging by the last read. Readers count events, not bytes.</summary>
+    private int _fitting = 16;
 
     public override string Title => _reader?.Title ?? $"{StreamPieces.TitleOf(node)}, part {_name}";
 
@@ -113,7 +117,9 @@ internal sealed partial class SqlPartInput(
         do
         {
             batch.BeginRead();
-            hasMore = await reader.ReadAsync(batch, limit, cancellationToken);
+            var before = batch.Length;
+            hasMore = await reader.ReadAsync(batch, Math.Min(limit, _fitting), cancellationToken);
+            _fitting = batch.Count == 0 ? _fitting : Math.Max(1, ReadBytes / ((batch.Length - before) / batch.Count));
         }
         while (_suspect == 0 && limit > 1 && batch.Length < BatchBytes && _letters.Count < MostLetters
             && (reader.Bad is { } bad ? policy.Allows(bad) && PassBad() > 0 : hasMore && batch.Count > 0));

@@ -31,6 +31,12 @@ internal sealed record SqlSource(SqlSourceKind Kind, string Name) : StreamSource
 
     public bool IsInferred { get; init; }
 
+    /// <summary>
+    /// The inferred columns and struct fields that the query uses whole, so that a new field in them would change its result. An empty name
+    /// stands for the record.
+    /// </summary>
+    public string[] Whole { get; init; } = [];
+
     /// <summary>The name of Kafka's connection string.</summary>
     public string? Server { get; init; }
 

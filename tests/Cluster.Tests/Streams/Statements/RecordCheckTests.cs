@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Cluster.Silo.Streams.Sql;
 using Cluster.Silo.Streams.Sql.Sources;
 using Cluster.Streams;
 using DuckDB.NET.Data;
@@ -10,12 +11,16 @@ namespace Cluster.Tests.Streams.Statements;
 public sealed class RecordCheckTests
 {
     [Theory]
-    [InlineData("BIGINT", "9223372036854775807|1.0|12e2|\"7\"|null|-0", "9223372036854775807|1|1200|7||0")]
+    [InlineData("BIGINT", "9223372036854775807|1.0|12e2|\"7\"|null|-0", "9223372036854775807|1|1200|7|NULL|0")]
     [InlineData("DECIMAL(38,10)", "1234567890123456789.0123456789|-0.05", "1234567890123456789.0123456789|-0.0500000000")]
     [InlineData("DOUBLE", "0.1|\"-Infinity\"|123456789012345680000|1E-3", "0.1|-inf|1.2345678901234568e+20|0.001")]
     [InlineData("VARCHAR", "1.10|{\"x\": 1}|\"\\ud83d\\ude00\"", "1.10|{\"x\": 1}|😀")]
     [InlineData("TIMESTAMP", "\"2024-01-01T10:00:00+02:00\"|\"2024-01-01T10:00:00.5Z\"", "2024-01-01 08:00:00|2024-01-01 10:00:00.5")]
     [InlineData("STRUCT(x INTEGER[])", "{\"X\":\n[1, null]}|{\"X\":\"other\",\"x\":[]}|{}", "{'x': [1, NULL]}|{'x': []}|{'x': NULL}")]
+    [InlineData("VARCHAR", "\"null\"|null|\"\"|\"\\\",}\\\\\"|\"\\u0000\"", "null|NULL||\",}\\|\0")]
+    [InlineData("FLOAT", "0.1|-0.0|\"NaN\"|16777216", "0.1|-0.0|nan|16777216.0")]
+    [InlineData("BOOLEAN", "true|\"False\"", "true|false")]
+    [InlineData("TIME", "\"01:02:03.1234567\"|\"1:02\"", "01:02:03.123456|01:02:00")]
     [InlineData("MAP(VARCHAR, BOOLEAN)", "{\"k\":true}", "{k=true}")]
     public void Value_ThatFits_ArrivesUnchanged(string type, string values, string expected)
     {
@@ -56,7 +61,7 @@ public sealed class RecordCheckTests
         {
             var (at, from) = (random.Next(original.Length - 1), random.Next(letters.Length - 1));
             byte[] damaged = [.. original[..at], .. letters.Slice(from, random.Next(3)), .. original[(at + random.Next(3))..]];
-            if (System.Text.Unicode.Utf8.IsValid(damaged) && new PlainJson(damaged).Fits(type))
+            if (System.Text.Unicode.Utf8.IsValid(damaged) && PlainJson.Fits(damaged, type))
             {
                 plain.Add(new SqlEvent(damaged));
             }
@@ -64,21 +69,36 @@ public sealed class RecordCheckTests
 
         Assert.InRange(plain.Count, 5_000, 15_000);
         Assert.Equal(Read(columns, plain.Select(one => check.Rewrite(one.Json, null)), "record"), Read(columns, plain, "record"));
+        Assert.Equal(plain.Count, Read(columns, plain, "(s, n, d, f, t, u)").Count);
     }
 
     private static byte[] Record(string value) => Encoding.UTF8.GetBytes($"{{\"a\":{value}}}");
 
+    /// <summary>Also checks that the columns that are cut out have the values that DuckDB finds in the JSON.</summary>
     private static List<string> Read(SqlField[] columns, IEnumerable<SqlEvent> events, string value)
     {
         using var folder = new TemporaryFolder();
-        var file = folder.Write("records", string.Join('\n', events.Select(one => Encoding.UTF8.GetString(one.Json.Span))));
+        var file = folder.Write("records", string.Concat(events.Select(one => Encoding.UTF8.GetString(one.Json.Span) + '\n')));
 
         // With one thread, the list has the order of the records.
         using var database = new DuckDBConnection("Data Source=:memory:;threads=1");
         database.Open();
-        using var command = database.CreateCommand();
-        command.CommandText = $"SELECT list(coalesce({value}::VARCHAR, '')) FROM read_json('{file}', format = 'newline_delimited', "
-            + $"records = true, columns = {new SqlSource(SqlSourceKind.Json, "") { Columns = columns }.ReadJsonColumns}) record";
-        return (List<string>)command.ExecuteScalar()!;
+        var values = Values($"FROM read_json('{file}', format = 'newline_delimited', records = true, "
+            + $"columns = {new SqlSource(SqlSourceKind.Json, "") { Columns = columns }.ReadJsonColumns})");
+        if (value != "record" && NamedColumns.Of(columns, value) is { } named)
+        {
+            using var cut = named.Cut(File.ReadAllBytes(file), values.Count);
+            File.WriteAllBytes(folder.File("cut"), cut.Complete().Span);
+            Assert.Equal(values, Values(named.Select(() => folder.File("cut"), values.Count)));
+        }
+
+        return values;
+
+        List<string> Values(string rows)
+        {
+            using var command = database.CreateCommand();
+            command.CommandText = $"SELECT list(coalesce({value}::VARCHAR, 'NULL')) FROM ({rows}) record";
+            return (List<string>)command.ExecuteScalar()!;
+        }
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Silo.Files;
 using Cluster.Silo.Files.Records;
 using Cluster.Streams;
 
@@ -12,19 +13,42 @@ internal static class CsvEvents
 
     public static CsvShape<SqlEvent> ShapeOf(SqlSource source)
     {
-        var columns = FieldType.Of(source.Columns).Children;
+        var record = FieldType.Of(source.Columns, source.Whole);
+        var columns = record.Children;
         var readers = columns.Select((column, index) => ReaderOf(column, index, source.IsInferred)).ToArray();
+        var ofFolders = Array.ConvertAll(columns, column => ReaderOf(column, 0, isInferred: false));
+
+        // As in a query, a row of nothing but separators counts only with given columns, and a folder goes before the file.
+        var keepsEmptyRows = !source.IsInferred || columns.Length == 1;
         return new(
             "the stream's columns",
             Array.ConvertAll(columns, column => column.Name),
-            Array.ConvertAll(columns, column => (column.Kind == FieldKind.Text, true)),
+            Array.ConvertAll(columns, _ => (IsText: false, keepsEmptyRows)),
             row => RecordCheck.Write(row, (to, values) =>
             {
+                if (record.IsWhole && UnknownColumn(values) is { } unknown)
+                {
+                    // The parser isolates the line, and puts in its number.
+                    throw new InputException($"Line 1 does not fit. {record.Unknown(unknown)}");
+                }
+
                 for (var i = 0; i < columns.Length; i++)
                 {
-                    to.WriteString(columns[i].Utf8Name, readers[i](values));
+                    to.WriteString(columns[i].Utf8Name, values.Folder(i) is { } folder ? OfFolder(i, folder) : readers[i](values));
                 }
             }));
+
+        string? OfFolder(int column, string folder)
+        {
+            try
+            {
+                return ofFolders[column](CsvRow.Of(folder));
+            }
+            catch (CsvValueException e)
+            {
+                throw new CsvValueException(column, e.Message);
+            }
+        }
     }
 
     /// <summary>The function throws <see cref="CsvValueException"/> for a value that does not fit.</summary>
@@ -52,7 +76,7 @@ internal static class CsvEvents
             {
                 return read(row) switch
                 {
-                    null => null,
+                    null or "" => null,
                     IFormattable time and (DateTime or DateOnly or TimeOnly) => time.ToString("O", CultureInfo.InvariantCulture),
                     var value => Convert.ToString(value, CultureInfo.InvariantCulture),
                 };
@@ -64,6 +88,21 @@ internal static class CsvEvents
                     .Replace("DayFirst in CsvOptions", "day_first in follow", StringComparison.Ordinal));
             }
         }
+    }
+
+    /// <summary>The header of a field that has a value, but no column.</summary>
+    private static string? UnknownColumn(CsvRow row)
+    {
+        var (layout, count) = (row.Layout, row.Reader.Current.ColCount);
+        for (var i = 0; i < Math.Min(count, layout.Titles.Length); i++)
+        {
+            if (Array.IndexOf(layout.Columns, i) < 0 && !new CsvField(row.Reader.Current[i].Span).Text.IsEmpty)
+            {
+                return row.Options.HasTitles ? layout.Titles[i] : $"column{i}";
+            }
+        }
+
+        return null;
     }
 
     private static Type TypeOf(FieldKind kind) => kind switch

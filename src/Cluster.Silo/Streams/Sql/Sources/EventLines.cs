@@ -40,7 +40,8 @@ internal sealed class JsonEventLines(RecordCheck check) : LineFormat<SqlEvent>
 
         public override void Read(ReadOnlySpan<byte> lines)
         {
-            var (chunk, isUtf8) = (lines.ToArray(), Utf8.IsValid(lines));
+            var (chunk, mayBePlain) = (GC.AllocateUninitializedArray<byte>(lines.Length), _folders is null && Utf8.IsValid(lines));
+            lines.CopyTo(chunk);
             try
             {
                 for (var rest = lines; !rest.IsEmpty;)
@@ -49,7 +50,8 @@ internal sealed class JsonEventLines(RecordCheck check) : LineFormat<SqlEvent>
                     line = line is [(byte)'{', .., (byte)'}'] ? line : JsonLayout.Trim(line);
                     if (line is not [(byte)'[' or (byte)']'] && lines.Overlaps(line, out var start))
                     {
-                        next.Take(check.Parse(chunk.AsMemory(start, line.Length), isUtf8, _folders));
+                        var json = new ReadOnlyMemory<byte>(chunk, start, line.Length);
+                        next.Take(mayBePlain && check.IsPlain(line) ? new SqlEvent(json) : check.Rewrite(json, _folders));
                     }
                 }
             }

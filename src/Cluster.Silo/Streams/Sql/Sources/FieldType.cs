@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Numerics;
 using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Cluster.Formats;
 using Cluster.Silo.Tables;
@@ -41,11 +43,14 @@ internal sealed partial class FieldType
     private readonly BigInteger _least;
     private readonly BigInteger _greatest;
 
-    private FieldType(SqlType type, string path)
+    private FieldType(SqlType type, string path, Func<string, bool> isWhole)
     {
         (Name, Utf8Name, Path, Text) = (type.Name, Encoding.UTF8.GetBytes(type.Name), path, type.Text);
+        Key = [(byte)'"', .. JsonEncodedText.Encode(Name, JavaScriptEncoder.UnsafeRelaxedJsonEscaping).EncodedUtf8Bytes, (byte)'"'];
         var isStruct = type.Kind == SqlType.Nesting.Struct;
-        Children = [.. type.Children.Select(child => new FieldType(child, isStruct ? $"{path}.{child.Name}".TrimStart('.') : path))];
+        IsWhole = isWhole(path);
+        Children = [.. type.Children.Select(
+            child => new FieldType(child, isStruct ? $"{path}.{child.Name}".TrimStart('.') : path, IsWhole ? _ => true : isWhole))];
         if (Array.IndexOf(Integers, Text.TrimStart('U')) is >= 0 and var size)
         {
             var count = BigInteger.One << (8 << size);
@@ -69,6 +74,9 @@ internal sealed partial class FieldType
 
     public byte[] Utf8Name { get; }
 
+    /// <summary>The name as a JSON string.</summary>
+    public byte[] Key { get; }
+
     /// <summary>The name for messages, such as <c>user.id</c>.</summary>
     public string Path { get; }
 
@@ -77,6 +85,11 @@ internal sealed partial class FieldType
     public FieldKind Kind { get; }
 
     public FieldType[] Children { get; }
+
+    public bool IsNested => Children.Length > 0 || Kind == FieldKind.Json;
+
+    /// <summary>Whether the query uses all fields, so that an unknown one must not be dropped.</summary>
+    public bool IsWhole { get; }
 
     public int Scale { get; }
 
@@ -87,8 +100,10 @@ internal sealed partial class FieldType
 
     /// <summary>The struct of a source's columns.</summary>
     /// <exception cref="TableException">A type is not supported.</exception>
-    public static FieldType Of(IEnumerable<SqlField> columns) =>
-        new(new SqlType($"STRUCT({string.Join(", ", columns.Select(column => $"{SqlText.Identifier(column.Name)} {column.Type}"))})"), "");
+    public static FieldType Of(IEnumerable<SqlField> columns, params string[] whole) => new(
+        new SqlType($"STRUCT({string.Join(", ", columns.Select(column => $"{SqlText.Identifier(column.Name)} {column.Type}"))})"),
+        "",
+        path => Array.Exists(whole, name => $".{path}".EndsWith($".{name}", StringComparison.OrdinalIgnoreCase)));
 
     public static bool IsNumber(string text) => Number().IsMatch(text);
 
@@ -111,6 +126,10 @@ internal sealed partial class FieldType
     public string Misfit(string value) =>
         $"The column {Path} is {Text}, and cannot hold {(value.Length > LongestShown ? "the value" : value)}. "
         + "To read such values, create the stream with other types in columns = {...}.";
+
+    public string Unknown(string field) =>
+        $"The query uses all {(Path.Length == 0 ? "columns" : $"fields of {Path}")}, but '{field}' is not among the inferred ones. "
+        + "Create the stream with columns = {...}, which ignores all others.";
 
     private static FieldKind KindOf(SqlType type, string path) => type.Text switch
     {

@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Buffers.Text;
+using System.Numerics;
 using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics;
 using System.Text;
 
 namespace Cluster.Silo.Streams.Sql.Sources;
@@ -9,21 +11,38 @@ namespace Cluster.Silo.Streams.Sql.Sources;
 /// Recognizes, in one pass and without allocating, the usual records that DuckDB may read as they are. It rejects whatever is in doubt, and
 /// <see cref="RecordCheck"/> then decides. The text must be valid UTF-8.
 /// </summary>
-internal ref struct PlainJson(ReadOnlySpan<byte> json)
+/// <remarks>Each method takes the position of a token, and returns the one after it. A failure, <see cref="No"/>, is passed on.</remarks>
+internal static class PlainJson
 {
     private const int MostFields = 64;
-
-    private static readonly SearchValues<byte> Special =
-        SearchValues.Create([(byte)'"', (byte)'\\', .. Enumerable.Range(0, ' ').Select(control => (byte)control)]);
+    private const int No = -1;
 
     private static readonly SearchValues<byte> Hex = SearchValues.Create("0123456789abcdefABCDEF"u8);
 
-    private readonly ReadOnlySpan<byte> _json = json;
-    private int _at;
+    public static bool Fits(ReadOnlySpan<byte> json, FieldType record) => Struct(json, 0, record) == json.Length;
 
-    private readonly int Next => (uint)_at < (uint)_json.Length ? _json[_at] : -1;
+    /// <summary>The position of the next quote, backslash or control character. Most strings are too short to pay for a call.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int NextSpecial(ReadOnlySpan<byte> json, int at)
+    {
+        for (; at <= json.Length - Vector128<byte>.Count; at += Vector128<byte>.Count)
+        {
+            var bytes = Vector128.Create(json.Slice(at, Vector128<byte>.Count));
+            var found = Vector128.Equals(bytes, Vector128.Create((byte)'"')) | Vector128.Equals(bytes, Vector128.Create((byte)'\\'))
+                | Vector128.LessThan(bytes, Vector128.Create((byte)' '));
+            if (found.ExtractMostSignificantBits() is not 0 and var bits)
+            {
+                return at + BitOperations.TrailingZeroCount(bits);
+            }
+        }
 
-    public bool Fits(FieldType record) => Struct(record.Children) && _at == _json.Length;
+        while (Peek(json, at) is >= ' ' and not ('"' or '\\'))
+        {
+            at++;
+        }
+
+        return at;
+    }
 
     private static bool IsDate(ReadOnlySpan<byte> text) => text is [_, _, _, _, (byte)'-', _, _, (byte)'-', _, _]
         && Pair(text, 0) is >= 10 and var century && Pair(text, 2) is >= 0 and var year && Pair(text, 5) is >= 1 and <= 12 and var month
@@ -37,6 +56,7 @@ internal ref struct PlainJson(ReadOnlySpan<byte> json)
     private static bool IsTimestamp(ReadOnlySpan<byte> text) => text.Length >= 19 && IsDate(text[..10])
         && text[10] is (byte)'T' or (byte)' ' && IsTime(text[11..^(text[^1] == 'Z' ? 1 : text.EndsWith("+00:00"u8) ? 6 : 0)]);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int Pair(ReadOnlySpan<byte> text, int at) =>
         (uint)(text[at] - '0') < 10 && (uint)(text[at + 1] - '0') < 10 ? ((text[at] - '0') * 10) + text[at + 1] - '0' : -1;
 
@@ -59,145 +79,136 @@ internal ref struct PlainJson(ReadOnlySpan<byte> json)
         return Ascii.IsValid(key) ? fields.Length : -1;
     }
 
-    private bool Struct(FieldType[] fields)
+    private static int Struct(ReadOnlySpan<byte> json, int at, FieldType type)
     {
-        if (fields.Length > MostFields || !Take('{'))
-        {
-            return false;
-        }
-
+        var fields = type.Children;
         var (seen, expected) = (0UL, 0);
-        do
+        for (at = fields.Length > MostFields ? No : Take(json, at, '{'); at != No; at = Take(json, at, ','))
         {
-            if (!Quoted(out var key, allowsEscapes: false) || !Take(':'))
+            var index = expected;
+            if (index < fields.Length && fields[index].Key is var key && json[at..].StartsWith(key))
             {
-                return false;
+                at += key.Length;
+            }
+            else
+            {
+                (index, at) = OtherKey(json, at, fields);
             }
 
-            var index = expected < fields.Length && key.SequenceEqual(fields[expected].Utf8Name) ? expected : Find(fields, key);
-            if (index == fields.Length ? !Scalar() : index < 0 || (seen & (1UL << index)) != 0 || !Value(fields[index]))
+            at = Take(json, at, ':');
+            if (index == fields.Length)
             {
-                return false;
+                at = type.IsWhole ? No : Scalar(json, at);
             }
-
-            if (index < fields.Length)
+            else
             {
+                at = index < 0 || (seen & (1UL << index)) != 0 ? No : Value(json, at, fields[index]);
                 (seen, expected) = (seen | (1UL << index), index + 1);
             }
+
+            if (Peek(json, at) == '}')
+            {
+                return Take(json, at, '}');
+            }
         }
-        while (Take(','));
-        return Take('}');
+
+        return No;
     }
 
-    private bool Value(FieldType type) => Next == 'n' ? Take("null"u8) : type.Kind switch
+    private static (int Index, int At) OtherKey(ReadOnlySpan<byte> json, int at, FieldType[] fields) =>
+        Peek(json, at) == '"' && NextSpecial(json, at + 1) is var end && Peek(json, end) == '"'
+            ? (Find(fields, json[(at + 1)..end]), end + 1)
+            : (No, No);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int Value(ReadOnlySpan<byte> json, int at, FieldType type) => type.Kind switch
     {
-        FieldKind.Text => Quoted(out _),
-        FieldKind.Boolean => Take("true"u8) || Take("false"u8),
-        FieldKind.Exact => (Next != '-' || type.IsSigned) && Number(type.SafeDigits, type.Scale),
-        FieldKind.Floating => Number(type.SafeDigits, int.MaxValue),
-        FieldKind.Date => Quoted(out var text) && IsDate(text),
-        FieldKind.Timestamp => Quoted(out var text) && IsTimestamp(text),
-        FieldKind.Time => Quoted(out var text) && IsTime(text),
-        FieldKind.Uuid => Quoted(out var text) && Utf8Parser.TryParse(text, out Guid _, out var length) && length == text.Length,
-        FieldKind.Json => Scalar(),
-        FieldKind.List => Take('[') && (Take(']') || Items(type.Children[0])),
-        FieldKind.Struct => Struct(type.Children),
+        _ when Peek(json, at) == 'n' => Take(json, at, "null"u8),
+        FieldKind.Text => Quoted(json, at),
+        FieldKind.Boolean => Peek(json, at) is 't' or 'f' ? Scalar(json, at) : No,
+        FieldKind.Exact => Peek(json, at) != '-' || type.IsSigned ? Number(json, at, type.SafeDigits, type.Scale) : No,
+        FieldKind.Floating => Number(json, at, type.SafeDigits, int.MaxValue),
+        FieldKind.Json => Scalar(json, at),
+        FieldKind.List => Items(json, at, type.Children[0]),
+        FieldKind.Struct => Struct(json, at, type),
+        _ => Quoted(json, at) is not No and var end && IsText(json[(at + 1)..(end - 1)], type.Kind) ? end : No,
+    };
+
+    private static bool IsText(ReadOnlySpan<byte> text, FieldKind kind) => kind switch
+    {
+        FieldKind.Timestamp => IsTimestamp(text),
+        FieldKind.Date => IsDate(text),
+        FieldKind.Time => IsTime(text),
+        FieldKind.Uuid => Utf8Parser.TryParse(text, out Guid _, out var length) && length == text.Length,
         _ => false,
     };
 
-    private bool Scalar() => Next == '"' ? Quoted(out _) : Take("null"u8) || Take("true"u8) || Take("false"u8) || Number(20, int.MaxValue);
-
-    private bool Items(FieldType type)
+    private static int Scalar(ReadOnlySpan<byte> json, int at) => Peek(json, at) switch
     {
-        while (Value(type))
+        '"' => Quoted(json, at),
+        'n' => Take(json, at, "null"u8),
+        't' => Take(json, at, "true"u8),
+        'f' => Take(json, at, "false"u8),
+        _ => Number(json, at, 20, int.MaxValue),
+    };
+
+    private static int Items(ReadOnlySpan<byte> json, int at, FieldType type)
+    {
+        at = Take(json, at, '[');
+        for (var isFirst = true; at != No && Peek(json, at) != ']'; isFirst = false)
         {
-            if (!Take(','))
+            at = Value(json, isFirst ? at : Take(json, at, ','), type);
+        }
+
+        return Take(json, at, ']');
+    }
+
+    private static int Number(ReadOnlySpan<byte> json, int at, int mostDigits, int mostPlaces)
+    {
+        at += Peek(json, at) == '-' ? 1 : 0;
+        at = Digits(json, at, Peek(json, at) == '0' ? Math.Min(1, mostDigits) : mostDigits);
+        return Peek(json, at) == '.' ? Digits(json, at + 1, mostPlaces) : at;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int Digits(ReadOnlySpan<byte> json, int start, int most)
+    {
+        var at = start;
+        while ((uint)at < (uint)json.Length && (uint)(json[at] - '0') < 10)
+        {
+            at++;
+        }
+
+        return at > start && at - start <= most ? at : No;
+    }
+
+    private static int Quoted(ReadOnlySpan<byte> json, int at)
+    {
+        for (var isValid = Peek(json, at) == '"'; isValid; isValid = IsEscape(json[at++..]))
+        {
+            at = NextSpecial(json, at + 1);
+            if (Peek(json, at) == '"')
             {
-                return Take(']');
+                return at + 1;
             }
         }
 
-        return false;
-    }
-
-    private bool Number(int mostDigits, int mostPlaces)
-    {
-        _at += Next == '-' ? 1 : 0;
-        var (isZero, digits) = (Next == '0', Digits());
-        if (digits == 0 || digits > mostDigits || (isZero && digits > 1))
-        {
-            return false;
-        }
-
-        if (Next != '.')
-        {
-            return true;
-        }
-
-        _at++;
-        return Digits() is > 0 and var places && places <= mostPlaces;
-    }
-
-    private int Digits()
-    {
-        var start = _at;
-        while (Next is >= '0' and <= '9')
-        {
-            _at++;
-        }
-
-        return _at - start;
-    }
-
-    private bool Quoted(out ReadOnlySpan<byte> text, bool allowsEscapes = true)
-    {
-        text = default;
-        if (Next != '"')
-        {
-            return false;
-        }
-
-        for (var start = ++_at; _json[_at..].IndexOfAny(Special) is >= 0 and var length; _at += 2)
-        {
-            _at += length;
-            if (Next == '"')
-            {
-                text = _json[start.._at++];
-                return true;
-            }
-
-            if (!allowsEscapes || !IsAtEscape())
-            {
-                break;
-            }
-        }
-
-        return false;
+        return No;
     }
 
     /// <summary>Surrogates, which begin with D, must come in pairs.</summary>
-    private readonly bool IsAtEscape() => _json[_at..] is [(byte)'\\', var letter, .. var rest] && (letter == 'u'
+    private static bool IsEscape(ReadOnlySpan<byte> text) => text is [(byte)'\\', var letter, .. var rest] && (letter == 'u'
         ? rest is [not ((byte)'d' or (byte)'D'), _, _, _, ..] && !rest[..4].ContainsAnyExcept(Hex)
         : "\"\\/bfnrt"u8.Contains(letter));
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int Peek(ReadOnlySpan<byte> json, int at) => (uint)at < (uint)json.Length ? json[at] : 0;
+
     /// <summary>Reads a symbol, and the space that many writers put after it.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private bool Take(char symbol)
-    {
-        if (Next != symbol)
-        {
-            return false;
-        }
+    private static int Take(ReadOnlySpan<byte> json, int at, char symbol) =>
+        Peek(json, at) != symbol ? No : Peek(json, at + 1) == ' ' ? at + 2 : at + 1;
 
-        _at++;
-        _at += Next == ' ' ? 1 : 0;
-        return true;
-    }
-
-    private bool Take(ReadOnlySpan<byte> word)
-    {
-        var isThere = _json[_at..].StartsWith(word);
-        _at += isThere ? word.Length : 0;
-        return isThere;
-    }
+    private static int Take(ReadOnlySpan<byte> json, int at, ReadOnlySpan<byte> word) =>
+        json[at..].StartsWith(word) ? at + word.Length : No;
 }

@@ -10,12 +10,12 @@ namespace Cluster.Silo.Streams.Sql.Sources;
 /// Checks JSON records against the columns of a source. DuckDB alone would round 1.5 into an integer, read decimals as doubles, drop the
 /// offset of a timestamp, and give NULL for a name in another case. Such a record is refused or rewritten. Thread-safe.
 /// </summary>
-internal sealed class RecordCheck(SqlField[] columns)
+internal sealed class RecordCheck(SqlField[] columns, params string[] whole)
 {
     private static readonly JsonWriterOptions Options =
         new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
 
-    private readonly FieldType? _record = columns.Length == 0 ? null : FieldType.Of(columns);
+    private readonly FieldType? _record = columns.Length == 0 ? null : FieldType.Of(columns, whole);
 
     public FieldType[] Columns => _record?.Children ?? [];
 
@@ -31,28 +31,26 @@ internal sealed class RecordCheck(SqlField[] columns)
     }
 
     /// <exception cref="JsonException">The record does not fit.</exception>
-    public SqlEvent Parse(byte[] json) => Parse(json, isUtf8: false, null);
+    public SqlEvent Parse(byte[] json) => Utf8.IsValid(json) && IsPlain(json) ? new SqlEvent(json) : Rewrite(json, null);
 
-    /// <param name="json">The record. The event may share its memory.</param>
-    /// <param name="isUtf8">Whether it is known to be valid UTF-8.</param>
-    /// <param name="defaults">For each column, the value that it has if the record lacks it.</param>
-    /// <exception cref="JsonException">The record does not fit.</exception>
-    public SqlEvent Parse(ReadOnlyMemory<byte> json, bool isUtf8, string?[]? defaults) =>
-        !isUtf8 && !Utf8.IsValid(json.Span) ? throw new JsonException("It is not valid UTF-8.")
-        : defaults is null && _record is not null && new PlainJson(json.Span).Fits(_record) ? new SqlEvent(json)
-        : Rewrite(json, defaults);
+    /// <summary>Whether a record in valid UTF-8 is an event as it is.</summary>
+    public bool IsPlain(ReadOnlySpan<byte> json) => _record is not null && PlainJson.Fits(json, _record);
 
     /// <summary>Writes a record anew, with the columns' own names, and with each value as a string that DuckDB casts exactly.</summary>
+    /// <param name="json">The record.</param>
+    /// <param name="folders">For each column, the value of its folder. As in a query, it replaces that of the record.</param>
     /// <exception cref="JsonException">The record does not fit.</exception>
-    public SqlEvent Rewrite(ReadOnlyMemory<byte> json, string?[]? defaults)
+    public SqlEvent Rewrite(ReadOnlyMemory<byte> json, string?[]? folders)
     {
         try
         {
-            using var document = JsonDocument.Parse(json);
+            using var document = Utf8.IsValid(json.Span)
+                ? JsonDocument.Parse(json, new JsonDocumentOptions { AllowTrailingCommas = true })
+                : throw new JsonException("It is not valid UTF-8.");
             var root = document.RootElement;
             return root.ValueKind != JsonValueKind.Object ? throw new JsonException("It is not a JSON object.")
                 : _record is null ? Write(root, (to, all) => all.EnumerateObject().ToList().ForEach(member => member.WriteTo(to)))
-                : Write(root, (to, record) => WriteFields(to, record, Columns, defaults));
+                : Write(root, (to, record) => WriteFields(to, record, _record, folders));
         }
         catch (InvalidOperationException e)
         {
@@ -64,8 +62,9 @@ internal sealed class RecordCheck(SqlField[] columns)
         }
     }
 
-    private static void WriteFields(Utf8JsonWriter to, JsonElement value, FieldType[] fields, string?[]? defaults)
+    private static void WriteFields(Utf8JsonWriter to, JsonElement value, FieldType type, string?[]? folders)
     {
+        var fields = type.Children;
         var values = new JsonElement?[fields.Length];
         foreach (var member in value.EnumerateObject())
         {
@@ -78,18 +77,22 @@ internal sealed class RecordCheck(SqlField[] columns)
             {
                 values[index] = values[index] is null ? member.Value : throw new JsonException($"It has {fields[index].Path} twice.");
             }
+            else if (type.IsWhole && member.Value.ValueKind != JsonValueKind.Null)
+            {
+                throw new JsonException(type.Unknown(name));
+            }
         }
 
         for (var i = 0; i < fields.Length; i++)
         {
-            if (values[i] is { } found)
+            if (folders?[i] is { } text)
+            {
+                to.WriteString(fields[i].Utf8Name, text);
+            }
+            else if (values[i] is { } found)
             {
                 to.WritePropertyName(fields[i].Utf8Name);
                 WriteValue(to, found, fields[i]);
-            }
-            else if (defaults?[i] is { } text)
-            {
-                to.WriteString(fields[i].Utf8Name, text);
             }
         }
     }
@@ -103,7 +106,7 @@ internal sealed class RecordCheck(SqlField[] columns)
                 break;
             case (FieldKind.Struct, JsonValueKind.Object):
                 to.WriteStartObject();
-                WriteFields(to, value, type.Children, null);
+                WriteFields(to, value, type, null);
                 to.WriteEndObject();
                 break;
             case (FieldKind.Map, JsonValueKind.Object):

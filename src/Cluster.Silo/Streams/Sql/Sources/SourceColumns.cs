@@ -1,4 +1,9 @@
+using System.Text.Json;
+using Cluster.Formats;
+using Cluster.Silo.Files;
 using Cluster.Silo.Sql;
+using Cluster.Silo.Sql.Inputs;
+using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Tables;
@@ -10,7 +15,8 @@ namespace Cluster.Silo.Streams.Sql.Sources;
 
 /// <summary>Fixes the columns of a source when its stream is created, and checks that the source can be read.</summary>
 internal sealed class SourceColumns(
-    QueryRunner queries, QueryWorkers workers, TableCatalog catalog, IServiceProvider services, TimeProvider time)
+    QueryRunner queries, QueryWorkers workers, Func<QueryBinder> newBinder, TableCatalog catalog, IServiceProvider services,
+    TimeProvider time)
 {
     private const int SampleParts = 32;
     private const int SampleRecords = 20_480;
@@ -20,7 +26,7 @@ internal sealed class SourceColumns(
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestSampling = TimeSpan.FromSeconds(15);
 
-    public async Task<SqlSource> FixAsync(SqlSource source, StatementAttempt attempt, CancellationToken stop)
+    public async Task<SqlSource> FixAsync(SqlSource source, SqlQuestion query, StatementAttempt attempt, CancellationToken stop)
     {
         var given = await NormalizeAsync(source.Columns, stop);
         var columns = source.Kind switch
@@ -32,13 +38,15 @@ internal sealed class SourceColumns(
             SqlSourceKind.Csv => await OfCsvAsync(source, attempt, stop),
             _ => await OfJsonAsync(source, attempt, stop),
         };
-        if (source.Kind == SqlSourceKind.Csv
-            && Array.Find(FieldType.Of(columns).Children, one => one.Children.Length > 0 || one.Kind == FieldKind.Json) is { } deep)
+        if (source.Kind == SqlSourceKind.Csv && Array.Find(FieldType.Of(columns).Children, one => one.IsNested) is { } deep)
         {
             throw new SqlFailedException($"A CSV file cannot hold {deep.Name} as {deep.Text}. Make it VARCHAR, and cast it in the query.");
         }
 
-        source = source with { Columns = columns, IsInferred = given.Length == 0 };
+        var whole = given.Length > 0
+            ? []
+            : WholeNames.Of(await new PlanningSession(workers, newBinder, query.Folder, stop).ParseAsync(query.Text));
+        source = source with { Columns = columns, IsInferred = given.Length == 0, Whole = whole };
         await SqlSources.Create(source, services).FindPartsAsync(stop);
         return source;
     }
@@ -54,7 +62,8 @@ internal sealed class SourceColumns(
     private static string NotInferred(SqlSource source) => $"The columns of {source.Name} cannot be inferred. {Remedy}";
 
     private static SqlFailedException Empty(SqlSource source) =>
-        new($"{source.Name} has no complete, valid record yet from which to infer columns. {Remedy}");
+        new($"{source.Name} has no complete, valid record yet from which to infer columns. {Remedy}"
+            + (source.Kind == SqlSourceKind.Json ? " Each line must have one whole JSON object." : ""));
 
     /// <summary>Only DuckDB's own spelling of a type is stored.</summary>
     private async Task<SqlField[]> NormalizeAsync(SqlField[] columns, CancellationToken stop)
@@ -96,15 +105,44 @@ internal sealed class SourceColumns(
 
         // A header alone would make every column VARCHAR.
         var first = await queries.RunAsync(Question($"SELECT 1 FROM {rows} LIMIT 1"), stop);
-        return SqlTable.Read(attempt.TableOf(first)).Rows.Count > 0 ? columns : throw Empty(source);
+        if (SqlTable.Read(attempt.TableOf(first)).Rows.Count == 0)
+        {
+            throw Empty(source);
+        }
+
+        try
+        {
+            // A query makes up names for columns without a header, and the stream would never find them.
+            await SampleAsync(SqlSources.Create(source with { Columns = columns }, services), stop);
+            return columns;
+        }
+        catch (InputException e)
+        {
+            throw new SqlFailedException(
+                $"{e.Message.Split(" Name the properties")[0]} {Remedy} For files without a header, give header = false.");
+        }
     }
 
     /// <summary>DuckDB gets a sample, because it would fail on a line that is still being written, and cannot read Kafka.</summary>
     private async Task<SqlField[]> OfJsonAsync(SqlSource source, StatementAttempt attempt, CancellationToken stop)
     {
-        var sample = await SampleAsync(SqlSources.Create(source, services), stop) is { Length: > 0 } lines ? lines : throw Empty(source);
+        var (sample, keys, folders) = await SampleAsync(SqlSources.Create(source, services), stop);
+        if (sample.Length == 0)
+        {
+            throw Empty(source);
+        }
+
         var answer = await workers.UseAsync(Question(""), DescribeAsync, error => new SqlAnswer(null, error), stop);
         var columns = Described(answer, NotInferred(source));
+
+        // DuckDB makes up a name for such a key, and the column would always be NULL.
+        if (keys.Except(columns.Select(column => column.Name)).FirstOrDefault() is { } renamed)
+        {
+            throw new SqlFailedException($"The field '{renamed}' is unnamed, or differs from another only in case. {NotInferred(source)}");
+        }
+
+        attempt.Warnings.AddRange(folders.Except(keys, StringComparer.OrdinalIgnoreCase).Select(name =>
+            $"The folders {name}=... are a column only if columns lists {name}. {Remedy}"));
         attempt.Warnings.AddRange(columns.Where(column => new SqlType(column.Type).Has("JSON")).Select(column =>
             $"The column {column.Name} is {column.Type}, because its first values are null, empty or of several types. {Remedy}"));
         return columns;
@@ -119,8 +157,10 @@ internal sealed class SourceColumns(
         }
     }
 
-    private async Task<byte[]> SampleAsync(IStreamSource<SqlEvent> source, CancellationToken stop)
+    private async Task<(byte[] Lines, HashSet<string> Keys, HashSet<string> Folders)> SampleAsync(
+        IStreamSource<SqlEvent> source, CancellationToken stop)
     {
+        HashSet<string> keys = [], folders = [];
         using var sample = new MemoryStream();
         var (parts, start) = ((await source.FindPartsAsync(stop)).Take(SampleParts).ToList(), time.GetTimestamp());
         foreach (var part in parts.TakeWhile(_ => HasRoom()))
@@ -132,6 +172,8 @@ internal sealed class SourceColumns(
                 hasMore = await reader.ReadAsync(events, Math.Min(left, SampleRecords / SampleParts), stop);
                 left -= events.Count;
                 events.ForEach(one => sample.Write([.. one.Json.Span, (byte)'\n']));
+                keys.UnionWith(events.SelectMany(one => JsonElement.Parse(one.Json.Span).EnumerateObject().Select(member => member.Name)));
+                folders.UnionWith(HivePartitions.Of(reader.Title ?? "").Select(folder => folder.Name));
                 if (reader.Bad is not null)
                 {
                     // The stream reports it when it gets there.
@@ -145,7 +187,7 @@ internal sealed class SourceColumns(
             }
         }
 
-        return sample.ToArray();
+        return (sample.ToArray(), keys, folders);
 
         bool HasRoom() => sample.Length < SampleBytes && time.GetElapsedTime(start) < LongestSampling;
     }

@@ -18,7 +18,7 @@ internal static class SqlSources
     {
         return source.Kind switch
         {
-            SqlSourceKind.Json => Files(new JsonEventLines(new RecordCheck(source.Columns))),
+            SqlSourceKind.Json => Files(new JsonEventLines(new RecordCheck(source.Columns, source.Whole))),
             SqlSourceKind.Csv => Files(new CsvLines<SqlEvent>(source.Options, CsvEvents.ShapeOf(source))),
             SqlSourceKind.Text => Files(new TextEventLines(source.Columns[0].Name)),
             SqlSourceKind.Kafka => Values(new KafkaTopic<SqlEvent>(source.Server!, source.Name)),
@@ -36,14 +36,14 @@ internal static class SqlSources
         IJsonSource<SqlEvent> Values(StreamSource<SqlEvent> description)
         {
             var values = (IJsonSource<SqlEvent>)StreamConnectors.Create(description, services);
-            values.Parse = new RecordCheck(source.Columns).Parse;
+            values.Parse = new RecordCheck(source.Columns, source.Whole).Parse;
             return values;
         }
 
         TableSource<SqlEvent> Table()
         {
             var table = (TableSource<SqlEvent>)StreamConnectors.Create(new TableRows<SqlEvent>(source.Name), services);
-            table.Columns = source.Columns;
+            (table.Columns, table.ReadsAll) = (source.Columns, source.Whole.Contains(""));
             table.Parse = json => new SqlEvent(json);
             return table;
         }
