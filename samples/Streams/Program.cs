@@ -1,5 +1,5 @@
 // Shows the most frequent words in a growing file. Append to the file while this runs. Ctrl+C stops the stream, and the next run resumes
-// it.
+// it. Without a file, runs Shop.cs instead: state, timers, a join, a top 3 and continuous SQL.
 using Cluster;
 using Cluster.Data;
 using Cluster.Streams;
@@ -14,6 +14,13 @@ using var host = builder.Build();
 await host.StartAsync();
 var cluster = host.Services.GetRequiredService<ClusterClient>();
 var stopping = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+
+if (args.Length == 0)
+{
+    await Streams.Shop.RunAsync(cluster);
+    await host.StopAsync();
+    return;
+}
 
 var text = Path.GetFullPath(args[0]);
 var stream = await cluster.Streams.From(new TextFiles(text))
