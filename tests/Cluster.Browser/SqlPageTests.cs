@@ -177,6 +177,36 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         await tab.ShootAsync("sql-fault");
     }
 
+    [LongestFact]
+    public async Task Stream_CreatedOnThePage_IsDrawn_Queried_AndDropped()
+    {
+        const string Create = "CREATE STREAM top_pages AS\n"
+            + "SELECT page, count(*) AS clicks FROM follow('clicks.jsonl') WHERE page <> '<b>' GROUP BY page";
+        await cluster.HealthyAsync();
+        var file = Path.Combine(cluster.Folder, "clicks.jsonl");
+        await File.WriteAllLinesAsync(file, ["""{"page":"a"}""", """{"page":"b"}"""], Cancel);
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync("/sql");
+        await SubmitAsync(tab, Create);
+        await Expect(tab.Page.Locator(".notice.good")).ToContainTextAsync("top_pages");
+
+        await File.AppendAllLinesAsync(file, ["""{"page":"a"}""", "broken"], Cancel);
+        await chromium.ShootAllAsync(cluster.Url, "/streams", "streams-sql", async shot =>
+        {
+            var card = shot.Page.Locator("[data-stream=top_pages]");
+            await Expect(card.Locator(".stream-query")).ToHaveTextAsync(Create);
+            await Expect(card.Locator("[data-count]")).ToHaveTextAsync(["3 total", "3 total"]);
+            await Expect(card).ToContainTextAsync("ALTER STREAM top_pages SKIP");
+        });
+        await RunAsync(tab, "SELECT * FROM top_pages ORDER BY page");
+        await Expect(tab.Page.Locator("tbody td")).ToHaveTextAsync(["a", "2", "b", "1"]);
+
+        await SubmitAsync(tab, "DROP STREAM top_pages");
+        await Expect(tab.Page.Locator(".notice.good")).ToContainTextAsync("top_pages");
+        await SubmitAsync(tab, "SELECT * FROM top_pages");
+        await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("top_pages");
+    }
+
     [LongFact]
     public async Task Cancel_EndsTheQuery()
     {
@@ -200,10 +230,15 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         await tab.Page.GetByRole(AriaRole.Option).GetByText(choice, new() { Exact = true }).ClickAsync();
     }
 
+    private static async Task SubmitAsync(Tab tab, string statement)
+    {
+        await Editor(tab).FillAsync(statement);
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Run", Exact = true }).ClickAsync();
+    }
+
     private static async Task RunAsync(Tab tab, string query)
     {
-        await Editor(tab).FillAsync(query);
-        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Run", Exact = true }).ClickAsync();
+        await SubmitAsync(tab, query);
         await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Result" }).Locator("tbody tr").First).ToBeVisibleAsync();
     }
 

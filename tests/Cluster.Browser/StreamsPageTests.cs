@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Cluster.Streams;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
@@ -88,6 +89,65 @@ public sealed class StreamsPageTests(RunningCluster cluster, Chromium chromium)
             await host.StopAsync(Cancel);
             folder.Delete(recursive: true);
         }
+    }
+
+    [LongestFact]
+    public async Task Graph_ShowsCountsAndTheBlockedCall_OnThePage_OverHttp_AndInTheCli()
+    {
+        await cluster.HealthyAsync();
+        using var host = await cluster.ConnectAsync();
+        var streams = host.Services.GetRequiredService<ClusterClient>().Streams;
+        var numbers = streams.From(new NumberSequence(1200));
+        var called = streams.From(new PushedEvents<long>()).Concat(numbers.Where(number => number < 30))
+            .SelectAsync(number => number < 0 ? throw new IOException("The service is down.") : Task.FromResult(number % 3));
+        var stream = await called.CountByKey().ToView("rests")
+            .And(called.Concat(numbers).To(new JsonOutput<long>(Path.Combine(cluster.Folder, "graph.json"))))
+            .WithDeadLetters(new JsonOutput<DeadLetter>(Path.Combine(cluster.Folder, "dead.json"))).StartAsync("page-graph", Cancel);
+        await Patience.UntilAsync(() => stream.GetStatusAsync(Cancel), status => status.Events == 1200, "all numbers");
+        await stream.PushAsync([-1L], cancellationToken: Cancel);
+
+        await chromium.ShootAllAsync(cluster.Url, "/streams", "streams-graph", async tab =>
+        {
+            var graph = Card(tab, "page-graph").GetByRole(AriaRole.Group, new() { Name = "Operators" });
+            await Expect(Card(tab, "page-graph")).ToContainTextAsync("The service is down.");
+            await Expect(graph.Locator("li.warn")).ToContainTextAsync(new Regex(@"SelectAsync[\s\S]*100%"));
+            await Expect(Card(tab, "page-graph").Locator("[data-label=Throughput]")).ToHaveTextAsync(["–", "–", "–"]);
+            await Expect(graph.Locator("[data-count]"))
+                .ToHaveTextAsync(["0 total", "1,200 total", "30 total", "30 total", "1,230 total", "0 total"]);
+        });
+        var call = (await cluster.Http.GetFromJsonAsync<JsonElement>("api/streams/page-graph", Cancel)).GetProperty("operators")[2];
+        Assert.Equal("Stage [0,1] 1", $"{call.GetProperty("kind")} {call.GetProperty("inputs")} {call.GetProperty("backPressure")}");
+        await using var shown = cluster.Run("streams", "show", "page-graph");
+        Assert.True(await shown.HasEndedAsync());
+        Assert.Matches("2 +Stage +SelectAsync.* 0, 1 +30 +100 ?%", shown.Output);
+
+        await stream.StopAsync(Cancel);
+        await stream.ForgetAsync(Cancel);
+        await host.StopAsync(Cancel);
+    }
+
+    [LongestFact]
+    public async Task ShopSample_PrintsItsResults()
+    {
+        await cluster.HealthyAsync();
+
+        await using var sample = ProgramRun.Start(Repository.StreamsSample, cluster.CreateClientFolder(), []);
+
+        Assert.True(await sample.HasEndedAsync(), sample.Output);
+        Assert.Equal(
+            """
+            1. Oslo 30
+            2. Rome 20
+            3. Bonn 10
+            Ada moves to Cork and orders again.
+            1. Cork 50
+            2. Oslo 30
+            3. Rome 20
+            Quiet for 30 minutes: Bob after order 2, Eve after order 3
+            Orders, counted in SQL: (Ada, 3), (Bob, 1), (Eve, 1)
+            """,
+            sample.Output.Trim(),
+            ignoreLineEndingDifferences: true);
     }
 
     private static ILocator Card(Tab tab, string name = "page-lines") => tab.Page.Locator($"[data-stream={name}]");

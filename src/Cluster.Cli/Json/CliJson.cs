@@ -83,6 +83,7 @@ internal sealed partial class CliJson : JsonSerializerContext
             new JsonStringEnumConverter<SagaState>(),
             new JsonStringEnumConverter<SagaStepKind>(),
             new JsonStringEnumConverter<SagaStepState>(),
+            new JsonStringEnumConverter<StreamOperatorKind>(),
             new JsonStringEnumConverter<StreamState>(),
             new JsonStringEnumConverter<TransactionAbortCause>(),
             new JsonStringEnumConverter<TransactionEventKind>(),

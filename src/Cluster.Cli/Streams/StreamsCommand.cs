@@ -98,6 +98,11 @@ internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a strea
 
         context.WriteLine(
             $"{status.Name}: {status.State.ToString().ToLowerInvariant()}, started {status.StartedAt.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC");
+        foreach (var line in status.Query?.Replace('\t', ' ').Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries) ?? [])
+        {
+            context.WriteLine($"  {KeyText.Display(line, 2000)}");
+        }
+
         if (status.Problem is { } problem)
         {
             context.WriteLine($"Problem: {KeyText.Display(problem, 2000)}");
@@ -118,7 +123,8 @@ internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a strea
             context.WriteLine($"views for 'cluster sql': {string.Join(", ", status.Views)}");
         }
 
-        if (status.Stages.Count > 0)
+        // While an epoch is overdue, the figures of the last one would make the stream look busy.
+        if (status.Stages.Count > 0 && status.Operators is not [{ PerSecond: null }, ..])
         {
             context.WriteLine(
                 $"lag {status.Lag.TotalSeconds:N1} s, back-pressure {status.BackPressure:P0}, last epoch committed in "
@@ -130,6 +136,20 @@ internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a strea
             }
 
             context.Terminal.OutputConsole().Write(table);
+        }
+
+        if (status.Operators.Count > 0)
+        {
+            var graph = PlainTable.Create("#", "KIND", "OPERATOR", "FROM", "TOTAL", "PER SECOND", "BACK-PRESSURE");
+            foreach (var (index, node) in status.Operators.Index())
+            {
+                graph.AddTexts(
+                    $"{index}", $"{node.Kind}", KeyText.Display(node.Name, 80), string.Join(", ", node.Inputs), $"{node.Count:N0}",
+                    $"{node.PerSecond:N0}", $"{node.BackPressure:P0}");
+            }
+
+            context.WriteLine("");
+            context.Terminal.OutputConsole().Write(graph);
         }
     }
 }

@@ -101,12 +101,17 @@ public sealed class RunningCluster : IAsyncLifetime
     /// <summary>A second dashboard on this cluster, with variables of its own.</summary>
     internal async Task<AnotherDashboard> AnotherDashboardAsync(Dictionary<string, string> variables, string? token = null)
     {
-        var folder = Directory.CreateDirectory(Path.Combine(Folder, $"dashboard-{Guid.NewGuid():N}"));
-        var configuration = Directory.CreateDirectory(Path.Combine(folder.FullName, ".cluster"));
-        File.Copy(Path.Combine(Folder, "data", "client.json"), Path.Combine(configuration.FullName, "client.json"));
         variables["CLUSTER_CONTROL_URL"] = Control.Info.Url;
         variables["CLUSTER_CONTROL_TOKEN"] = Control.Info.Token;
-        return await AnotherDashboard.StartAsync(folder.FullName, variables, token);
+        return await AnotherDashboard.StartAsync(CreateClientFolder(), variables, token);
+    }
+
+    /// <summary>Creates a working directory in which a program finds this cluster.</summary>
+    internal string CreateClientFolder()
+    {
+        var configuration = Directory.CreateDirectory(Path.Combine(Folder, $"client-{Guid.NewGuid():N}", ".cluster"));
+        File.Copy(Path.Combine(Folder, "data", "client.json"), Path.Combine(configuration.FullName, "client.json"));
+        return configuration.Parent!.FullName;
     }
 
     /// <summary>Waits until nothing is wrong and as many silos are active as are wanted.</summary>
