@@ -182,9 +182,10 @@ public sealed partial class EventStream<T>
     private EventStream<T> Timed<TTime>(Func<T, TTime> selector, TimeSettings settings)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(settings.Lateness, "lateness");
-        if ((EventTime.UntimedOperatorOf(Node) ?? EventTime.CallForEventsOf(Node)) is { } untimed)
+        if ((EventTime.UntimedOperatorOf(Node) ?? EventTime.OperatorOfEvents(Node)) is { } untimed)
         {
-            throw new InvalidOperationException($"Event time advances as the sources are read. Call WithTime before the {untimed.Title}.");
+            throw new InvalidOperationException(
+                $"Event time advances as the sources are read. Call WithTime before the {untimed.Title}, whose results keep that time.");
         }
 
         return new(new TimeNode<T, TTime>(Parts(selector) with { Settings = settings.Write() }));

@@ -12,6 +12,9 @@ internal interface IStreamSource<T>
     /// </summary>
     ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken);
 
+    /// <summary>Whether the source is a path that matches no file, not even an empty one.</summary>
+    ValueTask<bool> IsMissingAsync(CancellationToken cancellationToken) => new(false);
+
     /// <summary>Opens a part behind a position that <see cref="IStreamReader{T}.Position"/> gave, or at its beginning.</summary>
     ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken);
 }

@@ -58,7 +58,7 @@ internal sealed class JoinScenario(World world, StreamRules rules)
     {
         var prices = OnTime(Input(_random)).ToList();
         return new(
-            orders.LeftJoinAsOf(Timed(Growing<Item>(prices)).AsTable(KeyOf, price => price.Value == 0), KeyOf, PairOf),
+            orders.LeftJoinAsOf(Timed(Growing<Item>(prices)).AsTable(KeyOf).Where(price => price.Value != 0), KeyOf, PairOf),
             order => prices.Where(price => price.Key == order.Key && price.Time <= order.Time)
                 .OrderBy(price => price.Time).TakeLast(1).Where(price => price.Value > 0));
     }

@@ -98,7 +98,8 @@ internal static partial class Nexmark
             "SELECT Person, count(*), 0 FROM bid GROUP BY Person"),
         new(
             events => events.Of("bid").JoinAsOf(
-                events.Of("side").AsTable(side => side.Id), bid => bid.Id % 10, (bid, side) => new Row(bid.Id, bid.Price, side.Class)),
+                events.Of("side").AsTable(side => side.Id, hasAllChanges: true), bid => bid.Id % 10,
+                (bid, side) => new Row(bid.Id, bid.Price, side.Class)),
             null,
             "SELECT b.Id, b.Price, s.Class FROM bid b JOIN side s ON s.Id = b.Id % 10"),
         new(

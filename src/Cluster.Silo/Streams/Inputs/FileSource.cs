@@ -39,6 +39,9 @@ internal abstract class FileSource<T>(
     public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) =>
         new([.. _files.Find(anew: true, cancellationToken).Select(part => part.Key).OfType<string>()]);
 
+    public ValueTask<bool> IsMissingAsync(CancellationToken cancellationToken) =>
+        new(_files.Find(anew: true, cancellationToken).Count == 0);
+
     public ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken)
     {
         var reader = new FilesReader<T>(

@@ -63,8 +63,8 @@ internal sealed class TopNode<TValue, TKey, T, TResult>(NodeParts parts) : Gathe
 
     private sealed class Entering(Flow flow, MapOutput output, Func<T, TValue> by, Func<T, TKey>? per) : Feeding<T>(output)
     {
-        private readonly Codec<TKey> _partitions = flow.Keys.Get<TKey>();
-        private readonly SortKey<T, TValue> _value = new(flow.Keys.Get<TValue>(), by, descending: true);
+        private readonly Codec<TKey> _partitions = CodecSet.ForEquality<TKey>();
+        private readonly SortKey<T, TValue> _value = new(CodecSet.ForEquality<TValue>(), by, descending: true);
         private readonly Codec<T> _rows = flow.Rows.Get<T>();
 
         public override void Take(T item)

@@ -9,7 +9,7 @@ namespace Cluster.Streams.Pipelines;
 /// <param name="isDated">Whether the rows carry their event time. Otherwise all have the time 0.</param>
 internal sealed class JoinSender<TKey, TValue>(StreamFlow flow, EventOutput output, bool isDated)
 {
-    private readonly Codec<TKey> _keys = flow.Keys.Get<TKey>();
+    private readonly Codec<TKey> _keys = CodecSet.ForEquality<TKey>();
     private readonly Codec<TValue> _values = flow.Rows.Get<TValue>();
     private readonly RowWriter _bytes = new();
 

@@ -15,8 +15,15 @@ public sealed class StreamTable<TKey, TRow>
 
     internal Node Changes { get; }
 
-    /// <summary>The key selector and the test for deletions, if the table has them.</summary>
+    /// <summary>The key selector, which registers lack, and the filters.</summary>
     internal IReadOnlyList<Delegate> Functions { get; }
+
+    /// <summary>Keeps the rows that pass a predicate. A change that makes a row fail it deletes that row.</summary>
+    public StreamTable<TKey, TRow> Where(Func<TRow, bool> predicate)
+    {
+        ArgumentNullException.ThrowIfNull(predicate);
+        return new(Kind, Changes, [.. Functions, predicate]);
+    }
 }
 
 /// <summary>Creates tables from streams.</summary>
@@ -26,55 +33,76 @@ public static class StreamTableExtensions
     /// Creates a table in which each event replaces the row with its key. After <c>WithTime</c> the event with the latest time wins, and
     /// otherwise the last one read. On running groups, the table holds their current results, and several may share a key.
     /// </summary>
-    public static StreamTable<TKey, T> AsTable<T, TKey>(this EventStream<T> rows, Func<T, TKey> keySelector)
+    /// <param name="rows">The events.</param>
+    /// <param name="keySelector">Returns the key of a row.</param>
+    /// <param name="hasAllChanges">Confirms that earlier operators hide no update or deletion of a row from the table.</param>
+    /// <exception cref="ArgumentException">An earlier operator, such as <c>Where</c>, could leave stale rows in the table.</exception>
+    public static StreamTable<TKey, T> AsTable<T, TKey>(this EventStream<T> rows, Func<T, TKey> keySelector, bool hasAllChanges = false)
     {
         ArgumentNullException.ThrowIfNull(rows);
         ArgumentNullException.ThrowIfNull(keySelector);
-        var generic = typeof(T).IsGenericType ? typeof(T).GetGenericTypeDefinition() : null;
-        return generic == typeof(RowChange<>) || generic == typeof(ChangedRegister<>)
-            ? throw new ArgumentException(
-                "This table would keep deleted rows. For row changes, select the key from the row, as in AsTable(row => row.Id). "
-                + "For registers, call AsTable(), or pass isDeleted.", nameof(keySelector))
-            : new(KindOf(rows.Node), rows.Node, keySelector);
+        if (OriginsOf(rows.Node).Select(ChangingResults.Changes).Distinct().ToList() is not [var areGroups])
+        {
+            throw new ArgumentException("A table cannot mix running groups with other rows. Make two tables.", nameof(rows));
+        }
+
+        if (!areGroups && !hasAllChanges && PathOf(rows.Node).OfType<IEventNode>().Select(source => source.EventType).Append(typeof(T))
+            .Any(type => Is(type, typeof(RowChange<>)) || Is(type, typeof(ChangedRegister<>))))
+        {
+            throw new ArgumentException(
+                "This table would keep rows that were deleted or got another key. Call AsTable(row => row.Id) on the row changes "
+                + "themselves, or AsTable() on the registers. If that never happens, pass hasAllChanges: true.", nameof(rows));
+        }
+
+        return new(areGroups ? TableKind.Groups : TableKind.Upserts, Unfiltered(rows.Node, areGroups || hasAllChanges), keySelector);
     }
 
-    /// <summary>Creates a table in which each event replaces or deletes the row with its key.</summary>
-    /// <param name="rows">The events. After <c>WithTime</c> the one with the latest time wins, and otherwise the last one read.</param>
-    /// <param name="keySelector">Returns the key of an event.</param>
-    /// <param name="isDeleted">Returns whether an event deletes the row.</param>
-    public static StreamTable<TKey, T> AsTable<T, TKey>(this EventStream<T> rows, Func<T, TKey> keySelector, Func<T, bool> isDeleted)
-    {
-        ArgumentNullException.ThrowIfNull(rows);
-        ArgumentNullException.ThrowIfNull(keySelector);
-        ArgumentNullException.ThrowIfNull(isDeleted);
-        return new(KindOf(rows.Node), rows.Node, keySelector, isDeleted);
-    }
-
-    /// <summary>
-    /// Creates a copy of the table or view that the changes come from. The key need not be unique, and updates may change it.
-    /// </summary>
-    /// <exception cref="ArgumentException">The changes come from several sources, or from an operator with state.</exception>
-    public static StreamTable<TKey, T> AsTable<T, TKey>(this EventStream<RowChange<T>> changes, Func<T, TKey> keySelector)
+    /// <summary>Creates a copy of the table or view that the changes come from.</summary>
+    /// <param name="changes">The changes.</param>
+    /// <param name="keySelector">Returns the key of a row. It need not be unique, and updates may change it.</param>
+    /// <param name="hasAllChanges">Confirms that earlier operators hide no update or deletion of a row from the table.</param>
+    /// <exception cref="ArgumentException">The changes are filtered, or come from several sources or an operator with state.</exception>
+    public static StreamTable<TKey, T> AsTable<T, TKey>(
+        this EventStream<RowChange<T>> changes, Func<T, TKey> keySelector, bool hasAllChanges = false)
     {
         ArgumentNullException.ThrowIfNull(changes);
         ArgumentNullException.ThrowIfNull(keySelector);
         return OriginsOf(changes.Node).ToList() is [IEventNode]
-            ? new(TableKind.Changes, changes.Node, keySelector)
+            ? new(TableKind.Changes, Unfiltered(changes.Node, hasAllChanges), keySelector)
             : throw new ArgumentException(
                 "A table needs the changes of one source in their order. Call AsTable before Concat and operators with state.",
                 nameof(changes));
     }
 
     /// <summary>Creates a table of the registers' values, keyed by their names.</summary>
-    public static StreamTable<string, T> AsTable<T>(this EventStream<ChangedRegister<T>> changes)
+    /// <param name="changes">The changes.</param>
+    /// <param name="hasAllChanges">Confirms that earlier operators hide no update or deletion of a row from the table.</param>
+    /// <exception cref="ArgumentException">The changes are filtered.</exception>
+    public static StreamTable<string, T> AsTable<T>(this EventStream<ChangedRegister<T>> changes, bool hasAllChanges = false)
     {
         ArgumentNullException.ThrowIfNull(changes);
-        return new(TableKind.Registers, changes.Node);
+        return new(TableKind.Registers, Unfiltered(changes.Node, hasAllChanges));
     }
 
-    private static TableKind KindOf(Node rows) => OriginsOf(rows).Select(ChangingResults.Changes).Distinct().ToList() is [var areGroups]
-        ? areGroups ? TableKind.Groups : TableKind.Upserts
-        : throw new ArgumentException("A table cannot mix running groups with other rows. Make two tables.", nameof(rows));
+    // A dropped event cannot count as a deletion: the filter may just pick this table's events from a source with several kinds.
+    private static Node Unfiltered(Node rows, bool hasAllChanges) => hasAllChanges || !PathOf(rows).Any(Filters)
+        ? rows
+        : throw new ArgumentException(
+            "A Where, SelectMany or inner join before AsTable can drop an update, and the table would keep the old row. Filter with "
+            + "AsTable(...).Where(...) instead. If it drops only events that are not about the table's rows, pass hasAllChanges: true.");
+
+    private static bool Filters(Node node) => node is SelectUtf8Node or ITableJoinNode { Settings.IsLeft: false }
+        || Is(node.GetType(), typeof(WhereNode<>)) || Is(node.GetType(), typeof(SelectManyNode<,>));
+
+    private static bool Is(Type type, Type generic) => type.IsGenericType && type.GetGenericTypeDefinition() == generic;
+
+    /// <summary>The nodes that rows have passed since their source or their last aggregation.</summary>
+    private static IEnumerable<Node> PathOf(Node node) => node switch
+    {
+        IOperatorNode => PathOf(node.Parts.Inputs[0]).Prepend(node),
+        IGatheringNode => [],
+        _ => node.Parts.Inputs.SelectMany(PathOf).Prepend(node),
+    };
 
     private static IEnumerable<Node> OriginsOf(Node node) =>
         node is IGatheringNode or IEventNode ? [node] : node.Parts.Inputs.SelectMany(OriginsOf);

@@ -1,3 +1,5 @@
+using Cluster.Streams.Protocol;
+
 namespace Cluster.Streams.Pipelines;
 
 /// <summary>
@@ -10,6 +12,7 @@ internal sealed class TableGate(ILookup<int, int> awaited, long began)
 {
     private const long NotableWait = 3 * TimeSpan.TicksPerSecond;
     private readonly HashSet<int> _loading = [.. awaited.SelectMany(tables => tables)];
+    private readonly HashSet<int> _grown = [];
 
     public bool Holds(PartInput part) => _loading.Count > 0 && _loading.Overlaps(awaited[part.Source]);
 
@@ -22,8 +25,12 @@ internal sealed class TableGate(ILookup<int, int> awaited, long began)
         }
     }
 
-    /// <summary>The sources of tables that this silo is still loading.</summary>
-    public int[] Loading(List<PartInput> parts) => [.. parts.Where(IsLoading).Select(part => part.Source).Distinct()];
+    /// <summary>
+    /// The sources of tables that this silo is still loading. A file that was incomplete at the start arrives as a new part, just when the
+    /// part that waited for it catches up. New parts count only once, or a source that keeps getting files would never be loaded.
+    /// </summary>
+    public int[] Loading(List<PartInput> parts, IEnumerable<AssignedPart> newParts) =>
+        [.. parts.Where(IsLoading).Select(part => part.Source).Union(newParts.Select(part => part.Source).Where(_grown.Add))];
 
     public string? ProblemAt(long now, List<PartInput> parts) => now - began > NotableWait && parts.Find(IsLoading) is { } part
         ? $"Events wait until the table that they are joined with has been read to its end: {part.Title}."

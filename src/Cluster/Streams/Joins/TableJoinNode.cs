@@ -55,23 +55,25 @@ internal sealed class TableJoinNode<TEvent, TRow, TKey, T>(NodeParts parts) : Op
         new JoinSender<TKey, TEvent>(flow, output, HasTime)
             .SendEvents(Input<TEvent>(0), (Func<TEvent, TKey>)Parts.Functions[0], JoinRole.Event, Settings.IsLeft, Settings.IsAsOf);
         var table = new JoinSender<TKey, TRow>(flow, output, Settings.IsDated);
-        var isDeleted = (Func<TRow, bool>?)Parts.Functions.ElementAtOrDefault(3) ?? (_ => false);
+        var passes = Parts.Functions.Skip(Settings.Kind == TableKind.Registers ? 2 : 3).Cast<Func<TRow, bool>>()
+            .DefaultIfEmpty(_ => true).Aggregate((first, second) => row => first(row) && second(row));
         switch (Settings.Kind)
         {
             case TableKind.Upserts:
-                Connect<TRow>(row => table.Send(isDeleted(row) ? JoinRole.Tombstone : JoinRole.Upsert, KeyOf(row), row));
+                Connect<TRow>(row => table.Send(passes(row) ? JoinRole.Upsert : JoinRole.Tombstone, KeyOf(row), row));
                 break;
             case TableKind.Registers:
-                Connect<ChangedRegister<TRow>>(
-                    change => table.Send(change.Exists ? JoinRole.Upsert : JoinRole.Tombstone, (TKey)(object)change.Name, change.Value!));
+                Connect<ChangedRegister<TRow>>(change => table.Send(
+                    change.Exists && passes(change.Value!) ? JoinRole.Upsert : JoinRole.Tombstone,
+                    (TKey)(object)change.Name, change.Value!));
                 break;
             case TableKind.Changes:
-                Connect<RowChange<TRow>>(change => Send(table, change));
+                Connect<RowChange<TRow>>(change => Send(table, change, passes));
                 break;
             default:
                 Connect<TRow>(row =>
                 {
-                    if (output.Sign != 0 && !isDeleted(row))
+                    if (output.Sign != 0 && passes(row))
                     {
                         table.Send(output.Sign > 0 ? JoinRole.Insert : JoinRole.Retract, KeyOf(row), row);
                     }
@@ -93,19 +95,19 @@ internal sealed class TableJoinNode<TEvent, TRow, TKey, T>(NodeParts parts) : Op
 
     public override OperatorState Open(long epoch) => new TableJoinState<TEvent, TRow, T>(this, Settings, epoch);
 
-    private void Send(JoinSender<TKey, TRow> table, RowChange<TRow> change)
+    private void Send(JoinSender<TKey, TRow> table, RowChange<TRow> change, Func<TRow, bool> passes)
     {
         if (change.Kind == ChangeKind.Clear)
         {
             table.Clear();
         }
 
-        if (change.Kind is ChangeKind.Update or ChangeKind.Delete)
+        if (change.Kind is ChangeKind.Update or ChangeKind.Delete && passes(change.Before!))
         {
             table.Send(JoinRole.Retract, KeyOf(change.Before!), change.Before!);
         }
 
-        if (change.Kind is ChangeKind.Update or ChangeKind.Insert)
+        if (change.Kind is ChangeKind.Update or ChangeKind.Insert && passes(change.After!))
         {
             table.Send(JoinRole.Insert, KeyOf(change.After!), change.After!);
         }

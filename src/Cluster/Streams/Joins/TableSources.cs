@@ -23,6 +23,20 @@ internal static class TableSources
             from == to || (seen.Add(from) && waits.Exists(wait => wait.Events == from && Leads(wait.Table, to, seen)));
     }
 
+    /// <summary>Rejects a table whose path matches no file. A typing error would otherwise leave all events without a match.</summary>
+    public static async Task ThrowIfMissingAsync(StreamCode code, IConnections connections, CancellationToken cancellationToken)
+    {
+        foreach (var source in Awaited(code).SelectMany(tables => tables).Distinct().Select(number => code.Sources[number]))
+        {
+            if (await source.Open(connections).IsMissingAsync(cancellationToken).ConfigureAwait(false))
+            {
+                throw new ClusterException(
+                    $"A table is read from {StreamPieces.TitleOf((Node)source)}, which matches no file. "
+                    + "Correct the path, or create an empty file if the table starts empty.");
+            }
+        }
+    }
+
     /// <summary>Adds to a source's piece whether an upgrade may read it again: it keeps its events, and only tables take them.</summary>
     public static StreamPiece DescribeSource(StreamCode code, int source, StreamPiece piece)
     {

@@ -125,7 +125,7 @@ internal sealed class TableVersions(JoinStore store, TableSettings settings)
             return _versions.First(change.Key) is null
                 ? null
                 : "A change removes this row, but the table has only other rows with its key. "
-                    + "Do not filter changes before AsTable, and give each change the whole earlier row.";
+                    + "Each change needs the whole earlier row, and functions before AsTable must depend only on their arguments.";
         }
 
         var row = equal.Pop();

@@ -7,6 +7,9 @@ internal abstract class EventInput
 {
     public abstract ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken);
 
+    /// <inheritdoc cref="IStreamSource{T}.IsMissingAsync"/>
+    public abstract ValueTask<bool> IsMissingAsync(CancellationToken cancellationToken);
+
     /// <summary>The parts of all sources of a stream, without positions.</summary>
     public static async Task<IReadOnlyList<AssignedPart>> FindPartsAsync(
         IReadOnlyList<EventInput> inputs, CancellationToken cancellationToken)
@@ -33,6 +36,8 @@ internal sealed class EventInput<T>(EventNode<T> node, IStreamSource<T> source, 
 {
     public override ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) =>
         source.FindPartsAsync(cancellationToken);
+
+    public override ValueTask<bool> IsMissingAsync(CancellationToken cancellationToken) => source.IsMissingAsync(cancellationToken);
 
     public override ValueTask ForgetAsync(string part, string position, CancellationToken cancellationToken) =>
         (source as IForgettingSource)?.ForgetAsync(part, position, cancellationToken) ?? default;

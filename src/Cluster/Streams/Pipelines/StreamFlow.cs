@@ -139,7 +139,8 @@ internal sealed class StreamFlow : Flow
     /// <summary>Says up to where the tasks that follow have closed their windows.</summary>
     public void SetWatermarks(Watermarks watermarks)
     {
-        _watermark = _edges.Select(edge => watermarks.Of(Code.StateSlots[edge.Edge.To - 1])).DefaultIfEmpty(watermarks.All).Max();
+        _watermark = _edges.Where(edge => Code.Timelines.CarriesTime(edge.Edge))
+            .Select(edge => watermarks.Of(Code.StateSlots[edge.Edge.To - 1])).DefaultIfEmpty(watermarks.All).Max();
         for (var clock = 0; clock < _watermarks.Length; clock++)
         {
             _watermarks[clock] = Code.Timelines.WatermarkOf(clock, watermarks);

@@ -110,10 +110,10 @@ internal static class EventTime
         ? (own.HasTime ? null : own)
         : node.Parts.Inputs.Select(UntimedOperatorOf).FirstOrDefault(found => found is not null);
 
-    /// <summary>A call whose results are some of a node's items, and still follow the clocks of the sources; or null.</summary>
-    public static IOperatorNode? CallForEventsOf(Node node) => node is IGatheringNode
+    /// <summary>An operator that some of a node's items come from, other than a call for window results; or null.</summary>
+    public static IOperatorNode? OperatorOfEvents(Node node) => node is IGatheringNode
         ? (HasEvents(node) ? (IOperatorNode)node : null)
-        : node.Parts.Inputs.Select(CallForEventsOf).FirstOrDefault(found => found is not null);
+        : node.Parts.Inputs.Select(OperatorOfEvents).FirstOrDefault(found => found is not null);
 
     /// <summary>Whether a node's items have passed through windows.</summary>
     public static bool HasWindows(Node node) =>
@@ -125,8 +125,8 @@ internal static class EventTime
 
     private static bool PassesWindows(Node node) => node is not IOperatorNode { KeepsWindows: false };
 
-    private static bool HasEvents(Node node) =>
-        node is IEventNode || (node is ICallNode or not IGatheringNode && node.Parts.Inputs.Any(HasEvents));
+    private static bool HasEvents(Node node) => node is IEventNode or IOperatorNode { KeepsWindows: false }
+        || (node is ICallNode or not IGatheringNode && node.Parts.Inputs.Any(HasEvents));
 
     private static bool IsWindowed(Node node) =>
         node is IWindowNode || (PassesWindows(node) && node.Parts.Inputs.Count > 0 && node.Parts.Inputs.All(IsWindowed));

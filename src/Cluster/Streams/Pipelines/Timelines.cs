@@ -47,6 +47,9 @@ internal sealed class Timelines
         && _code.Edges.Any(edge => edge.From > 0 && _code.NodeOf(edge.From) == node
             && (_code.NodeOf(edge.To) is IOperatorNode { HasTime: true } || EventTime.WindowsOf(_code.NodeOf(edge.To)) is not null));
 
+    /// <summary>False for the edge to a table that has another time than the events that are joined with it.</summary>
+    public bool CarriesTime(StreamEdge edge) => EventTime.InputsOf((Node)_code.NodeOf(edge.To)).Any(input => _code.IsIn(input, edge.From));
+
     /// <summary>No window that a clock's events go to has closed after this.</summary>
     public long WatermarkOf(int clock, Watermarks watermarks) => SlotsOf(_lineOfClock[clock]).Max(slot => watermarks.Of(slot.Slot));
 
@@ -91,7 +94,7 @@ internal sealed class Timelines
     /// A task's watermark when that of its timeline is at a time. An open window may still yield events from its start on.
     /// </summary>
     private long Reaches(int task, long time) => _code.Edges.Where(edge => edge.To == task && edge.From > 0)
-        .Where(edge => EventTime.InputsOf((Node)_code.NodeOf(task)).Any(input => _code.IsIn(input, edge.From)))
+        .Where(CarriesTime)
         .Select(edge => _code.NodeOf(edge.From) is var node && KeepsTime(node)
             ? new FixedWindows(EventTime.WindowsOf(node)!).FirstOpen(Reaches(edge.From, time))
             : Reaches(edge.From, time))

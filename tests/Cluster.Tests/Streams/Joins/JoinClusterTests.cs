@@ -16,7 +16,7 @@ public sealed class JoinClusterTests(StreamSilos cluster)
     {
         var (a, b) = (cluster.Client.Registers.Get<int>("join/a"), cluster.Client.Registers.Get<int>("join/b"));
         await a.WriteAsync(10, cancellationToken: Ended);
-        var rates = cluster.Streams.From(new RegisterChanges<int>([a.Name, b.Name])).AsTable();
+        var rates = cluster.Streams.From(new RegisterChanges<int>([a.Name, b.Name])).AsTable().Where(rate => rate > 0);
         var stream = await Purchases.Join(rates, sale => $"join/{sale.Shop}", (sale, rate) => new Takings(sale.Shop, sale.Price * rate))
             .ToView("join_registers").StartAsync("join_registers", Ended);
         await BuyAsync(stream, 1, new Takings("a", 10));
@@ -27,6 +27,27 @@ public sealed class JoinClusterTests(StreamSilos cluster)
 
         await BuyAsync(stream, 2, new("a", 10), new("b", 40));
         await stream.StopAsync(Ended);
+    }
+
+    [LongFact]
+    public async Task Path_WithoutAFile_IsRefused_ButAnEmptyFileIsAnEmptyTable()
+    {
+        using var folder = new TemporaryFolder();
+        foreach (var path in new[] { folder.File("shops.json"), folder.File("*.json"), folder.Path, "store://main/shops/*.json" })
+        {
+            var refusal = await Assert.ThrowsAsync<ArgumentException>(() => StartAsync(path));
+            Assert.Contains($"{path}, which matches no file", refusal.Message, StringComparison.Ordinal);
+        }
+
+        await File.WriteAllTextAsync(folder.File("shops.json"), "", Ended);
+        var stream = await StartAsync(folder.Path);
+        await BuyAsync(stream, 1, new("a", 0), new("b", 0));
+        await stream.StopAsync(Ended);
+
+        Task<StreamJob> StartAsync(string path) => Purchases.LeftJoin(
+                cluster.Streams.From(new JsonFiles<Takings>(path)).AsTable(row => row.Shop), sale => sale.Shop,
+                (sale, row) => row ?? new Takings(sale.Shop, 0))
+            .ToView("join_files").StartAsync("join_files", Ended);
     }
 
     [LongestFact]

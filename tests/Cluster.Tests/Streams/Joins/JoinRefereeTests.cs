@@ -42,7 +42,7 @@ public sealed class JoinRefereeTests : JoinTestBase
     {
         "JOIN" => left.Join(right, KeyOf, KeyOf, Seconds(-1), Seconds(3), Pair),
         "LEFT JOIN" => left.LeftJoin(right, KeyOf, KeyOf, Seconds(-1), Seconds(3), Pair),
-        "ASOF JOIN" => left.JoinAsOf(right.AsTable(KeyOf), KeyOf, Pair),
-        _ => left.LeftJoinAsOf(right.AsTable(KeyOf), KeyOf, Pair),
+        "ASOF JOIN" => left.JoinAsOf(right.AsTable(KeyOf, hasAllChanges: true), KeyOf, Pair),
+        _ => left.LeftJoinAsOf(right.AsTable(KeyOf, hasAllChanges: true), KeyOf, Pair),
     };
 }

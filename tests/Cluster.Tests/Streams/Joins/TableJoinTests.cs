@@ -1,4 +1,5 @@
 using Cluster.Streams;
+using Cluster.Streams.Pipelines;
 
 namespace Cluster.Tests.Streams.Joins;
 
@@ -7,7 +8,7 @@ public sealed class TableJoinTests : JoinTestBase
     [Fact]
     public void Join_FollowsUpsertsAndDeletions_AndCountsTheUnmatched()
     {
-        Start(Left.Join(Right.AsTable(KeyOf, row => row.IsDeleted), KeyOf, Pair));
+        Start(Left.Join(Right.AsTable(KeyOf).Where(row => !row.IsDeleted), KeyOf, Pair));
         Add([new("a", 1), new("b", 1)], [new("a", 10), new("b", 20)]);
         Add([], [new("a", 5), new("b", 0, IsDeleted: true)]);
         Stream.Restart();
@@ -36,6 +37,15 @@ public sealed class TableJoinTests : JoinTestBase
     }
 
     [Fact]
+    public void Gate_WaitsForAPartThatWasJustFound_ButNotForEver()
+    {
+        var gate = new TableGate(Enumerable.Range(1, 1).ToLookup(_ => 0), began: 0);
+
+        Assert.Equal(1, Assert.Single(gate.Loading([], [new(1, "first", null)])));
+        Assert.Empty(gate.Loading([], [new(1, "second", null)]));
+    }
+
+    [Fact]
     public void Sources_ThatAreTablesForEachOther_DoNotWait()
     {
         Start(Left.Join(Right.AsTable(KeyOf), KeyOf, Pair).Concat(Right.Join(Left.AsTable(KeyOf), KeyOf, Pair)));
@@ -48,7 +58,8 @@ public sealed class TableJoinTests : JoinTestBase
     [Fact]
     public void Join_WithADatedQuietTable_TakesTheNewestRowAndHoldsNoWindow()
     {
-        Start(Timed(Left).LeftJoin(Timed(Right).AsTable(KeyOf, row => row.IsDeleted), KeyOf, Pair).TumblingWindow(Seconds(10)).Distinct());
+        var table = Timed(Right).AsTable(KeyOf).Where(row => !row.IsDeleted);
+        Start(Timed(Left).LeftJoin(table, KeyOf, Pair).TumblingWindow(Seconds(10)).Distinct());
 
         Add([new("a", 50), new("b", 50), new("a", 60)], [new("a", 2), new("a", 1), new("b", 2, IsDeleted: true), new("b", 1)]);
 
@@ -135,6 +146,56 @@ public sealed class TableJoinTests : JoinTestBase
 
         Assert.Equal(("a50:50", 1), (Results, Stream.Record.Late));
     }
+
+    [Fact]
+    public void Where_OnRowChanges_FollowsRowsInAndOut()
+    {
+        List<RowChange<Mark>> changes = [new(ChangeKind.Insert, null, new("a", 1)), new(ChangeKind.Insert, null, new("a", 7))];
+        var table = Events.Add<RowChange<Mark>>(changes).AsTable(row => row.Key).Where(row => row.Second < 5).Where(row => row.Second > 0);
+        Start(Left.LeftJoin(table, KeyOf, Pair));
+        Add([new("a", 1)], []);
+
+        changes.AddRange([new(ChangeKind.Update, new("a", 7), new("a", 2)), new(ChangeKind.Update, new("a", 1), new("a", 0))]);
+        Add([new("a", 2)], []);
+
+        Assert.Equal("a1:1 a2:2", Results);
+    }
+
+    [Fact]
+    public void Results_ThatAlsoFillATable_AreNotLateByTheTimeOfItsEvents()
+    {
+        var rows = Timed(Right).DistinctBy(row => row, Seconds(1));
+        Start(
+            rows.Select(row => Pair(row, null)).TumblingWindow(Seconds(10)).Distinct(),
+            SteppedStream.Output(Timed(Left).Join(rows.AsTable(KeyOf), KeyOf, Pair)));
+        Add([new("a", 9000)], []);
+
+        Add([], [new("a", 1), new("a", 20)]);
+
+        Assert.Equal(("a1:", 0), (Results, Stream.Record.Late));
+    }
+
+    [Fact]
+    public void Operators_ThatHideChangesFromATable_AreRefused()
+    {
+        var (changes, kept) = (Events.Add<RowChange<Mark>>(), Right.Where(row => !row.IsDeleted));
+        Func<object>[] tables =
+        [
+            () => Timed(kept).SelectAsync(row => Task.FromResult(row)).AsTable(KeyOf),
+            () => Right.SelectMany(row => Enumerable.Repeat(row, row.Second)).AsTable(KeyOf),
+            () => Right.Join(Left.AsTable(KeyOf), KeyOf, (row, _) => row).AsTable(KeyOf),
+            () => changes.Where(change => change.After != null).AsTable(row => row.Key),
+            () => changes.Select(change => change.After!).AsTable(KeyOf),
+            () => Events.Add<ChangedRegister<int>>().Where(change => change.Exists).AsTable(),
+        ];
+
+        Assert.All(
+            tables, table => Assert.Contains("hasAllChanges", Assert.Throws<ArgumentException>(table).Message, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void WithTime_AfterAJoin_IsRefused() =>
+        Assert.Throws<InvalidOperationException>(() => Timed(Timed(Left).Join(Right.AsTable(KeyOf), KeyOf, (_, row) => row), lateness: 9));
 
     [Fact]
     public void Tables_ThatWouldBeWrong_AreRefused()

@@ -35,6 +35,9 @@ internal sealed class StoredFileSource<T>(
     public async ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) =>
         [.. (await (_versions = ListAsync(cancellationToken))).Keys];
 
+    public async ValueTask<bool> IsMissingAsync(CancellationToken cancellationToken) =>
+        await _place.Store.MatchAsync(_place.Key, cancellationToken) is [];
+
     public ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken) =>
         new(new StoredFileReader<T>(this, part, position is null ? new() : JsonSerializer.Deserialize<StoredPosition>(position)!));
 
