@@ -22,7 +22,8 @@ namespace Cluster.Streams;
 /// </summary>
 public static class PipelineTest
 {
-    private const int MostTroubles = 12;
+    private const int MostTroubles = 4;
+    private const int MostStepsPerTrouble = 5_000;
 
     /// <summary>
     /// Runs a pipeline over the given events repeatedly, each time under a different simulated schedule: silos die and join, drivers are
@@ -72,15 +73,24 @@ public static class PipelineTest
         var plan = StreamCode.Write([output], out var assemblies);
         IReadOnlyList<TResult>? first = null;
         EventCounts? firstCounts = null;
+
+        // The first run has one early trouble, and its length tells the others how far to spread theirs.
+        int? steps = null;
         for (var seed = 1; seed <= seeds; seed++)
         {
             var simulated = new SimulatedEvents { Services = services };
             simulated.Add(all);
+            var troubles = 1 + ((seed - 1) % MostTroubles);
 #pragma warning disable CA5394 // The numbers are to be the same each time.
             var simulation = new StreamSimulation(
-                StreamCode.Read(plan, assemblies), simulated, new Random(seed).Next, StreamRules.Standard);
+                StreamCode.Read(plan, assemblies), simulated, new Random(seed).Next, StreamRules.Standard)
+            {
+                StepsPerTrouble = Math.Clamp((steps ?? 0) / (troubles + 1), 60, MostStepsPerTrouble),
+                TroublesTheEnd = seed % 2 == 0,
+            };
 #pragma warning restore CA5394
-            simulation.Run(seed % MostTroubles);
+            simulation.Run(troubles);
+            steps ??= simulation.Steps;
             var counts = simulation.Record.Counts with { LastSetAside = null };
             firstCounts ??= counts;
             var results = simulated.ResultsOf<TResult>(0);

@@ -32,12 +32,17 @@ internal static class StreamScenario
         var inputs = Enumerable.Range(0, 1 + world.Random.Next(4)).Select(_ => Input(world.Random)).ToArray();
         var simulated = new SimulatedEvents { Refuses = result => result is int money && money % 7 == 0 };
         var plan = StreamCode.Write(Pipeline(simulated.Add(inputs)), out var assemblies);
-        var simulation = new StreamSimulation(StreamCode.Read(plan, assemblies), simulated, world.Random.Next, rules, isFenced);
+        var simulation = new StreamSimulation(StreamCode.Read(plan, assemblies), simulated, world.Random.Next, rules, isFenced)
+        {
+            // Close troubles hit a recovery, and distant ones hit committed state.
+            StepsPerTrouble = world.Random.Pick([60, 1_000, 2_000]),
+            TroublesTheEnd = world.Random.Next(4) == 0,
+        };
         var views = 0;
         try
         {
             simulation.Run(
-                troubles: world.Random.Next(10), () => views += world.Random.Next(60) == 0 && CheckView(simulation, inputs) ? 1 : 0);
+                troubles: world.Random.Next(5), () => views += world.Random.Next(60) == 0 && CheckView(simulation, inputs) ? 1 : 0);
         }
         catch (InvalidOperationException e)
         {
@@ -78,7 +83,7 @@ internal static class StreamScenario
         var late = sales.Count(sale => !sale.IsOnTime) + lateForSessions.Count;
         Compare("late events, and those by idleness", [late, 0], [record.Late, record.Counts.LateByIdleness]);
         return new SeedSummary().With("views", views).With("deaths", simulation.Deaths).With("epochs", simulation.Record.Epoch)
-            .With("late", sales.Count(sale => !sale.IsOnTime));
+            .With("recoveries", simulation.Recoveries).With("late", sales.Count(sale => !sale.IsOnTime));
     }
 
     /// <summary>A view has the events up to the committed positions, and no others. False when it cannot be read now.</summary>

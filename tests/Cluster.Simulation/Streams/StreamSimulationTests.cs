@@ -15,14 +15,14 @@ public sealed class StreamSimulationTests(ITestOutputHelper output)
         var summary = Seeds.Run(UsualSeeds, world => StreamScenario.Run(world, StreamRules.Standard));
 
         output.WriteLine(summary.ToString());
-        Assert.True(summary["deaths"] > 0 && summary["late"] > 0 && summary["views"] > 0, summary.ToString());
+        Assert.True(summary["deaths"] > 0 && summary["recoveries"] > 0 && summary["late"] > 0 && summary["views"] > 0, summary.ToString());
     }
 
     [LongestTheory]
     [InlineData("reads on before alignment")]
-    [InlineData("publishes before the commit")]
-    [InlineData("takes what belongs to an earlier run")]
-    [InlineData("does not publish anew after a takeover", 152)]
+    [InlineData("publishes before the commit", 68)]
+    [InlineData("takes what belongs to an earlier run", 13)]
+    [InlineData("does not publish anew after a takeover", 163)]
     [InlineData("shows what is not committed")]
     [InlineData("does not fence old drivers")]
     public void PlantedFault_IsFound(string fault, int near = 1)

@@ -29,9 +29,9 @@ public sealed class NexmarkTests(DataCluster cluster)
         }
     }
 
-    private static List<Nexmark.Row> Sorted(IEnumerable<Nexmark.Row> rows) => [.. rows.OrderBy(row => (row.A, row.B, row.C, row.Rest))];
+    internal static List<Nexmark.Row> Sorted(IEnumerable<Nexmark.Row> rows) => [.. rows.OrderBy(row => (row.A, row.B, row.C, row.Rest))];
 
-    private static IEnumerable<Nexmark.Row> AskDuckDb(string query, string file)
+    internal static IEnumerable<Nexmark.Row> AskDuckDb(string query, string file)
     {
         using var database = new DuckDBConnection("DataSource=:memory:");
         database.Open();

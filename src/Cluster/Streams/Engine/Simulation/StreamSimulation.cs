@@ -34,11 +34,20 @@ internal sealed class StreamSimulation(
     private StreamDriver _stream = null!;
     private Task _driving = Task.CompletedTask;
     private int _named;
-    private int _steps;
+    private int _lastTrouble;
     private int _version;
 
     /// <summary>The average number of steps between two troubles.</summary>
     public int StepsPerTrouble { get; init; } = 60;
+
+    /// <summary>Whether one more trouble may come while the last windows close. Views may then be unreadable after the run.</summary>
+    public bool TroublesTheEnd { get; init; }
+
+    /// <summary>How many steps have run.</summary>
+    public int Steps { get; private set; }
+
+    /// <summary>How many troubles came after state had been committed.</summary>
+    public int Recoveries { get; private set; }
 
     /// <summary>The record as it is stored.</summary>
     public StreamRecord Record { get; private set; } = new();
@@ -71,16 +80,13 @@ internal sealed class StreamSimulation(
                 Step();
                 observe?.Invoke();
                 Pause();
-                if (troubles > 0 && _draw(StepsPerTrouble) == 0)
-                {
-                    troubles--;
-                    MakeTrouble();
-                }
+                DrawTrouble(ref troubles);
             }
 
-            (_isOver, events.IsPaused) = (true, false);
+            (_isOver, events.IsPaused, troubles) = (true, false, TroublesTheEnd ? 1 : 0);
             while (_stream.Record.Watermark < End || Record.Results.Count > 0 || Record.Run != _stream.Record.Run)
             {
+                DrawTrouble(ref troubles);
                 Step();
             }
         }
@@ -130,10 +136,10 @@ internal sealed class StreamSimulation(
             StartDriver();
         }
 
-        if (++_steps > MostSteps || Record.Run > MostRuns)
+        if (++Steps - _lastTrouble > MostSteps || Record.Run > MostRuns)
         {
             throw new InvalidOperationException(
-                $"The stream does not get on: after {_steps} steps it is in run {Record.Run} and epoch {Record.Epoch}.");
+                $"The stream does not get on: after {Steps} steps it is in run {Record.Run} and epoch {Record.Epoch}.");
         }
 
         var silo = _silos[_draw(_silos.Count)];
@@ -189,8 +195,15 @@ internal sealed class StreamSimulation(
         }
     }
 
-    private void MakeTrouble()
+    private void DrawTrouble(ref int troubles)
     {
+        if (troubles == 0 || _draw(StepsPerTrouble) > 0)
+        {
+            return;
+        }
+
+        (troubles, _lastTrouble) = (troubles - 1, Steps);
+        Recoveries += Record.State.Any(stored => stored.Documents is not []) ? 1 : 0;
         var active = _silos.FindAll(silo => silo.IsActive);
         switch (_draw(4))
         {
