@@ -16,6 +16,8 @@ public static class Clicks
     /// <summary>How many keys <see cref="Expiring"/> makes of each pushed number.</summary>
     public const int NewKeys = 20_000;
 
+    private const int LastEvents = 100;
+
     /// <summary>An event whose key is as good as random.</summary>
     public static Click Of(long number, int keys)
     {
@@ -28,8 +30,15 @@ public static class Clicks
         .Select(number => Of(number, keys)).Select(click => click.Key).CountByKey().Where(count => count.Key < ComparedKeys).ToView(View);
 
     /// <summary>The same counts, from a function with keyed state.</summary>
-    public static StreamOutputs Processed(ClusterStreams streams, long events, int keys) => streams.From(new NumberSequence(events))
-        .Select(number => Of(number, keys)).KeyBy(click => click.Key)
+    public static StreamOutputs Processed(ClusterStreams streams, long events, int keys) =>
+        Processed(streams.From(new NumberSequence(events)).Select(number => Of(number, keys)));
+
+    /// <summary>The same in the order of event time. Some last events with other keys move the watermark beyond the counted ones.</summary>
+    public static StreamOutputs ProcessedInOrder(ClusterStreams streams, long events, int keys) => Processed(
+        streams.From(new NumberSequence(events + LastEvents)).Select(number => number < events ? Of(number, keys) : new Click(keys, number))
+            .WithTime(click => DateTime.UnixEpoch.AddTicks(click.Time), TimeSpan.Zero, Idleness.Never));
+
+    public static StreamOutputs Processed(EventStream<Click> clicks) => clicks.KeyBy(click => click.Key)
         .Process<long, KeyValuePair<long, long>>((click, key) =>
         {
             key.State++;

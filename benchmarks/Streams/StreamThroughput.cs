@@ -16,11 +16,20 @@ internal static class StreamThroughput
 
     public static async Task RunAsync(ClusterStreams streams, long events, int keys, int runs, CancellationToken cancellationToken)
     {
+        // Events that wait for the watermark are stored, which takes much longer.
+        var ordered = events / 20;
+        bool IsRead(StreamStatus status) => status.Events == events;
+        bool IsDue(StreamStatus status) => status.Watermark >= DateTime.UnixEpoch.AddTicks(ordered);
         using var actors = ActorSystem.Create("benchmark", "akka.loglevel = WARNING");
         (string Name, long Events, Func<Task<Counts>> Count, List<double> Rates)[] contenders =
         [
-            ("CountByKey", events, () => CountAsync(streams, Clicks.Counted(streams, events, keys), events, cancellationToken), []),
-            ("Process", events, () => CountAsync(streams, Clicks.Processed(streams, events, keys), events, cancellationToken), []),
+            ("CountByKey", events, () => CountAsync(streams, Clicks.Counted(streams, events, keys), IsRead, cancellationToken), []),
+            ("Process", events, () => CountAsync(streams, Clicks.Processed(streams, events, keys), IsRead, cancellationToken), []),
+            (
+                "Process by time",
+                ordered,
+                () => CountAsync(streams, Clicks.ProcessedInOrder(streams, ordered, keys), IsDue, cancellationToken),
+                []),
             (
                 "Akka.Streams",
                 PeerEvents,
@@ -49,18 +58,18 @@ internal static class StreamThroughput
         Console.WriteLine($"{keys:N0} keys, millions of events in a second of processor time, {runs} alternating runs");
         foreach (var (name, _, _, rates) in contenders)
         {
-            var (median, own) = (Statistics.Median(rates.Skip(1)), Statistics.Median(contenders[0].Rates.Skip(1)));
+            var (median, akka) = (Statistics.Median(rates.Skip(1)), Statistics.Median(contenders[^2].Rates.Skip(1)));
             Console.WriteLine(
-                $"  {name,-14}{median,6:F1} ({rates.Skip(1).Min():F1} to {rates.Skip(1).Max():F1}); "
-                + $"CountByKey is {own / median:F1} times as fast");
+                $"  {name,-16}{median,6:F1} ({rates.Skip(1).Min():F1} to {rates.Skip(1).Max():F1}); "
+                + $"{median / akka:F1} times Akka.Streams");
         }
     }
 
     private static async Task<Counts> CountAsync(
-        ClusterStreams streams, StreamOutputs counts, long events, CancellationToken cancellationToken)
+        ClusterStreams streams, StreamOutputs counts, Func<StreamStatus, bool> isDone, CancellationToken cancellationToken)
     {
         await using var stream = await MeasuredStream.StartAsync(counts, cancellationToken);
-        await stream.WaitAsync(status => status.Events == events);
+        await stream.WaitAsync(isDone);
         return new Counts(await streams.ReadViewAsync<KeyValuePair<long, long>>(Clicks.View, cancellationToken));
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Cluster.Data.Pipelines;
 using Cluster.Streams.Protocol;
 
@@ -7,7 +8,7 @@ namespace Cluster.Streams;
 public sealed class KeyContext<TKey, TState, TResult>
     where TState : notnull
 {
-    private readonly Codec<TKey> _keys = new CodecSet(forKeys: true).Get<TKey>();
+    private readonly Codec<TKey> _keys = CodecSet.ForEquality<TKey>();
     private readonly RowReader _key = new();
     private readonly Func<TState> _empty;
     private readonly bool _hasTime;
@@ -16,7 +17,7 @@ public sealed class KeyContext<TKey, TState, TResult>
     internal KeyContext(Func<TState> empty, bool hasTime, bool hasHandler) =>
         (_empty, _hasTime, _hasHandler) = (empty, hasTime, hasHandler);
 
-    /// <summary>The key.</summary>
+    /// <summary>The key. A <see cref="DateTime"/> in it has the kind UTC, whatever the event's was.</summary>
     public TKey Key
     {
         get
@@ -29,7 +30,10 @@ public sealed class KeyContext<TKey, TState, TResult>
     /// <summary>The key's state. You can replace it or change it in place. Reading it creates an empty state if there is none.</summary>
     public TState State
     {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         get => Entry.HasState ? Entry.State : State = _empty();
+
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         set
         {
             ref var entry = ref Entry;
@@ -59,7 +63,11 @@ public sealed class KeyContext<TKey, TState, TResult>
     /// <summary>The results of the call, each after a byte: a result itself may have none.</summary>
     internal RowWriter Emitted { get; } = new();
 
-    private ref KeyEntry<TState> Entry => ref Table[Index];
+    private ref KeyEntry<TState> Entry
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => ref Table[Index];
+    }
 
     /// <summary>Emits a copy of a result. It has the event time of the current event or timer.</summary>
     public void Emit(TResult result)

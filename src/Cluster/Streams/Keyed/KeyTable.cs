@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Cluster.Data.Pipelines;
 
 namespace Cluster.Streams.Protocol;
@@ -12,6 +13,9 @@ internal struct KeyEntry<TState>
     public DateTimeKind Kind;
     public bool HasState;
 
+    /// <summary>Whether the entry has changed since it was stored.</summary>
+    public bool IsChanged;
+
     public readonly bool Exists => HasState || Timer > 0 || ClockTimer > 0;
 }
 
@@ -21,7 +25,7 @@ internal sealed class KeyTable<TState>
     private readonly Codec<TState> _states = new CodecSet(forKeys: false).Get<TState>();
     private readonly List<int> _changed = [];
 
-    // The value of a pair is 1 if the key existed when it was last stored. Its stamp is 1 if it has changed since.
+    // The value of a pair is 1 if the key existed when it was last stored.
     private PairTable _keys = new();
     private KeyEntry<TState>[] _entries = new KeyEntry<TState>[4];
 
@@ -35,6 +39,7 @@ internal sealed class KeyTable<TState>
 
     public ReadOnlySpan<byte> KeyOf(int index) => _keys.KeyOf(index);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int FindOrAdd(ReadOnlySpan<byte> key)
     {
         var index = _keys.FindOrAdd(key, out _);
@@ -46,14 +51,38 @@ internal sealed class KeyTable<TState>
         return index;
     }
 
+    /// <summary>Looks up keys in a block. In short loops, the processor waits for several cache misses at once.</summary>
+    public void FindOrAdd(byte[] block, ReadOnlySpan<(int Start, int Length)> keys, int[] indexes, bool willChange)
+    {
+        Span<ulong> digests = stackalloc ulong[keys.Length];
+        for (var i = 0; i < keys.Length; i++)
+        {
+            digests[i] = PairTable.DigestOf(block.AsSpan(keys[i].Start, keys[i].Length));
+        }
+
+        _keys.Prefetch(digests);
+        for (var i = 0; i < keys.Length; i++)
+        {
+            indexes[i] = FindOrAdd(block.AsSpan(keys[i].Start, keys[i].Length));
+        }
+
+        foreach (var index in indexes.AsSpan(0, willChange ? keys.Length : 0))
+        {
+            NoteChange(index);
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void NoteChange(int index)
     {
-        if (_keys.StampOf(index) == 0)
+        if (!_entries[index].IsChanged)
         {
-            _keys.StampOf(index) = 1;
+            _entries[index].IsChanged = true;
             _changed.Add(index);
         }
     }
+
+    public void Replace(int index, in KeyEntry<TState> entry) => _entries[index] = entry with { IsChanged = _entries[index].IsChanged };
 
     /// <summary>Writes all keys, or those that were changed or deleted.</summary>
     public void Seal(RowWriter to, bool isWhole)
@@ -141,6 +170,6 @@ internal sealed class KeyTable<TState>
     {
         var exists = _entries[index].Exists ? 1 : 0;
         Count += exists - _keys.ValueOf(index);
-        (_keys.ValueOf(index), _keys.StampOf(index)) = (exists, 0);
+        (_keys.ValueOf(index), _entries[index].IsChanged) = (exists, false);
     }
 }

@@ -62,7 +62,7 @@ internal class ProcessNode<TKey, T, TState, TResult>(NodeParts parts) : Operator
     /// <summary>Writes the records of <see cref="WaitingEvents"/>. Without event time, a record begins with its key.</summary>
     private sealed class Sending(StreamFlow flow, EventOutput output, Func<T, TKey> keyOf, bool hasTime) : Receiver<T>
     {
-        private readonly Codec<TKey> _keys = flow.Keys.Get<TKey>();
+        private readonly Codec<TKey> _keys = CodecSet.ForEquality<TKey>();
         private readonly Codec<T> _events = flow.Rows.Get<T>();
         private readonly RowWriter _key = new();
         private readonly RowWriter _rest = new();
@@ -77,29 +77,28 @@ internal class ProcessNode<TKey, T, TState, TResult>(NodeParts parts) : Operator
             _key.Length = 0;
             _keys.Write(_key, keyOf(item));
             var to = output.To(KeyGroups.Of(_key.Written));
-            if (!hasTime)
+            if (hasTime)
             {
-                Write(to, item);
+                WriteWithTime(to, item);
                 return;
             }
 
-            _rest.Length = 0;
-            _rest.Write((byte)flow.Time.Kind);
-            Write(_rest, item);
-            to.WriteWord((ulong)flow.Time.Ticks, sizeof(long));
-            to.WriteCount(_rest.Length);
-            to.Write(_rest.Written);
+            to.WriteCounted(_key);
+            _events.Write(to, item);
         }
 
         public override void Complete()
         {
         }
 
-        private void Write(RowWriter to, T item)
+        private void WriteWithTime(RowWriter to, T item)
         {
-            to.WriteCount(_key.Length);
-            to.Write(_key.Written);
-            _events.Write(to, item);
+            _rest.Length = 0;
+            _rest.Write((byte)flow.Time.Kind);
+            _rest.WriteCounted(_key);
+            _events.Write(_rest, item);
+            to.WriteWord((ulong)flow.Time.Ticks, sizeof(long));
+            to.WriteCounted(_rest);
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Cluster.Data.Pipelines;
 using Cluster.Streams.Pipelines;
 
@@ -22,6 +23,8 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
     /// <summary>A simulation ends by moving time to its end, where a repeating timer would never stop.</summary>
     private const int MostFinalTimers = 100_000;
 
+    private const int BatchSize = 64;
+
     private readonly KeyContext<TKey, TState, TResult> _key = node.NewContext();
     private readonly Codec<T> _events = new CodecSet(forKeys: false).Get<T>();
     private readonly Action<T, KeyContext<TKey, TState, TResult>> _onEvent = node.OnEvent;
@@ -32,6 +35,9 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
     private readonly WaitingEvents _waiting = new();
     private readonly RowWriter _before = new();
     private readonly RowReader _reader = new();
+    private readonly (int Start, int Length)[] _batchKeys = new (int, int)[BatchSize];
+    private readonly int[] _batchIndexes = new int[BatchSize];
+    private readonly T[] _batchEvents = new T[BatchSize];
     private TimerQueue _byTime = new();
     private TimerQueue _byClock = new();
     private StreamFlow _flow = null!;
@@ -40,6 +46,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
     // The event time of results, or 0 without event time.
     private long _time;
     private int _finalTimers;
+    private bool _mayUndo;
 
     public override long Count => Table.Count + _waiting.Count;
 
@@ -56,7 +63,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
 
     public override void Start(StreamFlow flow)
     {
-        (_flow, _next) = (flow, flow.BranchesOf(node));
+        (_flow, _next, _mayUndo) = (flow, flow.BranchesOf(node), flow.Policy.MayUndo);
         if (flow.Run.Rules.RestoresTimers)
         {
             ScheduleAll();
@@ -74,8 +81,15 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
         Fire(_byClock, _key.Clock = _flow.Run.Clock());
         for (var from = RowReader.Over(pairs); !from.IsAtEnd;)
         {
-            Take(_key.Clock, DateTimeKind.Utc, from);
+            var count = ReadBatch(from);
+            Table.FindOrAdd(pairs, _batchKeys.AsSpan(0, count), _batchIndexes, willChange: !_dropsRepeats);
+            for (var i = 0; i < count; i++)
+            {
+                Take(_key.Clock, DateTimeKind.Utc, _batchIndexes[i], _batchEvents[i]);
+            }
         }
+
+        Array.Clear(_batchEvents);
     }
 
     public override bool TryClose(EpochClose close)
@@ -83,11 +97,10 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
         _key.Clock = _flow.Run.Clock();
         if (_hasTime)
         {
-            _waiting.Sort();
             _waiting.Take(close.Watermark, (time, from) =>
             {
                 Fire(_byTime, _flow.Run.Rules.FiresTimersFirst ? time : 0);
-                Take(_time = time, (DateTimeKind)from.ReadByte(), from);
+                Take(_time = time, (DateTimeKind)from.ReadByte(), Table.FindOrAdd(from.Read(from.ReadCount())), _events.Read(from));
             });
             Fire(_byTime, close.Watermark);
 
@@ -101,25 +114,36 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
 
     protected override byte[] SealChanges(bool isWhole)
     {
-        var stored = new RowWriter();
-        var waiting = _waiting.Seal(isWhole);
-        stored.WriteCount(waiting.Length);
-        stored.Write(waiting);
-        Table.Seal(stored, isWhole);
+        var keys = new RowWriter();
+        Table.Seal(keys, isWhole);
         if (Table.Compact())
         {
             ScheduleAll();
         }
 
-        return stored.Written is [0] ? [] : stored.Written.ToArray();
+        var stored = _waiting.Seal(isWhole, keys.Written);
+        return stored is [0] ? [] : stored;
     }
 
     private bool IsFinal(long time) => time > DateTime.MaxValue.Ticks && _flow.Run.IsSimulated;
 
-    private void Take(long time, DateTimeKind kind, RowReader from)
+    private int ReadBatch(RowReader from)
     {
-        var index = Table.FindOrAdd(from.Read(from.ReadCount()));
-        var item = _events.Read(from);
+        var count = 0;
+        for (; count < BatchSize && !from.IsAtEnd; count++)
+        {
+            var length = from.ReadCount();
+            _batchKeys[count] = (from.Position, length);
+            from.Position += length;
+            _batchEvents[count] = _events.Read(from);
+        }
+
+        return count;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void Take(long time, DateTimeKind kind, int index, T item)
+    {
         ref var entry = ref Table[index];
         _key.IsNew = !entry.Exists;
         if (_dropsRepeats && entry.Exists)
@@ -130,6 +154,18 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
 
         BeginCall(index, time, isClockTimer: false);
         (entry.LastEvent, entry.Kind) = (time, kind);
+        Table.NoteChange(index);
+        var mayBeDue = _expiry.HasValue || (entry.Timer | entry.ClockTimer) != 0;
+        CallEvent(item);
+        if (mayBeDue || (entry.Timer | entry.ClockTimer) != 0 || _key.Emitted.Length > 0)
+        {
+            EndCall(index);
+        }
+    }
+
+    /// <summary>Apart from <see cref="Take"/>, because a try block keeps a method's variables out of registers.</summary>
+    private void CallEvent(T item)
+    {
         try
         {
             _onEvent(item, _key);
@@ -138,9 +174,6 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
         {
             Fail(item, e);
         }
-
-        Table.NoteChange(index);
-        EndCall(index);
     }
 
     private void Fire(TimerQueue queue, long now)
@@ -154,7 +187,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
 
             if (Table[index] is { Timer: 0, ClockTimer: 0 })
             {
-                Table[index] = default;
+                Table.Replace(index, default);
             }
             else if (IsFinal(now) && ++_finalTimers > MostFinalTimers)
             {
@@ -190,10 +223,11 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
         EndCall(index);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void BeginCall(int index, long time, bool isClockTimer)
     {
         (_key.Index, _key.Ticks, _key.IsClockTimer) = (index, time, isClockTimer);
-        if (_flow.Policy.MayUndo)
+        if (_mayUndo)
         {
             _before.Length = 0;
             Table.Write(_before, Table[index]);
@@ -205,7 +239,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
     {
         _flow.Fail(item, error);
         _reader.Load(_before.Written);
-        Table[_key.Index] = Table.Read(_reader);
+        Table.Replace(_key.Index, Table.Read(_reader));
         _key.Emitted.Length = 0;
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Cluster.Data.Pipelines;
 
 namespace Cluster.Streams.Pipelines;
@@ -5,8 +6,8 @@ namespace Cluster.Streams.Pipelines;
 /// <summary>Collects the records for an <see cref="IOperatorNode"/>, in order for each silo. The operator defines their format.</summary>
 internal sealed class EventOutput(StreamFlow flow, EdgeOutput edge)
 {
-    /// <summary>A block ends with the record that takes it to this size.</summary>
-    public const int BlockBytes = 256 << 10;
+    /// <summary>A block ends with the record that takes it to this size, which keeps it off the large object heap.</summary>
+    public const int BlockBytes = 80_000;
 
     private readonly ItemFates _fates = flow.Fates;
     private readonly List<(int Silo, byte[] Block)> _full = [];
@@ -14,6 +15,7 @@ internal sealed class EventOutput(StreamFlow flow, EdgeOutput edge)
     // Where each record begins of an item that may still be set aside.
     private readonly Stack<(RowWriter Block, int Length)>? _pending = flow.Policy.MayUndo ? [] : null;
     private RowWriter[]? _blocks;
+    private int[]? _owners;
 
     /// <summary>1 if the item at work is added, -1 if it is retracted, and 0 if the operator must ignore it.</summary>
     public int Sign => edge.Sign;
@@ -21,7 +23,8 @@ internal sealed class EventOutput(StreamFlow flow, EdgeOutput edge)
     public long Bytes => _full.Sum(full => (long)full.Block.Length) + (_blocks?.Sum(block => (long)block.Length) ?? 0);
 
     /// <summary>Begins a record for the silo that owns a key group.</summary>
-    public RowWriter To(int keyGroup) => Begin(flow.Run.Share.Owners[keyGroup]);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public RowWriter To(int keyGroup) => Begin((_owners ??= flow.Run.Share.Owners)[keyGroup]);
 
     /// <summary>Begins a record that stays on this silo.</summary>
     public RowWriter ToSelf() => Begin(flow.Run.Share.Index);
@@ -48,9 +51,10 @@ internal sealed class EventOutput(StreamFlow flow, EdgeOutput edge)
         _full.Clear();
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private RowWriter Begin(int silo)
     {
-        var block = (_blocks ??= Array.ConvertAll(flow.Run.Share.Silos, _ => new RowWriter()))[silo];
+        var block = (_blocks ??= NewBlocks())[silo];
         if (block.Length >= BlockBytes && _pending is not { Count: > 0 })
         {
             End(silo);
@@ -62,11 +66,15 @@ internal sealed class EventOutput(StreamFlow flow, EdgeOutput edge)
         return block;
     }
 
+    private RowWriter[] NewBlocks() => Array.ConvertAll(flow.Run.Share.Silos, _ => new RowWriter());
+
     private void End(int silo)
     {
         if (_blocks![silo] is { Length: > 0 } block)
         {
-            _full.Add((silo, block.Written.ToArray()));
+            var copy = GC.AllocateUninitializedArray<byte>(block.Length);
+            block.Written.CopyTo(copy);
+            _full.Add((silo, copy));
             block.Length = 0;
         }
     }

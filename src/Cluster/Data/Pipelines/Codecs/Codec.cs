@@ -1,3 +1,6 @@
+using System.Numerics;
+using System.Runtime.CompilerServices;
+
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
@@ -13,7 +16,20 @@ internal abstract class Codec<T>
     public abstract T Read(RowReader from);
 }
 
-/// <summary>Numbers, and what is one inside: they sort as their bytes do.</summary>
+/// <summary>Integers, with the sign bit flipped, so that they sort as their bytes do.</summary>
+internal sealed class IntegerCodec<T> : Codec<T>
+    where T : IBinaryInteger<T>, IMinMaxValue<T>
+{
+    public override bool IsWord => true;
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public override void Write(RowWriter to, T value) => to.WriteWord(ulong.CreateTruncating(value ^ T.MinValue), Unsafe.SizeOf<T>());
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public override T Read(RowReader from) => T.CreateTruncating(from.ReadWord(Unsafe.SizeOf<T>())) ^ T.MinValue;
+}
+
+/// <summary>Other numbers, and what is one inside: they sort as their bytes do.</summary>
 internal sealed class WordCodec<T>(int bytes, Func<T, ulong> encode, Func<ulong, T> decode) : Codec<T>
 {
     public override bool IsWord => true;

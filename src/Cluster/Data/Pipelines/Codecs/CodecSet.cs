@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 
 namespace Cluster.Data.Pipelines;
 
@@ -9,11 +10,16 @@ namespace Cluster.Data.Pipelines;
 /// </summary>
 internal sealed class CodecSet(bool forKeys)
 {
-    private const ulong SignOfByte = 0x80;
-    private const ulong SignOfShort = 0x8000;
-    private const ulong SignOfInt = 0x8000_0000;
     private const ulong SignOfLong = 0x8000_0000_0000_0000;
     private readonly Dictionary<Type, object?> _codecs = [];
+
+    private bool FollowsEquals { get; init; }
+
+    /// <summary>
+    /// A key codec that agrees with <c>Equals</c>: it ignores the kinds of times, which it reads as UTC, and rejects types with their own
+    /// equality. Released operators cannot use it, because their stored keys and older silos include the kind.
+    /// </summary>
+    public static Codec<T> ForEquality<T>() => new CodecSet(forKeys: true) { FollowsEquals = true }.Get<T>();
 
     public Codec<T> Get<T>() => (Codec<T>)Get(typeof(T));
 
@@ -44,19 +50,21 @@ internal sealed class CodecSet(bool forKeys)
     {
         _ when type.IsEnum => null,
         TypeCode.Boolean => new WordCodec<bool>(1, value => value ? 1UL : 0, word => word != 0),
-        TypeCode.Byte => new WordCodec<byte>(1, value => value, word => (byte)word),
-        TypeCode.SByte => new WordCodec<sbyte>(1, value => (byte)value ^ SignOfByte, word => (sbyte)(byte)(word ^ SignOfByte)),
-        TypeCode.Int16 => new WordCodec<short>(2, value => (ushort)value ^ SignOfShort, word => (short)(ushort)(word ^ SignOfShort)),
-        TypeCode.UInt16 => new WordCodec<ushort>(2, value => value, word => (ushort)word),
-        TypeCode.Char => new WordCodec<char>(2, value => value, word => (char)word),
-        TypeCode.Int32 => new WordCodec<int>(4, value => (uint)value ^ SignOfInt, word => (int)(uint)(word ^ SignOfInt)),
-        TypeCode.UInt32 => new WordCodec<uint>(4, value => value, word => (uint)word),
-        TypeCode.Int64 => new WordCodec<long>(8, value => (ulong)value ^ SignOfLong, word => (long)(word ^ SignOfLong)),
-        TypeCode.UInt64 => new WordCodec<ulong>(8, value => value, word => word),
+        TypeCode.Byte => new IntegerCodec<byte>(),
+        TypeCode.SByte => new IntegerCodec<sbyte>(),
+        TypeCode.Int16 => new IntegerCodec<short>(),
+        TypeCode.UInt16 => new IntegerCodec<ushort>(),
+        TypeCode.Char => new IntegerCodec<char>(),
+        TypeCode.Int32 => new IntegerCodec<int>(),
+        TypeCode.UInt32 => new IntegerCodec<uint>(),
+        TypeCode.Int64 => new IntegerCodec<long>(),
+        TypeCode.UInt64 => new IntegerCodec<ulong>(),
         TypeCode.Single => new WordCodec<float>(8, value => Sortable(value), word => (float)Unsortable(word)),
         TypeCode.Double => new WordCodec<double>(8, Sortable, Unsortable),
         TypeCode.Decimal => forKeys ? new DecimalKeyCodec() : new DecimalCodec(),
         TypeCode.String => forKeys ? new TextKeyCodec() : new TextCodec(),
+        TypeCode.DateTime when FollowsEquals =>
+            new WordCodec<DateTime>(8, value => (ulong)value.Ticks, word => new DateTime((long)word, DateTimeKind.Utc)),
 
         // Ticks need 62 bits, the kind two.
         TypeCode.DateTime => new WordCodec<DateTime>(
@@ -112,8 +120,18 @@ internal sealed class CodecSet(bool forKeys)
             throw new CannotTravelException(type, "an object says nothing of what is in it. Use the type of the value.");
         }
 
+        if (FollowsEquals && type.GetMethods().Any(IsCustomEquals))
+        {
+            throw new CannotTravelException(
+                type, "it has its own Equals, but keys are compared by their properties. Select the values to compare, such as a tuple.");
+        }
+
         return Collection(type) ?? RecordCodecs.Create(this, type, forKeys);
     }
+
+    private static bool IsCustomEquals(MethodInfo method) => method is { Name: nameof(Equals), IsStatic: false, DeclaringType: { } type }
+        && type.Assembly != typeof(object).Assembly
+        && !method.IsDefined(typeof(CompilerGeneratedAttribute), inherit: false) && !type.IsDefined(typeof(CompilerGeneratedAttribute));
 
     private object? Collection(Type type)
     {

@@ -42,14 +42,14 @@ internal static class RecordCodecs
             value);
     }
 
-    private static ConstantExpression Constant(CodecSet codecs, Type type) =>
-        Expression.Constant(codecs.Get(type), typeof(Codec<>).MakeGenericType(type));
+    /// <summary>The constant has the codec's sealed type, so the compiler can inline its methods.</summary>
+    private static ConstantExpression Constant(CodecSet codecs, Type type) => Expression.Constant(codecs.Get(type));
 }
 
 /// <summary>The members of a record, one after the other; those of a class behind a byte that tells it from null.</summary>
 internal sealed class RecordCodec<T>(Action<RowWriter, T> write, Func<RowReader, T> read) : Codec<T>
 {
-    private static readonly bool CanBeNull = !typeof(T).IsValueType;
+    private static bool CanBeNull => default(T) is null;
 
     public override void Write(RowWriter to, T value)
     {

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Cluster.Data.Pipelines;
@@ -12,6 +13,8 @@ internal sealed class RowReader
     public int Position { get; set; }
 
     public bool IsAtEnd => Position == _length;
+
+    public ReadOnlySpan<byte> Rest => _buffer.AsSpan(Position, _length - Position);
 
     /// <summary>Reads an array in place. <see cref="Load"/> would overwrite it.</summary>
     public static RowReader Over(byte[] bytes) => new() { _buffer = bytes, _length = bytes.Length };
@@ -29,14 +32,21 @@ internal sealed class RowReader
         Position = 0;
     }
 
-    public byte ReadByte() => Take(1)[0];
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public byte ReadByte() => Position < _length ? _buffer[Position++] : throw Damaged();
 
     public ReadOnlySpan<byte> Read(int bytes) => Take(bytes);
 
     public ReadOnlySpan<byte> ReadRest() => Take(_length - Position);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ulong ReadWord(int bytes)
     {
+        if (bytes == sizeof(ulong))
+        {
+            return BinaryPrimitives.ReadUInt64BigEndian(Take(bytes));
+        }
+
         ulong value = 0;
         foreach (var part in Take(bytes))
         {
@@ -46,6 +56,7 @@ internal sealed class RowReader
         return value;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int ReadCount()
     {
         uint value = 0;
@@ -65,12 +76,13 @@ internal sealed class RowReader
     /// <summary>The bytes up to the first one of this value, which is passed, too.</summary>
     public ReadOnlySpan<byte> ReadUntil(byte value)
     {
-        var found = _buffer.AsSpan(Position, _length - Position).IndexOf(value);
+        var found = Rest.IndexOf(value);
         var bytes = Take(found < 0 ? throw Damaged() : found);
         Position++;
         return bytes;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ReadOnlySpan<byte> Take(int bytes)
     {
         if (bytes < 0 || bytes > _length - Position)

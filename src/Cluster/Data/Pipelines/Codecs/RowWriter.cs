@@ -30,6 +30,23 @@ internal sealed class RowWriter
         Length += bytes.Length;
     }
 
+    /// <summary>Writes the length of what another writer holds, and then the bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void WriteCounted(RowWriter other)
+    {
+        WriteCount(other.Length);
+        if (other.Length > sizeof(ulong))
+        {
+            Write(other.Written);
+            return;
+        }
+
+        // One move, without a call. The bytes beyond the length are overwritten later.
+        Reserve(sizeof(ulong));
+        other._buffer.AsSpan(0, sizeof(ulong)).CopyTo(_buffer.AsSpan(Length));
+        Length += other.Length;
+    }
+
     /// <summary>Writes the lowest bytes of a number, the greatest first, so that bytes compare as numbers do.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void WriteWord(ulong value, int bytes)
@@ -39,6 +56,7 @@ internal sealed class RowWriter
         Length += bytes;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void WriteCount(int value)
     {
         Reserve(LongestVarint);

@@ -20,7 +20,7 @@ internal sealed class PairTable
 
     public int Count { get; private set; }
 
-    /// <summary>Whether the table outgrows the cache, so that <see cref="Prefetch"/> pays.</summary>
+    /// <summary>Whether the table outgrows the cache, so that <see cref="Prefetch(PairBatch)"/> pays.</summary>
     public bool IsLarge => _entries.Length > 1 << 15;
 
     /// <summary>The size of all keys and values.</summary>
@@ -52,12 +52,18 @@ internal sealed class PairTable
     public void Prefetch(PairBatch batch)
     {
         Span<ulong> digests = stackalloc ulong[batch.Count];
-        Span<int> next = stackalloc int[batch.Count];
         for (var i = 0; i < digests.Length; i++)
         {
             digests[i] = DigestOf(batch.KeyOf(i));
         }
 
+        Prefetch(digests);
+    }
+
+    /// <inheritdoc cref="Prefetch(PairBatch)"/>
+    public void Prefetch(ReadOnlySpan<ulong> digests)
+    {
+        Span<int> next = stackalloc int[digests.Length];
         for (var i = 0; i < digests.Length; i++)
         {
             next[i] = BucketOf(digests[i]);
@@ -96,7 +102,7 @@ internal sealed class PairTable
 
     /// <summary>A short key itself, which saves a look at its bytes; the hash of a longer one.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ulong DigestOf(ReadOnlySpan<byte> key) => key.Length switch
+    public static ulong DigestOf(ReadOnlySpan<byte> key) => key.Length switch
     {
         > sizeof(ulong) => KeyGroups.Hash(key),
         >= sizeof(uint) =>
