@@ -281,7 +281,7 @@ internal sealed class StreamWorker
         var hasWorked = false;
         while ((inbound.Marked is null || !_rules.Aligns) && inbound.Waiting.TryPeek(out var message))
         {
-            if (message.Pairs is null ? inbound.Marked is not null : States[task - 1] is OperatorState { HasRoom: false })
+            if (message.Pairs is null && inbound.Marked is not null)
             {
                 break;
             }

@@ -5,9 +5,6 @@ namespace Cluster.Streams.Protocol;
 /// <summary>The state of an <see cref="IOperatorNode"/>. Each run loads it from storage. For one thread at a time.</summary>
 internal abstract class OperatorState(long epoch) : KeyedState(epoch)
 {
-    /// <summary>False holds further blocks back, and so their senders.</summary>
-    public virtual bool HasRoom => true;
-
     /// <summary>What the operator waits for, for the stream's status.</summary>
     public virtual string? Problem => null;
 
