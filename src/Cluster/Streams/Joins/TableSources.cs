@@ -12,9 +12,10 @@ internal static class TableSources
     /// </summary>
     public static ILookup<int, int> Awaited(StreamCode code)
     {
+        // An earlier join's table does not count among the events. It would wait for them, and that cycle would cancel their wait for it.
         var waits = (
             from node in Enumerable.Range(1, code.Tasks - 1).Select(code.NodeOf).OfType<ITableJoinNode>().Cast<Node>()
-            from events in Of(code, node.Parts.Inputs[0])
+            from events in Of(code, node.Parts.Inputs[0], skipsTables: true)
             from table in Of(code, node.Parts.Inputs[1])
             select (Events: events, Table: table)).ToList();
         return waits.Where(wait => !Leads(wait.Table, wait.Events, [])).ToLookup(wait => wait.Events, wait => wait.Table);
@@ -52,7 +53,8 @@ internal static class TableSources
             ? piece with { TableSources = string.Join(' ', Of(code, node.Parts.Inputs[1])) }
             : piece;
 
-    private static IEnumerable<int> Of(StreamCode code, Node node) => node is IEventNode
+    private static IEnumerable<int> Of(StreamCode code, Node node, bool skipsTables = false) => node is IEventNode
         ? [code.Sources.Index().First(source => source.Item == node).Index]
-        : node.Parts.Inputs.SelectMany(input => Of(code, input)).Distinct();
+        : node.Parts.Inputs.Take(skipsTables && node is ITableJoinNode ? 1 : int.MaxValue)
+            .SelectMany(input => Of(code, input, skipsTables)).Distinct();
 }

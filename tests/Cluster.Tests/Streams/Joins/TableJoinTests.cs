@@ -46,6 +46,19 @@ public sealed class TableJoinTests : JoinTestBase
     }
 
     [Fact]
+    public void Events_ThatAlsoFillASecondTable_StillWaitForTheFirst()
+    {
+        Rights.Add(new("a", 10));
+        Lefts.Add(new("a", 1));
+
+        Start(Left.LeftJoin(Right.AsTable(KeyOf), KeyOf, (mark, row) => row ?? mark).Join(Left.AsTable(KeyOf), KeyOf, Pair));
+        Assert.Equal(1, Stream.Record.Events);
+        Stream.Run();
+
+        Assert.Equal("a10:1", Results);
+    }
+
+    [Fact]
     public void Sources_ThatAreTablesForEachOther_DoNotWait()
     {
         Start(Left.Join(Right.AsTable(KeyOf), KeyOf, Pair).Concat(Right.Join(Left.AsTable(KeyOf), KeyOf, Pair)));
