@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Cluster.Silo.Streams.Sql.Sources;
@@ -18,20 +19,24 @@ internal sealed class NamedColumns
     /// <summary>Each key of an event is compared with each column.</summary>
     private const int MostColumns = 16;
 
-    private readonly FieldType[] _named;
+    private readonly byte[][] _named;
     private readonly string _select;
 
-    private NamedColumns(FieldType[] all, FieldType[] named) => (_named, _select) = (named, string.Join(", ", all.Select(column =>
-        (Array.IndexOf(named, column) is >= 0 and var index ? $"events.c{index}" : $"error('{Unnamed}')::VARCHAR")
-        + $"::{column.Text} AS {SqlText.Identifier(column.Name)}")));
+    private NamedColumns(SqlField[] all, SqlField[] named)
+    {
+        _named = Array.ConvertAll(named, column => Encoding.UTF8.GetBytes(column.Name));
+        _select = string.Join(", ", all.Select(column =>
+            (Array.IndexOf(named, column) is >= 0 and var index ? $"events.c{index}" : $"error('{Unnamed}')::VARCHAR")
+            + $"::{column.Type} AS {SqlText.Identifier(column.Name)}"));
+    }
 
     /// <summary>Returns null if the query names nested columns, or too many.</summary>
     public static NamedColumns? Of(SqlField[] columns, string query)
     {
-        var all = FieldType.Of(columns).Children;
-        var named = Array.FindAll(all, column => Regex.IsMatch(
+        var named = Array.FindAll(columns, column => Regex.IsMatch(
             query, $@"(?<!\w){Regex.Escape(SqlText.Identifier(column.Name)[1..^1])}(?!\w)", RegexOptions.IgnoreCase));
-        return named.Length > MostColumns || Array.Exists(named, column => column.IsNested) ? null : new(all, named);
+        var areFlat = Array.TrueForAll(named, column => new SqlType(column.Type) is { Text: not "JSON", Children: [] });
+        return areFlat && named.Length <= MostColumns ? new(columns, named) : null;
     }
 
     /// <summary>The query that gives the source's columns.</summary>
@@ -114,7 +119,7 @@ internal sealed class NamedColumns
     private int Find(ReadOnlySpan<byte> key)
     {
         var column = _named.Length - 1;
-        while (column >= 0 && !key.SequenceEqual(_named[column].Utf8Name))
+        while (column >= 0 && !key.SequenceEqual(_named[column]))
         {
             column--;
         }

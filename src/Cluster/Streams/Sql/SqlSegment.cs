@@ -24,7 +24,8 @@ internal sealed record SqlSegment(SegmentKind Kind, byte[] Bytes, long Rows = 0,
     /// <summary>Writes a state. A segment that the state before it had is written as its number there, from 1.</summary>
     public static byte[] Write(SqlSegment[] state, SqlSegment[] before)
     {
-        var writer = new RowWriter();
+        // The segments bypass the writer, whose growing buffer would take several times their size.
+        var (writer, pieces) = (new RowWriter(), new List<byte[]>());
         writer.WriteCount(state.Length);
         foreach (var segment in state)
         {
@@ -34,13 +35,22 @@ internal sealed record SqlSegment(SegmentKind Kind, byte[] Bytes, long Rows = 0,
             {
                 writer.Write((byte)segment.Kind);
                 writer.WriteCount(segment.Bytes.Length);
-                writer.Write(segment.Bytes);
+                pieces.AddRange(writer.Written.ToArray(), segment.Bytes);
+                writer.Length = 0;
                 writer.WriteWord((ulong)segment.Rows, sizeof(long));
                 writer.WriteWord((ulong)segment.Time, sizeof(long));
             }
         }
 
-        return writer.Written.ToArray();
+        pieces.Add(writer.Written.ToArray());
+        var (stored, at) = (new byte[pieces.Sum(piece => piece.Length)], 0);
+        foreach (var piece in pieces)
+        {
+            piece.CopyTo(stored, at);
+            at += piece.Length;
+        }
+
+        return stored;
     }
 
     public static SqlSegment[] Read(byte[] stored, SqlSegment[] before)

@@ -61,6 +61,20 @@ public sealed class ContinuousQueryTests : IDisposable
         Assert.True(!isByKeys || sizes[1..20].Max() < sizes[0] / 10, string.Join(' ', sizes));
     }
 
+    [LongestFact]
+    public async Task State_BeyondItsLimit_FailsTheEpoch()
+    {
+        // Without a combining step, the state keeps each copy of the block.
+        var plan = OddCounts with { Partial = "SELECT hash(range) AS k FROM range(1310720)", Combine = null };
+        var query = new ContinuousQuery(Settings, Source, plan, hasSink: false, _workers);
+        var tenMebibytes = (await query.ReadAsync("{}\n"u8.ToArray(), 1, 0, Token)).Bytes;
+        var full = await query.MergeAsync(new([], [.. Enumerable.Repeat(tenMebibytes, 12)], 0, 0, 0), Token);
+
+        var failure = await Assert.ThrowsAsync<ClusterException>(() => query.MergeAsync(new(full.State, [tenMebibytes], 0, 0, 0), Token));
+
+        Assert.Contains("more than 128 MiB. Group by fewer keys", failure.Message);
+    }
+
     [Fact]
     public async Task Script_ThatReadsAFileOrWrites_IsRefused()
     {

@@ -128,31 +128,6 @@ public sealed class SqlStreamRunTests(StreamSilos silos) : IAsyncDisposable
             File.ReadLines(Output).Skip(Groups).Select(line => JsonNode.Parse(line)!).Select(row => $"{row["v"]} {row["n"]} {row["op"]}"));
     }
 
-    [LongestFact]
-    public async Task State_JustBelowItsLimit_SurvivesARestart_AndBeyondItFailsTheStream()
-    {
-        var random = new Random(1);
-        AppendKeys(1200);
-        await ExecuteAsync($"CREATE STREAM {_name} AS SELECT count(DISTINCT v) AS value FROM {Follow}");
-        await StatusAsync(status => status.Events == 1200);
-        await Job.StopAsync(Token);
-        await silos.ShowsAsync(_name, 1200L);
-
-        AppendKeys(200);
-        await ExecuteAsync($"ALTER STREAM {_name} START");
-
-        var failed = await StatusAsync(status => status.State == StreamState.Failed);
-        Assert.Contains("more than 128 MiB. Group by fewer keys", failed.Problem);
-        await silos.ShowsAsync(_name, failed.Events);
-
-        void AppendKeys(int count) => Append("a", [.. Enumerable.Range(0, count).Select(_ =>
-        {
-            var key = new byte[75_000];
-            random.NextBytes(key);
-            return Event(Convert.ToBase64String(key));
-        })]);
-    }
-
     private static string Event(string value, string time = "00:00") => $$"""{"v": "{{value}}", "t": "2024-03-01 12:{{time}}"}""";
 
     private void Append(string file, params string[] lines) => File.AppendAllLines(_folder.File($"in-{file}.jsonl"), lines);

@@ -44,9 +44,7 @@ internal sealed class RecordCheck(SqlField[] columns, params string[] whole)
     {
         try
         {
-            using var document = Utf8.IsValid(json.Span)
-                ? JsonDocument.Parse(json, new JsonDocumentOptions { AllowTrailingCommas = true })
-                : throw new JsonException("It is not valid UTF-8.");
+            using var document = Utf8.IsValid(json.Span) ? JsonDocument.Parse(json) : throw new JsonException("It is not valid UTF-8.");
             var root = document.RootElement;
             return root.ValueKind != JsonValueKind.Object ? throw new JsonException("It is not a JSON object.")
                 : _record is null ? Write(root, (to, all) => all.EnumerateObject().ToList().ForEach(member => member.WriteTo(to)))
