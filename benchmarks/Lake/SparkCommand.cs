@@ -11,7 +11,7 @@ namespace Cluster.Benchmarks.Lake;
 /// <summary>Everyday jobs on clusters of several sizes, beside Spark in local mode. Each job gets new processes.</summary>
 internal static partial class SparkCommand
 {
-    private static readonly string[] Jobs = ["words", "tpch", "table", "stream"];
+    private static readonly string[] Jobs = ["words", "tpch", "table"];
 
     public static Command Create()
     {
@@ -26,7 +26,7 @@ internal static partial class SparkCommand
             DefaultValueFactory = _ => [1],
             AllowMultipleArgumentsPerToken = true,
         };
-        var command = new Command("spark", "Word count, TPC-H, CSV to a partitioned table, and continuous SQL, beside Spark.")
+        var command = new Command("spark", "Word count, TPC-H, and CSV to a partitioned table, beside Spark.")
         {
             megabytes, scale, runs, alone, only, silos,
         };
@@ -39,7 +39,6 @@ internal static partial class SparkCommand
                 {
                     "words" => Words(folder.File("input.txt"), arguments.GetValue(megabytes) * 1_000_000L),
                     "table" => Table(folder.File("sales.csv"), arguments.GetValue(megabytes) * 1_000_000L),
-                    "stream" => Continuous(folder.Path, arguments.GetValue(megabytes) * 1_000_000L),
                     _ => Queries(folder.Path, arguments.GetValue(scale)),
                 };
                 var bytes = new DirectoryInfo(folder.Path).GetFiles().Sum(file => file.Length);
@@ -53,7 +52,7 @@ internal static partial class SparkCommand
         return command;
     }
 
-    private static async Task<IReadOnlyList<Measurement>> RunAsync(
+    public static async Task<IReadOnlyList<Measurement>> RunAsync(
         Job job, SparkProcess? spark, int[] sizes, int runs, CancellationToken cancellationToken)
     {
         List<IContender> contenders = spark is null ? [] : [new LakeContender("Spark", [spark.Id], token => job.OnSpark(spark, token))];
@@ -112,37 +111,6 @@ internal static partial class SparkCommand
         });
     }
 
-    /// <summary>A new stream counts a backlog of JSON files by 10,000 keys. Both engines are given the column types.</summary>
-    private static Job Continuous(string folder, long bytes)
-    {
-        const int Files = 8;
-        const string Result = "SELECT page, n, n * n FROM counts ORDER BY n DESC, page LIMIT 100";
-        var (lines, files) = (bytes / 70 / Files, $"{folder}/*.jsonl");
-        for (var file = 0; file < Files; file++)
-        {
-            LakeWork.Execute($"""
-                COPY (SELECT '/page/' || hash(range, {file}) % 10000 AS page, range AS visitor,
-                    TIMESTAMP '2026-01-01' + to_seconds(range) AS seen FROM range({lines})) TO '{folder}/{file}.jsonl' (FORMAT json)
-                """);
-        }
-
-        return new Job(
-            async (cluster, token) =>
-            {
-                var source = $"follow('{files}', columns = {{page: 'VARCHAR', visitor: 'BIGINT', seen: 'TIMESTAMP'}})";
-                await cluster.Sql.ExecuteAsync(
-                    SqlQuery.FromText($"CREATE STREAM counts AS SELECT page, count(*) AS n FROM {source} GROUP BY page"), token);
-                await using var stream = new Streams.MeasuredStream(cluster.Streams.Get("counts"), token);
-                await stream.WaitAsync(status => status.Events == lines * Files);
-                return await LakeWork.QueryAsync(cluster, Result, token);
-            },
-            async (spark, token) =>
-            {
-                await spark.QueryAsync($"FOLLOW {files}", token);
-                return LakeWork.Digest(await spark.QueryAsync(Result, token));
-            });
-    }
-
     private static Job Queries(string folder, double scale)
     {
         LakeWork.Execute(Tpch.WriteTables(folder, scale));
@@ -173,7 +141,7 @@ internal static partial class SparkCommand
     [GeneratedRegex(@"'(\w+)\.parquet'")]
     private static partial Regex TableFile();
 
-    private sealed record Job(
+    internal sealed record Job(
         Func<ClusterClient, CancellationToken, Task<string>> OnCluster,
         Func<SparkProcess, CancellationToken, Task<string>> OnSpark,
         bool UsesSql = true);

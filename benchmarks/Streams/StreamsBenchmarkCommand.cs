@@ -23,15 +23,30 @@ internal static class StreamsBenchmarkCommand
         };
         var events = new Option<int>("--events") { Description = "Events of a run, in millions.", DefaultValueFactory = _ => 100 };
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
-        var only = new Option<string?>("--only") { Description = "One measurement. Expiry takes ten minutes, and runs only if named." }
-            .AcceptOnlyFromAmong("throughput", "latency", "recovery", "expiry");
+        var only = new Option<string?>("--only") { Description = "One measurement. Expiry (ten minutes) and SQL run only if named." }
+            .AcceptOnlyFromAmong("throughput", "latency", "recovery", "expiry", "sql", "sql-epochs");
+        var alone = new Option<bool>("--alone") { Description = "Measure SQL without Spark." };
         var command = new Command(
-            "streams", "Streams: throughput beside Akka.Streams and Dataflow, latency of a view, recovery from a kill.")
+            "streams", "Streams: throughput beside Akka.Streams and Dataflow, latency of a view, recovery from a kill, SQL beside Spark.")
         {
-            keys, events, runs, only,
+            keys, events, runs, only, alone,
         };
         command.SetAction(async (arguments, cancellationToken) =>
         {
+            switch (arguments.GetValue(only))
+            {
+                case "sql":
+                    await ContinuousSql.CompareAsync(arguments.GetValue(alone), arguments.GetValue(runs), cancellationToken);
+                    return;
+                case "sql-epochs":
+                    foreach (var count in arguments.GetValue(keys)!)
+                    {
+                        await ContinuousSql.MeasureEpochsAsync(count, 3 * arguments.GetValue(runs), cancellationToken);
+                    }
+
+                    return;
+            }
+
             await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 2, cancellationToken);
             var own = typeof(Clicks).Assembly.Location;
             File.Copy(own, Path.Combine(silos.JobAssemblies, Path.GetFileName(own)));
@@ -54,7 +69,11 @@ internal static class StreamsBenchmarkCommand
 
             foreach (var count in arguments.GetValue(only) is null or "recovery" ? arguments.GetValue(keys)! : [])
             {
-                await MeasureRecoveryAsync(silos, cluster.Streams, count, arguments.GetValue(runs), cancellationToken);
+                var (streams, times) = (cluster.Streams, arguments.GetValue(runs));
+                Console.Write("CountByKey, ");
+                await MeasureRecoveryAsync(silos, Clicks.Counted(streams, long.MaxValue, count), count, times, cancellationToken);
+                Console.Write("Process, ");
+                await MeasureRecoveryAsync(silos, Clicks.Processed(streams, long.MaxValue, count), count, times, cancellationToken);
             }
         });
         return command;
@@ -85,15 +104,15 @@ internal static class StreamsBenchmarkCommand
 
     /// <summary>Kills one of two silos under full load, and waits for the first epoch that the other commits alone.</summary>
     private static async Task MeasureRecoveryAsync(
-        SiloProcesses silos, ClusterStreams streams, int keys, int runs, CancellationToken cancellationToken)
+        SiloProcesses silos, StreamOutputs outputs, int keys, int runs, CancellationToken cancellationToken)
     {
         var (epochs, pauses, memory) = (new List<double>(), new List<double>(), new List<double>());
         for (var run = 0; run < runs; run++)
         {
             await silos.ReplaceDeadAsync(cancellationToken);
             PeakMemory.Begin();
-            await using var stream = await MeasuredStream.StartAsync(Clicks.Counted(streams, long.MaxValue, keys), cancellationToken);
-            var full = await stream.WaitAsync(status => status is { Silos: 2, Stages: [_, var counts] } && counts.Entries > keys * 0.95);
+            await using var stream = await MeasuredStream.StartAsync(outputs, cancellationToken);
+            var full = await stream.WaitAsync(status => status is { Silos: 2, Stages: [_, var own, ..] } && own.Entries > keys * 0.95);
             epochs.Add((await stream.WaitAsync(status => status.Epoch > full.Epoch + 1)).EpochTime.TotalSeconds);
             memory.Add(PeakMemory.Bytes(own: false) / 1e6);
 
