@@ -260,8 +260,8 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         await Expect(drill.GetByLabel("silo-3")).ToBeCheckedAsync();
         await drill.GetByRole(AriaRole.Button, new() { Name = "Start" }).ClickAsync();
 
-        await Expect(drill.Locator("[data-phase='Cut'] .link-line.cut")).ToHaveCountAsync(2);
         await Expect(drill.Locator(".drill-now")).ToContainTextAsync("silo-3 cut off from silo-1 and silo-2");
+        await Expect(drill.Locator("[data-phase='Cut'] .link-line.cut")).ToHaveCountAsync(2);
         await tab.ShootAsync("drill-cut");
         await Expect(drill.Locator("[data-phase='Ended']")).ToBeVisibleAsync();
 

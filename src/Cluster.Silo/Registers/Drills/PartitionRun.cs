@@ -23,6 +23,7 @@ internal sealed class PartitionRun(
     public const string EventualName = "partition drill/eventual";
 
     private const int MostSamples = 20_000;
+    private const int CutAttempts = 10;
 
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan OpTimeout = TimeSpan.FromSeconds(1);
@@ -73,7 +74,7 @@ internal sealed class PartitionRun(
         try
         {
             await Task.Delay(WholeFor, time, stopping);
-            await CutAsync();
+            await CutAsync(stopping);
             Enter(PartitionPhase.Cut);
             await Task.Delay(cutFor, time, stopping);
             Enter(PartitionPhase.Healed);
@@ -128,14 +129,29 @@ internal sealed class PartitionRun(
         }
     }
 
-    /// <summary>Each side drops what it would send to the other.</summary>
-    private async Task CutAsync()
+    /// <summary>Each side drops what it would send to the other. A retry goes to all silos, so that no cut ends early.</summary>
+    private async Task CutAsync(CancellationToken stopping)
     {
         var others = hosts.Keys.Except(cutOff).ToArray();
-        var allowed = await Task.WhenAll(
-            hosts.Select(host => host.Value.CutAsync(cutOff.Contains(host.Key) ? others : [.. cutOff], cutFor + Untold)));
-        if (allowed.Contains(false))
-            throw new InvalidOperationException("A silo does not allow drills: Cluster:Registers:AllowDrills has to be true for all.");
+        for (var attempt = 1; ; attempt++)
+        {
+            var cuts = hosts.ToDictionary(
+                host => host.Key, host => host.Value.CutAsync(cutOff.Contains(host.Key) ? others : [.. cutOff], cutFor + Untold));
+            try
+            {
+                if ((await Task.WhenAll(cuts.Values)).Contains(false))
+                    throw new InvalidOperationException(
+                        "A silo does not allow drills: Cluster:Registers:AllowDrills has to be true for all.");
+                return;
+            }
+            catch (Exception failure) when (failure is TimeoutException or OrleansException)
+            {
+                var silent = string.Join(", ", cuts.Where(cut => cut.Value.IsFaulted).Select(cut => cut.Key));
+                if (attempt == CutAttempts)
+                    throw new TimeoutException($"{silent} did not answer. Start the drill again when all silos are healthy.", failure);
+                await Task.Delay(Pace, time, stopping);
+            }
+        }
     }
 
     private async Task HealAsync()

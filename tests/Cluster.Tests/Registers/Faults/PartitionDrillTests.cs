@@ -1,4 +1,5 @@
 using Cluster.Registers;
+using Cluster.Silo.Registers.Messages;
 using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Registers;
@@ -44,6 +45,36 @@ public sealed class PartitionDrillTests(RegisterCluster cluster) : IClassFixture
         Assert.Contains(drill.Samples, sample =>
             sample is { Silo: "silo-3", Level: ConsistencyKind.Strong, Outcome: PartitionOutcome.Done } && sample.At > drill.HealedAt);
         Assert.Empty((await Registers.PartitionDrillAsync(drill.Samples.Count, Token))!.Samples);
+    }
+
+    [LongFact]
+    public async Task Drill_WhoseCutTimesOut_Retries_AndThenNamesTheSilo()
+    {
+        var timeouts = 2;
+        var settings = new Dictionary<string, string?> { ["Cluster:Registers:AllowDrills"] = "true" };
+        await using var slow = new EmbeddedCluster();
+        await slow.StartSiloAsync("silo-1", settings: settings);
+        await slow.StartSiloAsync("silo-2", silo => silo.AddIncomingGrainCallFilter(TimeOutAsync), settings);
+        var registers = (await slow.StartClientAsync()).Registers;
+
+        Assert.NotNull((await RunAsync())!.CutAt);
+        Volatile.Write(ref timeouts, int.MaxValue);
+        Assert.StartsWith("silo-2 did not answer", (await RunAsync())!.Problem, StringComparison.Ordinal);
+
+        Task TimeOutAsync(IIncomingGrainCallContext call) =>
+            call is { Grain: IReplicaHost, MethodName: nameof(IReplicaHost.CutAsync) } && Interlocked.Decrement(ref timeouts) >= 0
+                ? throw new TimeoutException()
+                : call.Invoke();
+
+        async Task<PartitionDrill?> RunAsync()
+        {
+            // The drill is refused until its silo has learned of the other one.
+            await Eventually.GivesAsync(
+                () => Record.ExceptionAsync(() => registers.StartPartitionDrillAsync(["silo-2"], TimeSpan.FromSeconds(1), Token)).AsTask(),
+                refusal => refusal is null);
+            return await Eventually.GivesAsync(
+                () => registers.PartitionDrillAsync(cancellationToken: Token), found => found is { Phase: PartitionPhase.Ended });
+        }
     }
 
     [LongTheory]
