@@ -39,6 +39,11 @@ internal static class CsvDetection
                 $"{path} is not a table: no row has a value in most of its {width} columns. "
                 + $"Give the separator if it is not {Name(separator)}.");
 
+        // A header or first row whose last field is empty looks like a title, but no header follows it.
+        if (first > 0 && FillsAllButLast(rows[first - 1].Fields, width)
+            && !HasHeader(rows[first].Fields, rows[Math.Min(first + 1, rows.Count - 1)..], settings))
+            first--;
+
         var data = rows[(first + 1)..];
         var hasHeader = settings.HasHeader ?? HasHeader(rows[first].Fields, data, settings);
         // A column does not vanish because most rows end before it.
@@ -116,6 +121,9 @@ internal static class CsvDetection
             ? first
             : throw new TableException(RowFaults.Ragged(path, rows[first].Start.Line, width, above.Fields.Length)) { IsRagged = true };
     }
+
+    private static bool FillsAllButLast(byte[][] row, int width) =>
+        width > 2 && row.Length >= width && row[..(width - 1)].All(field => field.Length > 0 && KindOf(field) == ValueKind.Text);
 
     // As in city,2023,2024.
     private static bool HasYears(byte[][] row)

@@ -133,6 +133,13 @@ internal static partial class CsvTable
             groups.Add(new FileGroup(file.Paths, "read_csv", options, TableReading.Select(values, partitions)) { Csv = sniffed.Lines });
         }
 
+        foreach (var column in columns.Where(column => column.Type == ColumnReading.Text))
+        {
+            warnings.AddRange(column.Places.Where(place => place.Key.Saved.PaddedLines.ContainsKey(place.Value)).Take(1).Select(place =>
+                ((string?)column.Name, $"Column '{column.Name}' has spaces around its value in line "
+                    + $"{place.Key.Saved.PaddedLines[place.Value]} of {place.Key.Saved.Path}. They are kept; trim() removes them.")));
+        }
+
         var table = new TableReading([.. groups.GroupBy(group => (group.Options, group.Select)).Select(same => same.First() with
         {
             Files = [.. same.SelectMany(group => group.Files)],

@@ -29,6 +29,9 @@ internal sealed class SavedCsv
     /// <summary>The markers of missing values in each column. <see cref="Surveys"/> has seen them as empty fields.</summary>
     public Dictionary<int, SortedSet<string>> Markers { get; } = [];
 
+    /// <summary>The first line of each column that has spaces around a value.</summary>
+    public Dictionary<int, long> PaddedLines { get; } = [];
+
     /// <summary>The bytes before the first row of data.</summary>
     public byte[] Preamble { get; private init; } = [];
 
@@ -257,6 +260,11 @@ internal sealed class SavedCsv
             if (isMarker)
             {
                 (CollectionsMarshal.GetValueRefOrAddDefault(Markers, column, out _) ??= new(StringComparer.Ordinal)).Add(row.Text(column));
+            }
+
+            if (row.IsPadded(column))
+            {
+                PaddedLines.TryAdd(column, row.Line);
             }
 
             Surveys[column].See(isMarker ? [] : field, row.Line);

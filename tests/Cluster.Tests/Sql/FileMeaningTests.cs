@@ -42,6 +42,10 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
     [InlineData("id,v,t\n1,yes,10:00:00\n$2,no,11:00:00\n", "typeof(any_value(v)) || typeof(any_value(t))", "BOOLEANTIME")]
     [InlineData("id,v,v,\n1,2,3,\n", "sum(v_1)", "3")]
     [InlineData("1,2\n3,4\n", "sum(column1)", "6")]
+    [InlineData("id,v,\n1,2,3\n", "sum(v + column2)", "5")]
+    [InlineData("id,v,w,\n1,2,3,4\n5,6,7,8\n", "sum(w)", "10")]
+    [InlineData("city,item,\nRome,jam,3\nBonn,tea,4\n", "max(city)", "Rome")]
+    [InlineData("Sales,May,\nid,v,w\n1,2,3\n", "sum(w)", "3")]
     [InlineData("id,v\n1,2024-01-01\n2,infinity\n", "typeof(any_value(v)) || max(v)", "DATEinfinity")]
     public async Task Csv_IsReadAsItIsMeant(string text, string value, string expected)
     {
@@ -250,6 +254,16 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
 
         Assert.Equal((2L * rows, true), (table.Rows[0][0], table.Plan!.IsSplit));
         Assert.StartsWith("The last row of t.csv", Assert.Single(table.Warnings), StringComparison.Ordinal);
+    }
+
+    [LongFact]
+    public async Task Spaces_ThatAreKeptAroundText_AreWarnedOf()
+    {
+        Write("t.csv", "id,quoted,city\n1,\" a \",Köln\n2 ,b,Köln \n");
+
+        Assert.Empty((await AskAsync("SELECT id, quoted FROM 't.csv'")).Warnings);
+        Assert.Contains("'city' has spaces around its value in line 3",
+            Assert.Single((await AskAsync("SELECT DISTINCT city FROM 't.csv'")).Warnings), StringComparison.Ordinal);
     }
 
     [LongFact]
