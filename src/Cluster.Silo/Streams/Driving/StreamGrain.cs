@@ -27,6 +27,7 @@ internal sealed class StreamGrain(
     private StreamStorage _storage = null!;
     private StoredStream? _stream;
     private StreamSilos? _cluster;
+    private string? _leftBehind;
     private CancellationTokenSource? _aborting;
     private Task _driving = Task.CompletedTask;
 
@@ -202,11 +203,14 @@ internal sealed class StreamGrain(
             var documents = record.Documents.Concat(record.Abandoned).Concat(_stream!.Plan.Documents ?? []);
             await _storage.ClearAsync();
             (_stream, _cluster) = (null, null);
+            _leftBehind = record.Parts.Values.Any(part => part.Position.Length > 0) ? left : null;
             await services.Documents(Name, _stopping.Token).DeleteAsync(documents);
-            if (left is not null && record.Parts.Values.Any(part => part.Position.Length > 0))
-            {
-                throw new ClusterException($"The stream {Name} is forgotten. {left}");
-            }
+        }
+
+        // A client repeats a slow call and takes either response, so the repeat must report this too.
+        if (_stream is null && _leftBehind is not null)
+        {
+            throw new ClusterException($"The stream {Name} is forgotten. {_leftBehind}");
         }
     }
 
