@@ -92,6 +92,37 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         await Sql.RunAsync("DROP STREAM placed");
     }
 
+    [LongestFact]
+    public async Task Refresh_WhileEventsArrive_CountsEachOnce()
+    {
+        using var folder = new TemporaryFolder();
+        var (log, weights) = (folder.Write("1.log", "a\n"), folder.Write("weights.csv", "line,weight\na,0\n"));
+        await Sql.RunAsync(
+            $"CREATE STREAM busy AS SELECT count(*), max(weight) FROM follow('{log}') JOIN read_csv('{weights}') USING (line)");
+        var refreshing = RefreshAsync();
+        var events = 1;
+        for (var isLast = false; !isLast; events++)
+        {
+            await Task.Delay(10, Token);
+            isLast = refreshing.IsCompleted;
+            await File.AppendAllTextAsync(log, "a\n", Token);
+        }
+
+        await refreshing;
+        await Sql.BecomesAsync("FROM busy", $"{events},10");
+        await Sql.RunAsync("DROP STREAM busy");
+
+        async Task RefreshAsync()
+        {
+            for (var weight = 1; weight <= 10; weight++)
+            {
+                await Task.Delay(weight * 200, Token);
+                folder.Write("weights.csv", $"line,weight\na,{weight}\n");
+                await Sql.RunAsync("ALTER STREAM busy REFRESH");
+            }
+        }
+    }
+
     [LongFact]
     public async Task Refresh_OfAFileJoinedAfterGrouping_CorrectsTheSinkWithoutAnEvent()
     {
