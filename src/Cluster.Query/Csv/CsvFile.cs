@@ -63,6 +63,7 @@ internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed)
         { Kind: ValueKind.Integer } => "BIGINT",
         { Kind: ValueKind.Boolean } => "BOOLEAN",
         { Kind: ValueKind.Date } date => date.HasOffset ? ColumnReading.TimestampWithZone : date.HasTime ? ColumnReading.Timestamp : "DATE",
+        { Kind: ValueKind.Text } when HasMixedDates(column) => ColumnReading.Text,
 
         // DuckDB also knows times of day, yes and no, hexadecimal numbers and the date 'infinity'. It has seen only the sample.
         { Kind: ValueKind.Text } when sniffed is not null && (saved.Rows <= TableReadings.SampleRows || IsLeftToDuckDb(column)) =>
@@ -88,6 +89,11 @@ internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed)
             _ => null,
         };
     }
+
+    /// <summary>DuckDB takes dates in both orders for dates of one format, and may take the day of 13-01-24 for the year.</summary>
+    private bool HasMixedDates(int column) => saved.Surveys[column] is { Dates: > 0 } survey
+        && survey.Seen.HasFlag(ColumnSurvey.Traits.NotPlain)
+        && (survey.NoDate is null || sniffed?.DateFormat?.Contains("%y", StringComparison.Ordinal) == true);
 
     /// <summary>Queries that stopped before such a value have seen numbers or dates, so the column does not turn into text.</summary>
     private bool IsLateStray(int column) =>

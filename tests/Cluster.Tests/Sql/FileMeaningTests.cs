@@ -256,6 +256,19 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
         Assert.StartsWith("The last row of t.csv", Assert.Single(table.Warnings), StringComparison.Ordinal);
     }
 
+    [LongTheory]
+    [InlineData("24/02/2024", "02/16/24")]
+    [InlineData("13-01-24", "infinity")]
+    public async Task Dates_InMixedForms_AreTextWithAWarning(string usual, string stray)
+    {
+        Write("t.csv", $"id,v\n1,{usual}\n2,{usual}\n3,{stray}\n");
+
+        var table = await AskAsync("SELECT v FROM 't.csv' ORDER BY id");
+
+        Assert.Equal([usual, usual, stray], table.Rows.Select(row => row[0] as string));
+        Assert.Contains($"'{stray}' in line 4", Assert.Single(table.Warnings), StringComparison.Ordinal);
+    }
+
     [LongFact]
     public async Task Spaces_ThatAreKeptAroundText_AreWarnedOf()
     {
