@@ -90,7 +90,7 @@ internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed)
         };
     }
 
-    /// <summary>DuckDB takes dates in both orders for dates of one format, and may take the day of 13-01-24 for the year.</summary>
+    /// <summary>DuckDB infers DATE even if day-first and month-first values are mixed, and may read 13-01-24 as year 2013.</summary>
     private bool HasMixedDates(int column) => saved.Surveys[column] is { Dates: > 0 } survey
         && survey.Seen.HasFlag(ColumnSurvey.Traits.NotPlain)
         && (survey.NoDate is null || sniffed?.DateFormat?.Contains("%y", StringComparison.Ordinal) == true);

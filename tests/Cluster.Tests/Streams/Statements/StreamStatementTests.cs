@@ -116,6 +116,7 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         {
             for (var weight = 1; weight <= 10; weight++)
             {
+                // The pauses spread the refreshes over the phases of an epoch. No assertion depends on their length.
                 await Task.Delay(weight * 200, Token);
                 folder.Write("weights.csv", $"line,weight\na,{weight}\n");
                 await Sql.RunAsync("ALTER STREAM busy REFRESH");
