@@ -99,12 +99,16 @@ report() {
     echo "$missing run(s) of test projects left no result file"
     failed=$((failed + missing))
   fi
-  # The names come once more at the end, for whoever sees only the last lines.
+  # Each distinct error comes once more at the end, for whoever sees only the last lines. A broken fixture fails hundreds of tests.
   files | xargs -r cat | awk '
-    /<UnitTestResult / { failed = /outcome="Failed"/; lines = 0 }
-    /<UnitTestResult / && failed && match($0, /testName="[^"]*"/) { name = "failed: " substr($0, RSTART + 10, RLENGTH - 11); print name; names = names name "\n" }
-    failed && /<Message>/, /<\/ErrorInfo>/ { if (lines++ < 60) print "  " substr($0, 1, 300) }
-    END { printf "%s", names }' || true
+    /<UnitTestResult / { failed = /outcome="Failed"/; lines = 0; error = "" }
+    /<UnitTestResult / && failed && match($0, /testName="[^"]*"/) { name = substr($0, RSTART + 10, RLENGTH - 11); print "failed: " name }
+    failed && /<Message>/, /<\/ErrorInfo>/ {
+      if (lines++ < 60) print "  " substr($0, 1, 300)
+      if (lines <= 12) error = error "  " substr($0, 1, 300) "\n"
+      if (/<\/ErrorInfo>/ && !tests[error]++) first[error] = name
+    }
+    END { for (error in tests) printf "%d failed like %s\n%s", tests[error], first[error], error }' || true
   if [ "$status" -ne 0 ] && [ "$failed" -eq 0 ]; then
     echo "dotnet test ended with exit code $status"
     failed=1

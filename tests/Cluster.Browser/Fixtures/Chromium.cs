@@ -11,6 +11,11 @@ public sealed class Chromium : IAsyncLifetime
     /// <summary>The headless shell comes first: it needs half the processor time of the whole browser.</summary>
     private static readonly string[] Names =
         ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
+    private static readonly string[] Arguments =
+    [
+        "--no-sandbox", "--disable-gpu", "--disable-background-networking", "--disable-component-update", "--disable-sync",
+        "--no-first-run",
+    ];
     private static readonly (int Width, int Height, ColorScheme Prefers)[] AllWays =
         [(390, 844, ColorScheme.Dark), (390, 844, ColorScheme.Light), (1280, 820, ColorScheme.Light), (1280, 820, ColorScheme.Dark)];
 
@@ -23,19 +28,24 @@ public sealed class Chromium : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Assertions.SetDefaultExpectTimeout(Patience.Milliseconds);
-        if (Find() is { } path)
+        if (Find() is not { } path)
         {
-            _playwright = await Playwright.CreateAsync();
-            _browser = await _playwright.Chromium.LaunchAsync(new BrowserTypeLaunchOptions
+            return;
+        }
+
+        // Every test fails if this does, and nothing of the product runs yet. So a failed start is reported and repeated.
+        for (var attempt = 1; _browser is null; attempt++)
+        {
+            try
             {
-                ExecutablePath = path,
-                Headless = true,
-                Args =
-                [
-                    "--no-sandbox", "--disable-gpu", "--disable-background-networking", "--disable-component-update", "--disable-sync",
-                    "--no-first-run",
-                ],
-            });
+                _playwright?.Dispose();
+                _playwright = await Playwright.CreateAsync();
+                _browser = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = path, Headless = true, Args = Arguments });
+            }
+            catch (Exception e) when (e is PlaywrightException or TimeoutException && attempt < 3)
+            {
+                await Console.Error.WriteLineAsync($"Chromium did not start in attempt {attempt}: {e}");
+            }
         }
     }
 
