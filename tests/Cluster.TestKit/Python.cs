@@ -6,6 +6,9 @@ namespace Cluster.TestKit;
 /// <summary>Runs scripts in the Python that <c>CLUSTER_PYTHON</c> names. Without one, the calling test is skipped.</summary>
 internal static class Python
 {
+    /// <summary>Without <c>__file__</c>, DuckDB assumes a prompt and prints a progress bar once a query has run for two seconds.</summary>
+    private const string Launcher = "import sys; __file__ = 'script'; exec(sys.argv.pop(1))";
+
     private static readonly string? Program = Environment.GetEnvironmentVariable("CLUSTER_PYTHON");
 
     public static bool IsInstalled => !string.IsNullOrEmpty(Program);
@@ -25,7 +28,7 @@ internal static class Python
     {
         SkipIfMissing();
         var token = TestContext.Current.CancellationToken;
-        var start = new ProcessStartInfo(Program!, ["-X", "utf8", "-c", script, .. arguments])
+        var start = new ProcessStartInfo(Program!, ["-X", "utf8", "-c", Launcher, script, .. arguments])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -96,6 +96,14 @@ public sealed class Tab : IAsyncDisposable
         await live;
         // What the server rendered first has no event handlers, and a click on it would be lost; the first batch of the live page has.
         await Page.Locator("main[aria-busy=false] h1").First.WaitForAsync();
-        await Page.WaitForLoadStateAsync(LoadState.NetworkIdle);
+        try
+        {
+            await Page.WaitForLoadStateAsync(LoadState.NetworkIdle, new() { Timeout = 20_000 });
+        }
+        catch (TimeoutException)
+        {
+            // This wait only lets script modules load. Playwright does not always report the state after a tab's second navigation.
+            TestContext.Current.AddWarning($"{path} is live, but its network did not become idle.");
+        }
     }
 }
