@@ -27,6 +27,7 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
     private readonly Dictionary<string, (SagaState State, bool NeedsAttention)> _notes = new(StringComparer.Ordinal);
     private readonly SagaSleepers _sleepers = new(services.Time);
     private SagaIndex? _index;
+    private Task<SagaIndex>? _reading;
     private List<(SagaEntry Entry, TaskCompletionSource Done)> _waiting = [];
     private Task _checking = Task.CompletedTask;
     private bool _checkAgain;
@@ -152,12 +153,23 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
         return true;
     }
 
+    /// <summary>
+    /// All callers share one read. A second read could end during a write and pair old pages with new versions, so that the next write
+    /// would drop a saga.
+    /// </summary>
     private async Task<SagaIndex> LoadAsync(CancellationToken cancellationToken)
     {
         if (_index is { } known)
             return known;
+        if (_reading is not { IsCompleted: false })
+            _reading = ReadAsync();
+        return await _reading.WaitAsync(cancellationToken);
+    }
+
+    private async Task<SagaIndex> ReadAsync()
+    {
         var read = await services.Registers.ReadReservedAsync<SagaPage>(
-            [.. Enumerable.Range(0, SagaIndex.Pages + 1).Select(Name)], cancellationToken);
+            [.. Enumerable.Range(0, SagaIndex.Pages + 1).Select(Name)], _stopping.Token);
         var index = new SagaIndex();
         for (var page = 0; page <= SagaIndex.Pages; page++)
         {
