@@ -18,6 +18,7 @@ public abstract class FindingComponent<T> : FilteredComponent
     private readonly CancellationTokenSource _ended = new();
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private object? _foundFor;
+    private Task _search = Task.CompletedTask;
 
     /// <summary>What was found last. It has no value before the first answer, and when nothing is looked for.</summary>
     internal Reading<T> Found { get; private set; } = new(null, null, null);
@@ -68,6 +69,9 @@ public abstract class FindingComponent<T> : FilteredComponent
 
                 (Found, _foundFor) = (found, sought);
                 StateHasChanged();
+
+                // Repeating a search that still runs would keep an overloaded cluster from recovering.
+                await Task.WhenAny(_changed.Task, _search);
             }
 
             await Task.WhenAny(_changed.Task, PauseAsync(Period, ended));
@@ -78,7 +82,9 @@ public abstract class FindingComponent<T> : FilteredComponent
     {
         try
         {
-            return new Reading<T>(await FindAsync(ended).WaitAsync(Patience, Time, ended), Now, null);
+            var search = FindAsync(ended);
+            _search = search;
+            return new Reading<T>(await search.WaitAsync(Patience, Time, ended), Now, null);
         }
         catch (Exception e)
         {

@@ -83,9 +83,10 @@ internal abstract partial class PollingWatch<T>(
 
     private async Task UpdateAsync(CancellationToken cancellationToken)
     {
+        var read = ReadAsync(cluster.Client, cancellationToken);
         try
         {
-            var reading = await ReadAsync(cluster.Client, cancellationToken).WaitAsync(ReadTimeout, time, cancellationToken);
+            var reading = await read.WaitAsync(ReadTimeout, time, cancellationToken);
             Record(time.GetUtcNow(), reading);
             value.Set(reading);
         }
@@ -97,6 +98,9 @@ internal abstract partial class PollingWatch<T>(
             }
 
             value.Fail(e is TimeoutException ? $"No silo has answered within {ReadTimeout.TotalSeconds:0} s." : e.Message);
+
+            // A reading is hundreds of calls, which the client repeats. More of them would keep an overloaded cluster from recovering.
+            await Task.WhenAny(read);
         }
     }
 
