@@ -18,7 +18,7 @@ public sealed class LockDatabaseFaultTests(ITestOutputHelper output)
     /// <summary>By default longer than a shard may grant without a look at its record.</summary>
     private static TimeSpan Outage => TimeSpan.FromSeconds(LockFaultTests.Setting("CLUSTER_LOCK_OUTAGE_SECONDS", 6));
 
-    [LongFact]
+    [LongestFact]
     public Task DatabaseKilled_ThenASilo_LocksAreGranted() => RunAsync("locks-database-killed", async (cluster, postgres, run) =>
     {
         await postgres.KillAsync();

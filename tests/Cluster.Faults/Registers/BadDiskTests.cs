@@ -27,7 +27,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncDisposable
         _folder.Dispose();
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task OldCopy_PutBackAndAllStarted_NeverGivesAnOverwrittenValue()
     {
         await OverwriteWithoutSilo3Async(stopsInOrder: false);
@@ -146,7 +146,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncDisposable
     }
 
     /// <summary>The full disk is that of the silo which looks after the configurations.</summary>
-    [LongFact]
+    [LongestFact]
     public async Task FullDisk_OfOneSilo_StopsNobodyElse_IsLoggedOnce_AndEndsWhenThereIsRoom()
     {
         (_small, var reason) = SmallDisk.TryMount(FolderOf("silo-1"), megabytes: 16);

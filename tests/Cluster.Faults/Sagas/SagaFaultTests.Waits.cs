@@ -11,7 +11,7 @@ public sealed partial class SagaFaultTests
     private const int OfEach = 12;
     private static readonly TimeSpan Months = TimeSpan.FromDays(90);
 
-    [LongFact]
+    [LongestFact]
     public async Task AllSilosKilled_DelaysKeepTheirTime_AndSignalsAndTerminationsHoldAsAcknowledged()
     {
         var cluster = await silos.StandAsync();

@@ -47,7 +47,7 @@ public sealed class RedisKillTests
         Assert.Empty(history.Calls.Where(call => call.Failure is not null).Select(call => call.Failure!.ToString()));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task RedisRestartedEmpty_SilosEndAndMeetAgainInOneCluster()
     {
         await using var redis = await RedisServer.TryStartAsync();

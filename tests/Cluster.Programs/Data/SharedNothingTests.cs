@@ -31,7 +31,7 @@ public sealed class SharedNothingTests : IDisposable
         _local.Dispose();
     }
 
-    [LongFact(Timeout = 300_000)]
+    [LongestFact(Timeout = 300_000)]
     public async Task Cluster_WithoutASharedFolder_RunsEveryKindOfWork_AndSurvivesAKilledWriter()
     {
         await using var server = await ObjectServer.TryStartAsync();

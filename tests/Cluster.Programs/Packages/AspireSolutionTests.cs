@@ -92,28 +92,18 @@ public sealed partial class AspireSolutionTests : IAsyncLifetime
     }
 
     [LongFact]
-    public async Task LinesOfTheReadme_RunLocksQueriesGrainsAndPipelines_AlsoAfterAnEdit()
-    {
-        var readme = await File.ReadAllTextAsync(Path.Combine(ClusterCommand.Repository, "README.md"), Cancelled);
-        await WriteAppHostAsync(FirstCSharp().Match(readme).Groups[1].Value + "cluster.WithGrains<Projects.Grains>();", "Api", "Grains");
+    public async Task LinesOfTheReadme_RunLocksQueriesGrainsAndPipelines() => await RunReadmeAsync();
 
-        await StartAsync();
-        var token = await NumberAsync("lock");
-        Assert.Equal((3, 1, 2), (await NumberAsync("sql"), await NumberAsync("grain"), await NumberAsync("pipeline")));
-        await Eventually.TrueAsync(
-            async () => (await DashboardAsync()).GetProperty("state").GetString() == "Running", "the dashboard runs");
-        Assert.Contains(
-            "silo-3", await _http.GetStringAsync($"{(await DashboardAsync()).GetProperty("endpoints")[0]}/api/silos", Cancelled));
-        await StopAsync();
+    [LongestFact]
+    public async Task LinesOfTheReadme_AfterAnEdit_RunTheNewPipelineOnTheSameData()
+    {
+        var token = await RunReadmeAsync();
 
         await File.WriteAllTextAsync(_folder.File("Api/Program.cs"), Api.Replace("Oslo", "Rome", StringComparison.Ordinal), Cancelled);
         await StartAsync();
         Assert.Equal((2, 1), (await NumberAsync("grain"), await NumberAsync("pipeline")));
         Assert.True(await NumberAsync("lock") > token);
         await StopAsync();
-
-        async Task<System.Text.Json.JsonElement> DashboardAsync() => (await _cluster.DocumentAsync("status")).GetProperty("resources")
-            .EnumerateArray().Single(resource => resource.GetProperty("name").GetString() == "dashboard");
     }
 
     [LongestFact]
@@ -143,6 +133,26 @@ public sealed partial class AspireSolutionTests : IAsyncLifetime
         Assert.Equal(1L, await rows.ExecuteScalarAsync(Cancelled));
         await using var cache = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString);
         Assert.Contains(cache.GetServers()[0].Keys(), key => key.ToString().Contains("/members/", StringComparison.Ordinal));
+    }
+
+    /// <summary>Returns the fencing token that the application got.</summary>
+    private async Task<long> RunReadmeAsync()
+    {
+        var readme = await File.ReadAllTextAsync(Path.Combine(ClusterCommand.Repository, "README.md"), Cancelled);
+        await WriteAppHostAsync(FirstCSharp().Match(readme).Groups[1].Value + "cluster.WithGrains<Projects.Grains>();", "Api", "Grains");
+
+        await StartAsync();
+        var token = await NumberAsync("lock");
+        Assert.Equal((3, 1, 2), (await NumberAsync("sql"), await NumberAsync("grain"), await NumberAsync("pipeline")));
+        await Eventually.TrueAsync(
+            async () => (await DashboardAsync()).GetProperty("state").GetString() == "Running", "the dashboard runs");
+        Assert.Contains(
+            "silo-3", await _http.GetStringAsync($"{(await DashboardAsync()).GetProperty("endpoints")[0]}/api/silos", Cancelled));
+        await StopAsync();
+        return token;
+
+        async Task<System.Text.Json.JsonElement> DashboardAsync() => (await _cluster.DocumentAsync("status")).GetProperty("resources")
+            .EnumerateArray().Single(resource => resource.GetProperty("name").GetString() == "dashboard");
     }
 
     private Task WriteAppHostAsync(string lines, params string[] references)

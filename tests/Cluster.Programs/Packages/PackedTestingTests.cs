@@ -64,7 +64,7 @@ public sealed partial class PackedTestingTests
         }
         """;
 
-    [LongFact]
+    [LongestFact]
     public async Task ExamplesOfTheGuide_Pass_AndAnOrleansApplicationKeepsItsSettings()
     {
         using var folder = new TemporaryFolder();

@@ -13,7 +13,7 @@ public sealed class RecoverTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [LongFact]
+    [LongestFact]
     public async Task Recover_FromOneDiskOfThree_KeepsWhatItHeld_AndTheLostDisksDoNoHarmLater()
     {
         await using var cluster = await RestartingCluster.StartAsync(3);

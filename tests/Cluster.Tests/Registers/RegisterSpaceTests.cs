@@ -22,7 +22,7 @@ public sealed class RegisterSpaceTests : IAsyncDisposable
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task DeletedAndExpired_AreRemovedFromMemoryAndDisk_AndNobodyPassesOverThem()
     {
         var silos = await Task.WhenAll(Enumerable.Range(1, 3).Select(number => Start($"silo-{number}")));

@@ -152,7 +152,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
     }
 
     /// <summary>Each silo restarts once for each mode, and a client without TLS works all the while, until the silos require it.</summary>
-    [LongFact]
+    [LongestFact]
     public async Task RunningCluster_MovesToTls_WithoutAnError()
     {
         IHost?[] silos = [await _cluster.StartSiloAsync("silo-0"), await _cluster.StartSiloAsync("silo-1")];

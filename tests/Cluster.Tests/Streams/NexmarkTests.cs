@@ -11,7 +11,7 @@ public sealed class NexmarkTests(DataCluster cluster)
 {
     public static TheoryData<int> Numbers => [.. Enumerable.Range(0, Nexmark.Queries.Count)];
 
-    [LongTheory]
+    [LongestTheory]
     [MemberData(nameof(Numbers))]
     public async Task Query_AsAStreamWhoseSilosDie_GivesTheAnswerOfTheBatchAndOfSql(int number)
     {

@@ -52,7 +52,7 @@ public sealed class DeltaLakeTests(TableSilos silos) : TableTest
         await RaceAsync(silos);
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task SharedTable_OnSeaweedFs_HasEveryRacingCommitOnce()
     {
         await Python.SkipWithoutAsync("deltalake");

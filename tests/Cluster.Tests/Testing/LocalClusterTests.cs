@@ -50,7 +50,7 @@ public sealed class LocalClusterTests
         Assert.Null(await (await cluster.ConnectAsync(Token)).Locks.TryAcquireAsync("door", cancellationToken: Token));
     }
 
-    [LongFact]
+    [LongestFact]
     public async Task Registers_OutliveTheKillOfEachSiloInTurn()
     {
         await using var cluster = await LocalCluster.StartAsync(options => options.Silos = 3, Token);

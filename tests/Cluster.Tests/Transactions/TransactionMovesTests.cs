@@ -11,7 +11,7 @@ public sealed class TransactionMovesTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [LongFact]
+    [LongestFact]
     public async Task Transfers_WhileGrainsMoveAndASiloLeaves_ConserveTheTotal()
     {
         var cluster = new RegisterCluster();

@@ -19,7 +19,7 @@ public sealed class FileLockModelTests
     public void FileLock_WithDriftWithinTheBound_ExcludesAndTokensRise() =>
         Schedule.Any.Sample(choices => Run(choices, [0.99, 1, 1.01], new Folder()), iter: Schedule.Times(300));
 
-    [LongFact]
+    [LongestFact]
     public void FileLock_WhenRenamesSayThatTheyFailedAndDidNot_ExcludesAndTokensRise() =>
         Schedule.Any.Sample(choices => Run(choices, [0.99, 1, 1.01], new Folder { RepliesGetLost = true }), iter: Schedule.Times(150));
 

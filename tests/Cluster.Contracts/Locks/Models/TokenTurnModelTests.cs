@@ -29,7 +29,7 @@ public sealed class TokenTurnModelTests
         Schedule.Any.Sample(choices => Run(choices, new ModelBroker(), isDivided: true), iter: Schedule.Times(300));
 
     /// <summary>The checks find what they are for: a queue that serves several at once, and one that forgets.</summary>
-    [LongFact]
+    [LongestFact]
     public void TokenTurn_AtABrokerThatServesSeveralAtOnce_IsFoundOut() =>
         Assert.True(Schedule.FindsTheFault(20_000, choices => Run(choices, new ModelBroker { ServesAll = true }), near: 3));
 

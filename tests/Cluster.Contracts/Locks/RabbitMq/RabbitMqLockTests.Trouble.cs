@@ -58,7 +58,7 @@ public sealed partial class RabbitMqLockTests
         await using var held = await (await LockAsync()).AcquireAsync(Patience, Cancellation);
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Holder_BrokerOutOfMemory_KeepsItsLock_AndOthersLearnWhyTheyGetNone(bool isReplicated)

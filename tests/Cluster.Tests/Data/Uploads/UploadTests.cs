@@ -41,7 +41,7 @@ public sealed class UploadTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [LongFact]
+    [LongestFact]
     public async Task Program_ThatIsRebuilt_RunsItsEdit_AndItsStreamKeepsItsBuildUntilItIsStartedAgain()
     {
         await using var cluster = await RestartingCluster.StartAsync(2);

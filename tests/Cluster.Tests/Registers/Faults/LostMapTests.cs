@@ -55,7 +55,7 @@ public sealed class LostMapTests : IAsyncDisposable
     }
 
     /// <summary>Nothing tells the first silo that there were others: it founds a map, and gives it up when they come.</summary>
-    [LongFact]
+    [LongestFact]
     public async Task Registers_OverWhichAnEmptySiloHasFoundedAMap_ComeBack()
     {
         await FillAsync(sharesFolder: false);

@@ -83,7 +83,7 @@ public sealed class DeltalakeQueryTests(SplittingCluster cluster) : InputTests(c
         string Query(string from, string table) => $"FROM {from.Replace("@", folder.File(table), StringComparison.Ordinal)}";
     }
 
-    [LongTheory]
+    [LongestTheory]
     [InlineData("")]
     [InlineData("key day flag tiny utc price")]
     public async Task RandomFilters_SkipFiles_AndLoseNoRow(string partitions)
